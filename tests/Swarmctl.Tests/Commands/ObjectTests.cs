@@ -65,8 +65,8 @@ public sealed class ObjectTests : IAsyncLifetime
     [InlineData(
         "cluster update default --rotate-join-token worker",
         "SWMTKN-1-3fnuhdbqznavj2znk48232lqbauvqo33251bpt8wddg9qw0bdl-31n55h9xy3nxsbi24bwqet3xh\n")]
-    [InlineData("version", "swarmctl skep 0.2.0\n")]
-    [InlineData("--version", "swarmctl skep 0.2.0\n")]
+    [InlineData("version", "swarmctl skep 0.3.0\n")]
+    [InlineData("--version", "swarmctl skep 0.3.0\n")]
     public async Task Writes(string command, string output) => Assert.Equal(output, (await RunAsync(command)).Succeeds().Output);
 
     [Fact]

@@ -207,7 +207,8 @@ internal sealed partial class Replica
             // The file was closed in between, and is opened again by the next call.
         }
 
-        if (length > 0)
+        // At the end of a segment, the next batch is in another file.
+        if (length > 0 && length < view.Length)
         {
             lock (_log.Gate)
             {

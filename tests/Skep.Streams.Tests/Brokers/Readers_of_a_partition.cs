@@ -30,6 +30,24 @@ public sealed class Readers_of_a_partition
     }
 
     [Fact]
+    public void Get_every_record_across_a_segment_boundary_and_so_does_a_follower_that_catches_up()
+    {
+        string[] written = [.. Enumerable.Range(101, 30).Select(static i => $"{i}")];
+        _partition.Change(("segment.ms", "2000"));
+        _partition.Miss(3);
+        for (int i = 0; i < written.Length; i++)
+        {
+            _partition.Send(Batches.Of([written[i]], Batches.NowMs + (i < 3 ? 0 : 3000)));
+            _partition.Settle();
+        }
+
+        Assert.Equal(written, (string[])[.. _partition.Read(0), .. _partition.Read(3)]);
+        _partition.Return(3);
+        _partition.Settle();
+        Assert.Equal(_partition.Leader.SizeBytes, _partition[3].SizeBytes);
+    }
+
+    [Fact]
     public void Are_woken_when_there_is_more()
     {
         int woken = 0;

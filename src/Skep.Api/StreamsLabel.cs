@@ -6,6 +6,9 @@ public static class StreamsLabel
     /// <summary>The engine label of a node with a broker; its value is "yes".</summary>
     public const string OfNode = "skep.streams";
 
+    /// <summary>The engine label with the highest feature level of streams that a node supports. Without it, the level is 1.</summary>
+    public const string Level = "skep.streams.level";
+
     /// <summary>The constraint that keeps a service on such nodes.</summary>
     public const string Constraint = $"engine.labels.{OfNode}==yes";
 

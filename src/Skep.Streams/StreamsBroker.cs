@@ -66,19 +66,19 @@ public sealed class StreamsBroker : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // The leaderships go first. Clients hear of it by the answers to their requests.
-        await _broker.DisposeAsync().ConfigureAwait(false);
-        await _clients.DisposeAsync().ConfigureAwait(false);
-        await _others.DisposeAsync().ConfigureAwait(false);
-        await _peers.DisposeAsync().ConfigureAwait(false);
+        await _broker.DisposeAsync();
+        await _clients.DisposeAsync();
+        await _others.DisposeAsync();
+        await _peers.DisposeAsync();
         _authenticator.Dispose();
     }
 
     private async Task ServePeerAsync(Socket socket, CancellationToken ct)
     {
         SilentPeers.Fail(socket);
-        using Stream stream = await _options.AcceptPeer(new NetworkStream(socket, ownsSocket: true), ct).ConfigureAwait(false);
+        using Stream stream = await _options.AcceptPeer(new NetworkStream(socket, ownsSocket: true), ct);
         using var frames = new FrameReader(stream, PeerMessages.MostFrameBytes);
-        if (await frames.NextAsync(ct).ConfigureAwait(false) is not { } hello)
+        if (await frames.NextAsync(ct) is not { } hello)
         {
             return;
         }
@@ -86,7 +86,7 @@ public sealed class StreamsBroker : IAsyncDisposable
         (int broker, long epoch, ClientPeer? client) = PeerMessages.ReadHello(hello, _broker.Self?.ClusterId ?? "");
         await (client is null
             ? new FollowerLink(stream, frames, _broker.Find, broker, epoch).RunAsync(ct)
-            : ServeAsync(stream, client, frames, ct)).ConfigureAwait(false);
+            : ServeAsync(stream, client, frames, ct));
     }
 
     private async Task ServeClientAsync(Socket socket, CancellationToken ct)
@@ -96,7 +96,7 @@ public sealed class StreamsBroker : IAsyncDisposable
         Stream stream = new NetworkStream(socket, ownsSocket: true);
         if (_options.Tls is { } tls)
         {
-            SslStream secured = await SecureAsync(stream, tls(peer.CameTo.Address), ct).ConfigureAwait(false);
+            SslStream secured = await SecureAsync(stream, tls(peer.CameTo.Address), ct);
             peer = peer with { IsPrivate = true, Certificate = NameIn(secured.RemoteCertificate) };
             stream = secured;
         }
@@ -105,12 +105,12 @@ public sealed class StreamsBroker : IAsyncDisposable
         {
             if (Loopback.BrokerAt(peer.CameTo.Address) is { } other)
             {
-                await _others.PassAsync(stream, peer with { CameTo = _clients.Endpoint }, other, ct).ConfigureAwait(false);
+                await _others.PassAsync(stream, peer with { CameTo = _clients.Endpoint }, other, ct);
                 return;
             }
 
             using var frames = new FrameReader(stream, ClientConnection.MostFrameBytes);
-            await ServeAsync(stream, peer, frames, ct).ConfigureAwait(false);
+            await ServeAsync(stream, peer, frames, ct);
         }
     }
 
@@ -121,7 +121,7 @@ public sealed class StreamsBroker : IAsyncDisposable
         _connected[connection] = login;
         try
         {
-            await connection.RunAsync(frames, ct).ConfigureAwait(false);
+            await connection.RunAsync(frames, ct);
         }
         finally
         {
@@ -153,12 +153,12 @@ public sealed class StreamsBroker : IAsyncDisposable
         var secured = new SslStream(stream);
         try
         {
-            await secured.AuthenticateAsServerAsync(options, patience.Token).ConfigureAwait(false);
+            await secured.AuthenticateAsServerAsync(options, patience.Token);
             return secured;
         }
         catch (AuthenticationException e)
         {
-            await secured.DisposeAsync().ConfigureAwait(false);
+            await secured.DisposeAsync();
             throw new KafkaFormatException($"its TLS handshake failed ({e.GetBaseException().Message}); this port is served by TLS");
         }
     }

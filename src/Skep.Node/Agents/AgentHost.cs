@@ -89,6 +89,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
                 EngineLabels = () => NodeAgent.DisplayLabels.Concat(_upgrade.Labels).Concat(OtherConsoles.LabelsOf(options))
                     .Concat(OffersFlags.LabelsOf(options)).Append(KeyValuePair.Create(NodeTraits.DiskLabel, disk))
                     .Append(KeyValuePair.Create(SkepMark.EngineLabel, SkepMark.Version))
+                    .Append(KeyValuePair.Create(StreamsLabel.Level, $"{Skep.Streams.Metadata.StreamsLevel.Supported}"))
                     .Concat(StreamsFlags.Listen(options.ServiceFlags) is null ? [] : [KeyValuePair.Create(StreamsLabel.OfNode, "yes")]),
                 GenericResources = [.. GenericResourceFlag.Parse(options.GenericResources)],
                 DataPlaneSocket = options.DataPlaneSocket,

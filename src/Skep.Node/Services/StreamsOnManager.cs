@@ -30,7 +30,10 @@ internal sealed class StreamsOnManager : INodeService
             id => StandingOf(node.Store.Store, id),
             StreamsFlags.TimeToReplace(node.Options.ServiceFlags),
             node.Time,
-            node.Logs);
+            node.Logs)
+        {
+            LevelOfManagers = new ManagerLevels(node.Store).Lowest,
+        };
         _overview = new StreamsOverviewService(_service, id => NameOf(node.Store.Store, id));
         Groups =
         [

@@ -31,7 +31,7 @@ internal sealed partial class Authenticator(Func<AccessState> state, Func<Task<b
     /// <summary>Why a login cannot be tried at this moment; null if it can.</summary>
     public async Task<string?> WhyNotAsync(string user, string host)
     {
-        if (!await isReady().ConfigureAwait(false))
+        if (!await isReady())
         {
             return "the broker does not know the users yet";
         }

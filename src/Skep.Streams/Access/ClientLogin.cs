@@ -59,8 +59,8 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         string user = "";
         try
         {
-            (taken, user) = _mechanism == Plain ? await TakePlainAsync(text, ct).ConfigureAwait(false)
-                : await TakeScramAsync(text).ConfigureAwait(false);
+            (taken, user) = _mechanism == Plain ? await TakePlainAsync(text, ct)
+                : await TakeScramAsync(text);
         }
         catch (FormatException e)
         {
@@ -75,7 +75,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         else if (taken.Result != LoginResult.GoesOn)
         {
             _mechanism = null;
-            await authenticator.FailAsync(user, host, taken.Answer, isGuess: taken.Answer == Wrong, ct).ConfigureAwait(false);
+            await authenticator.FailAsync(user, host, taken.Answer, isGuess: taken.Answer == Wrong, ct);
         }
 
         return taken;
@@ -94,13 +94,13 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
             return ((LoginResult.Refused, $"{user} cannot act on behalf of {behalf}"), user);
         }
 
-        if (await authenticator.WhyNotAsync(user, host).ConfigureAwait(false) is { } later)
+        if (await authenticator.WhyNotAsync(user, host) is { } later)
         {
             return ((LoginResult.Later, later), user);
         }
 
         bool? isRight = password.Length <= Access.User.LongestPassword
-            ? await authenticator.Passwords.IsRightAsync(user, password, ct).ConfigureAwait(false) : false;
+            ? await authenticator.Passwords.IsRightAsync(user, password, ct) : false;
         return (isRight switch
         {
             null => (LoginResult.Later, "too many clients log in at this moment"),
@@ -117,7 +117,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         if (isFirst)
         {
             string user = _exchange.Begin(text);
-            return (await authenticator.WhyNotAsync(user, host).ConfigureAwait(false) is { } later ? (LoginResult.Later, later)
+            return (await authenticator.WhyNotAsync(user, host) is { } later ? (LoginResult.Later, later)
                 : (LoginResult.GoesOn, _exchange.Challenge(authenticator.Passwords.ProofOf(user, mechanism))), user);
         }
 

@@ -59,10 +59,10 @@ internal sealed class Passwords(Func<AccessState> state) : IDisposable
 
         try
         {
-            await _one.WaitAsync(ct).ConfigureAwait(false);
+            await _one.WaitAsync(ct);
             try
             {
-                if (!await Task.Run(() => Scram.IsRight(proof, password), ct).ConfigureAwait(false))
+                if (!await Task.Run(() => Scram.IsRight(proof, password), ct))
                 {
                     return false;
                 }

@@ -37,13 +37,13 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync().ConfigureAwait(false);
+        await _ending.CancelAsync();
         _socket.Dispose();
-        await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _accepting.Quietly();
         foreach ((Socket socket, Task serving) in _connections)
         {
             socket.Dispose();
-            await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await serving.Quietly();
         }
 
         _ending.Dispose();
@@ -56,13 +56,13 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
             Socket client;
             try
             {
-                client = await _socket.AcceptAsync(_ending.Token).ConfigureAwait(false);
+                client = await _socket.AcceptAsync(_ending.Token);
             }
             catch (SocketException e)
             {
                 // There is no file descriptor left, or the client has gone already.
                 LogNotAccepted(_logger, e.Message);
-                await Task.Delay(NoHandlesPause, _ending.Token).ConfigureAwait(false);
+                await Task.Delay(NoHandlesPause, _ending.Token);
                 continue;
             }
 
@@ -85,7 +85,7 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
         try
         {
             socket.NoDelay = true;
-            await _serve(socket, _ending.Token).ConfigureAwait(false);
+            await _serve(socket, _ending.Token);
         }
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException or ObjectDisposedException)
         {

@@ -36,7 +36,7 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
     {
         try
         {
-            while (await _frames.NextAsync(ct).ConfigureAwait(false) is { } frame)
+            while (await _frames.NextAsync(ct) is { } frame)
             {
                 Take(frame);
                 Outgoing.Send();

@@ -54,11 +54,11 @@ internal sealed class FrameReader(Stream stream, int mostBytes) : IDisposable
             {
                 // A connection at rest keeps no large buffer.
                 Dispose();
-                await stream.ReadAsync(Memory<byte>.Empty, ct).ConfigureAwait(false);
+                await stream.ReadAsync(Memory<byte>.Empty, ct);
             }
 
             MakeRoom(length + LengthBytes);
-            int read = await stream.ReadAsync(_buffer.AsMemory(_end), ct).ConfigureAwait(false);
+            int read = await stream.ReadAsync(_buffer.AsMemory(_end), ct);
             if (read == 0)
             {
                 return null;

@@ -48,7 +48,7 @@ internal abstract class FrameSender(Stream stream) : ISender
                         break;
                     }
 
-                    await stream.WriteAsync(_writer.Written).ConfigureAwait(false);
+                    await stream.WriteAsync(_writer.Written);
                     if (_writer.Written.Length > LargeBytes)
                     {
                         _writer = new KafkaWriter();

@@ -66,8 +66,8 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _ending.CancelAsync();
+        await _running.Quietly();
         _ending.Dispose();
     }
 
@@ -77,10 +77,10 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
         {
             try
             {
-                using Stream stream = await _dial(_leader, _ending.Token).ConfigureAwait(false);
+                using Stream stream = await _dial(_leader, _ending.Token);
                 failures = 0;
                 _suspect(_leader, false);
-                await FollowAsync(stream).ConfigureAwait(false);
+                await FollowAsync(stream);
                 _suspect(_leader, true);
             }
             catch (Exception e) when (e is not OperationCanceledException)
@@ -90,7 +90,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             }
 
             _asker = null;
-            await Task.Delay(Backoff.After(Math.Max(failures, 1), FirstPause, LongestPause), _ending.Token).ConfigureAwait(false);
+            await Task.Delay(Backoff.After(Math.Max(failures, 1), FirstPause, LongestPause), _ending.Token);
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
         }
 
         Outgoing.Send();
-        while (await frames.NextAsync(_ending.Token).ConfigureAwait(false) is { } frame)
+        while (await frames.NextAsync(_ending.Token) is { } frame)
         {
             Take(frame, self);
             Outgoing.Send();
@@ -139,7 +139,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 
     private async Task AskLaterAsync(Replica replica, TimeSpan pause)
     {
-        await Task.Delay(pause).ConfigureAwait(false);
+        await Task.Delay(pause);
         Ask(replica);
         Outgoing.Send();
     }

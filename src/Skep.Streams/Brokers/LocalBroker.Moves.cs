@@ -62,6 +62,7 @@ internal sealed partial class LocalBroker
             disk.Partitions.AddRange(_replicas.Values
                 .Select(static r => new PartitionSize { Partition = Key(r.Id), SizeBytes = r.SizeBytes })
                 .Where(static s => s.SizeBytes > 0).OrderByDescending(static s => s.SizeBytes).Take(MostPartitions));
+            disk.Faults.AddRange(Faults.List());
             Managers.Send(new BrokerMessage { Disk = disk });
         }
         catch (IOException e)

@@ -46,6 +46,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     public LocalBroker(StreamsBrokerOptions options, TimeProvider time, ILogger logger)
     {
         (_options, Time, _logger, _started) = (options, time, logger, time.GetTimestamp());
+        Faults = new BrokerFaults(time, NameOf, logger);
         _folder = DataFolder.Open(new PosixDisk(options.Folder), Fail);
         _folder.Journal.AfterRound = Outgoing.Send;
         Managers = new ManagersLink(options.ConnectManagers, this, logger);
@@ -62,6 +63,9 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     public TimeSpan Now => Time.GetElapsedTime(_started);
 
     public ManagersLink Managers { get; }
+
+    /// <summary>The faults that this broker has found.</summary>
+    public BrokerFaults Faults { get; }
 
     /// <summary>Decides what clients may do.</summary>
     public AccessGuard Guard { get; }
@@ -96,6 +100,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         PeersAddress = $"{_options.PeersHost}:{_peersPort}",
         Rack = _options.Rack,
         Loopback = Loopback.Id,
+        Level = StreamsLevel.Supported,
         GivenAway = { _folder.GivenAway.All.Select(Key) },
     };
 
@@ -114,7 +119,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     public async Task<bool> WaitUntilServingAsync()
     {
         bool Serves(StreamsMetadata metadata) => Self is { } self && metadata.IsAlive(self.Id);
-        await WaitForAsync(Serves, ServingPatience).ConfigureAwait(false);
+        await WaitForAsync(Serves, ServingPatience);
         return Serves(Metadata);
     }
 
@@ -151,7 +156,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
                 return;
             }
 
-            await changed.WaitAsync(end - Now, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WaitAsync(end - Now, Time).Quietly();
         }
     }
 
@@ -232,16 +237,16 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     {
         if (!HasFailed)
         {
-            await Managers.StopAsync().ConfigureAwait(false);
+            await Managers.StopAsync();
         }
 
-        await Managers.DisposeAsync().ConfigureAwait(false);
-        await _ticker.DisposeAsync().ConfigureAwait(false);
-        await _tidier.DisposeAsync().ConfigureAwait(false);
-        await _measurer.DisposeAsync().ConfigureAwait(false);
+        await Managers.DisposeAsync();
+        await _ticker.DisposeAsync();
+        await _tidier.DisposeAsync();
+        await _measurer.DisposeAsync();
         foreach (LeaderLink leader in _leaders.Values)
         {
-            await leader.DisposeAsync().ConfigureAwait(false);
+            await leader.DisposeAsync();
         }
 
         foreach (Replica replica in _replicas.Values)
@@ -371,6 +376,8 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             LogNotTidied(_logger, e.Message);
         }
     }
+
+    private string NameOf(PartitionId id) => Metadata.Find(id.Topic) is { } topic ? $"{topic.Name}-{id.Index}" : id.ToString();
 
     private void Fail(Exception error)
     {

@@ -85,8 +85,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         {
             // A client that joins a group waits for the others; it says itself when it gives up.
             TimeSpan patience = call.ApiKey is ApiKeys.JoinGroup or ApiKeys.SyncGroup ? LongestRebalance : Patience;
-            return await pending.Answer.Task.WaitAsync(patience, _ending.Token)
-                .ConfigureAwait(false);
+            return await pending.Answer.Task.WaitAsync(patience, _ending.Token);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
@@ -104,14 +103,14 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         Send(new BrokerMessage { Stopping = true });
         if (_out is not null)
         {
-            await _stopped.Task.WaitAsync(StartPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _stopped.Task.WaitAsync(StartPatience).Quietly();
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _ending.CancelAsync();
+        await _running.Quietly();
         _ending.Dispose();
     }
 
@@ -125,7 +124,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         {
             try
             {
-                await ServeAsync(wasGood: failures == 1, () => (failures, told) = (0, "")).ConfigureAwait(false);
+                await ServeAsync(wasGood: failures == 1, () => (failures, told) = (0, ""));
             }
             catch (Exception e) when (e is RpcException or IOException or TimeoutException or InvalidOperationException
                 or OperationCanceledException)
@@ -145,7 +144,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
 
             _out = null;
             TimeSpan pause = Backoff.After(Math.Max(failures, 1), FirstPause, LongestPause(_metadata.Brokers.Count));
-            await Task.Delay(pause, _ending.Token).ConfigureAwait(false);
+            await Task.Delay(pause, _ending.Token);
         }
     }
 
@@ -157,8 +156,8 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         ending.CancelAfter(StartPatience);
         using AsyncDuplexStreamingCall<BrokerMessage, ManagersMessage> call =
             new StreamsManagers.StreamsManagersClient(invoker).Serve(cancellationToken: ending.Token);
-        await call.RequestStream.WriteAsync(new BrokerMessage { Start = _listener.Start }, ending.Token).ConfigureAwait(false);
-        if (!await call.ResponseStream.MoveNext(ending.Token).ConfigureAwait(false) || call.ResponseStream.Current.Started
+        await call.RequestStream.WriteAsync(new BrokerMessage { Start = _listener.Start }, ending.Token);
+        if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Started
             is not { } started)
         {
             throw new IOException("the managers did not register this broker");
@@ -177,15 +176,15 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         Task sending = SendAsync(output.Reader, call.RequestStream, ending.Token);
         try
         {
-            while (await call.ResponseStream.MoveNext(ending.Token).ConfigureAwait(false))
+            while (await call.ResponseStream.MoveNext(ending.Token))
             {
                 Take(call.ResponseStream.Current);
             }
         }
         finally
         {
-            await ending.CancelAsync().ConfigureAwait(false);
-            await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ending.CancelAsync();
+            await sending.Quietly();
         }
     }
 
@@ -213,7 +212,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
             bool hasMessage = true;
             try
             {
-                await from.WaitToReadAsync(pause.Token).ConfigureAwait(false);
+                await from.WaitToReadAsync(pause.Token);
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
@@ -222,7 +221,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
 
             if (!hasMessage)
             {
-                await to.WriteAsync(new BrokerMessage { Alive = true }, ct).ConfigureAwait(false);
+                await to.WriteAsync(new BrokerMessage { Alive = true }, ct);
             }
 
             while (from.TryRead(out BrokerMessage? message))
@@ -232,7 +231,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
                     pending.IsSent = true;
                 }
 
-                await to.WriteAsync(message, ct).ConfigureAwait(false);
+                await to.WriteAsync(message, ct);
             }
         }
     }

@@ -43,16 +43,16 @@ internal sealed class ClientConnection : FrameSender
     /// <exception cref="KafkaFormatException">It does not speak the protocol.</exception>
     public async Task RunAsync(FrameReader frames, CancellationToken ct)
     {
-        while (await frames.NextAsync(ct).ConfigureAwait(false) is { } frame && Take(frame))
+        while (await frames.NextAsync(ct) is { } frame && Take(frame))
         {
             if (_login.UnderWay is { } login)
             {
                 // What follows depends on who the client is, and in the oldest versions also how it is to be read.
-                await login.WaitAsync(ct).ConfigureAwait(false);
+                await login.WaitAsync(ct);
             }
 
             Outgoing.Send();
-            await UntilRoomAsync(ct).ConfigureAwait(false);
+            await UntilRoomAsync(ct);
         }
     }
 
@@ -154,7 +154,7 @@ internal sealed class ClientConnection : FrameSender
                 room = _room.Task;
             }
 
-            await room.WaitAsync(ct).ConfigureAwait(false);
+            await room.WaitAsync(ct);
         }
     }
 }

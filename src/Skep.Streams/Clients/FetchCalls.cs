@@ -41,7 +41,7 @@ internal sealed class FetchCalls(LocalBroker broker)
             }
 
             asked.ForEach(static a => a.Return());
-            await more.Task.WaitAsync(left, broker.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await more.Task.WaitAsync(left, broker.Time).Quietly();
             Unsubscribe(asked, Wake);
         }
 

@@ -73,7 +73,7 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
 
     private async Task AnswerAsync(Answer answer, ReadOnlyMemory<byte> message)
     {
-        (LoginResult result, string said) = await _login.TakeAsync(message, default).ConfigureAwait(false);
+        (LoginResult result, string said) = await _login.TakeAsync(message, default);
         if (result == LoginResult.Later)
         {
             answer.Connection.Close();
@@ -92,7 +92,7 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
 
     private async Task AnswerBareAsync(Answer answer, ReadOnlyMemory<byte> message)
     {
-        (LoginResult result, string said) = await _login.TakeAsync(message, default).ConfigureAwait(false);
+        (LoginResult result, string said) = await _login.TakeAsync(message, default);
         TakesBareMessages = result == LoginResult.GoesOn;
         if (result is LoginResult.Refused or LoginResult.Later)
         {

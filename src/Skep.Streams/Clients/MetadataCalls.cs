@@ -29,17 +29,16 @@ internal sealed class MetadataCalls(LocalBroker broker)
     public async Task HandleAsync(Answer answer, MetadataRequest request)
     {
         // While the broker starts, there is no broker to name, and clients that hear of none wait for long before they ask again.
-        await broker.WaitUntilServingAsync().ConfigureAwait(false);
+        await broker.WaitUntilServingAsync();
         short version = answer.Version;
         Caller caller = answer.Connection.Caller;
         bool wantsAll = request.Topics is null || (version == 0 && request.Topics.Length == 0);
         if (!wantsAll && (version < FirstVersionWithCreation || request.AllowAutoTopicCreation))
         {
-            await CreateMissingAsync(caller, [.. request.Topics!.Where(static t => t.Name is not null).Select(static t => t.Name!)])
-                .ConfigureAwait(false);
+            await CreateMissingAsync(caller, [.. request.Topics!.Where(static t => t.Name is not null).Select(static t => t.Name!)]);
         }
 
-        await broker.WaitForDecisionAsync().ConfigureAwait(false);
+        await broker.WaitForDecisionAsync();
         StreamsMetadata now = broker.Metadata;
         CallerRights rights = now.Access.Of(caller);
         bool mayCreate = version < FirstVersionWithCreation || request.AllowAutoTopicCreation;
@@ -209,8 +208,8 @@ internal sealed class MetadataCalls(LocalBroker broker)
         LeaderEpoch = state.LeaderEpoch,
         ReplicaNodes = [.. state.Replicas],
         IsrNodes = [.. state.InSync],
-        EligibleLeaderReplicas = [],
-        LastKnownElr = [],
+        EligibleLeaderReplicas = [.. state.Eligible],
+        LastKnownElr = [.. state.Suspect],
         OfflineReplicas = Offline(now, state),
     };
 
@@ -244,7 +243,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
             User = caller.User,
             ClientHost = caller.Host,
             Body = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(Call.Write(request, Version)),
-        }).ConfigureAwait(false);
-        await broker.WaitForAsync(m => missing.All(n => m.Find(n) is not null), CreationPatience).ConfigureAwait(false);
+        });
+        await broker.WaitForAsync(m => missing.All(n => m.Find(n) is not null), CreationPatience);
     }
 }

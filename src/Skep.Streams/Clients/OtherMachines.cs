@@ -42,17 +42,17 @@ internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, Can
             return;
         }
 
-        using Stream there = await broker.DialAsync(other, ct).ConfigureAwait(false);
+        using Stream there = await broker.DialAsync(other, ct);
         var hello = new KafkaWriter();
         int frame = hello.BeginFrame();
         PeerMessages.WriteHello(hello, self, peer);
         hello.EndFrame(frame);
-        await there.WriteAsync(hello.Written, ct).ConfigureAwait(false);
+        await there.WriteAsync(hello.Written, ct);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task[] ways = [client.CopyToAsync(there, ending.Token), there.CopyToAsync(client, ending.Token)];
-        await Task.WhenAny(ways).ConfigureAwait(false);
-        await ending.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(ways).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAny(ways);
+        await ending.CancelAsync();
+        await Task.WhenAll(ways).Quietly();
     }
 
     public async ValueTask DisposeAsync()
@@ -61,7 +61,7 @@ internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, Can
         {
             if (listener is not null)
             {
-                await listener.DisposeAsync().ConfigureAwait(false);
+                await listener.DisposeAsync();
             }
         }
     }

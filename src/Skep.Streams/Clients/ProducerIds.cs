@@ -23,7 +23,7 @@ internal sealed class ProducerIds(LocalBroker broker)
             return;
         }
 
-        long? id = await NextAsync().ConfigureAwait(false);
+        long? id = await NextAsync();
         answer.End(new InitProducerIdResponse
         {
             ErrorCode = id is null ? KafkaError.CoordinatorNotAvailable : (short)0,
@@ -48,7 +48,7 @@ internal sealed class ProducerIds(LocalBroker broker)
                 taking = _taking ??= Task.Run(TakeBlockAsync);
             }
 
-            if (!await taking.ConfigureAwait(false))
+            if (!await taking)
             {
                 return null;
             }
@@ -63,7 +63,7 @@ internal sealed class ProducerIds(LocalBroker broker)
             ApiKey = InitProducerIdRequest.Api.Key,
             ApiVersion = Version,
             Body = Google.Protobuf.ByteString.CopyFrom(Call.Write(new InitProducerIdRequest(), Version).Span),
-        }).ConfigureAwait(false);
+        });
         lock (_gate)
         {
             _taking = null;

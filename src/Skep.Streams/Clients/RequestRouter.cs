@@ -81,7 +81,7 @@ internal sealed partial class RequestRouter(LocalBroker broker, ILogger logger)
     {
         try
         {
-            await handling.ConfigureAwait(false);
+            await handling;
         }
         catch (ObjectDisposedException)
         {
@@ -107,7 +107,7 @@ internal sealed partial class RequestRouter(LocalBroker broker, ILogger logger)
             ClientHost = "/" + answer.Connection.Peer.Host,
             User = answer.Connection.Caller.User,
         };
-        ReadOnlyMemory<byte> said = await broker.Managers.AskAsync(call).ConfigureAwait(false);
+        ReadOnlyMemory<byte> said = await broker.Managers.AskAsync(call);
         if (said.IsEmpty)
         {
             // The client connects again, and asks again.

@@ -34,7 +34,7 @@ internal sealed partial class GroupCoordinator
             })],
         };
         if (commits.Offsets.Count > 0
-            && await ProposeAsync(new GroupCommand { Offsets = commits }).ConfigureAwait(false) is var failed and not 0)
+            && await ProposeAsync(new GroupCommand { Offsets = commits }) is var failed and not 0)
         {
             foreach (CommittedPartition partition in response.Topics.SelectMany(static t => t.Partitions))
             {
@@ -106,7 +106,7 @@ internal sealed partial class GroupCoordinator
             {
                 var deleted = new DeletedOffsets { Group = request.GroupId, Topic = Wire.Bytes(known.Id) };
                 deleted.Indexes.AddRange(topic.Partitions.Select(static p => p.Index));
-                result = await ProposeAsync(new GroupCommand { DeleteOffsets = deleted }).ConfigureAwait(false);
+                result = await ProposeAsync(new GroupCommand { DeleteOffsets = deleted });
             }
 
             response.Topics =

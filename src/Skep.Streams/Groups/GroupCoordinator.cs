@@ -65,7 +65,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
                 : group.Offsets.Values.All(o => o.TimeMs < oldest);
             if (isOver)
             {
-                await DeleteAsync(id).ConfigureAwait(false);
+                await DeleteAsync(id);
             }
         }
     }
@@ -182,7 +182,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
             results.Add(new DeletedGroup
             {
                 GroupId = id,
-                ErrorCode = error != 0 ? error : await DeleteAsync(id).ConfigureAwait(false),
+                ErrorCode = error != 0 ? error : await DeleteAsync(id),
             });
         }
 
@@ -293,7 +293,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
 
     private async Task StoreAsync(ConsumerGroup group, GroupState state)
     {
-        short error = await ProposeAsync(new GroupCommand { Group = state }).ConfigureAwait(false);
+        short error = await ProposeAsync(new GroupCommand { Group = state });
         lock (_gate)
         {
             group.Stored(state.Generation, error);
@@ -307,14 +307,14 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
             _groups.Remove(id);
         }
 
-        return await ProposeAsync(new GroupCommand { Delete = id }).ConfigureAwait(false);
+        return await ProposeAsync(new GroupCommand { Delete = id });
     }
 
     private async Task<short> ProposeAsync(GroupCommand command)
     {
         try
         {
-            await _log!.ProposeAsync(command.ToByteArray(), _term).ConfigureAwait(false);
+            await _log!.ProposeAsync(command.ToByteArray(), _term);
             return 0;
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or ObjectDisposedException)

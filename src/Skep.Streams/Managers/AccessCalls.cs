@@ -25,11 +25,11 @@ internal sealed class AccessCalls(
         IKafkaStructure? answer = call.ApiKey switch
         {
             ApiKeys.DescribeAcls => Describe(caller, Call.Read<DescribeAclsRequest>(call)),
-            ApiKeys.CreateAcls => await CreateAsync(caller, Call.Read<CreateAclsRequest>(call)).ConfigureAwait(false),
-            ApiKeys.DeleteAcls => await DeleteAsync(caller, Call.Read<DeleteAclsRequest>(call)).ConfigureAwait(false),
+            ApiKeys.CreateAcls => await CreateAsync(caller, Call.Read<CreateAclsRequest>(call)),
+            ApiKeys.DeleteAcls => await DeleteAsync(caller, Call.Read<DeleteAclsRequest>(call)),
             ApiKeys.DescribeUserScramCredentials => Describe(caller, Call.Read<DescribeUserScramCredentialsRequest>(call)),
             ApiKeys.AlterUserScramCredentials =>
-                await AlterAsync(caller, Call.Read<AlterUserScramCredentialsRequest>(call)).ConfigureAwait(false),
+                await AlterAsync(caller, Call.Read<AlterUserScramCredentialsRequest>(call)),
             _ => null,
         };
         return answer is null ? default(ReadOnlyMemory<byte>?) : Call.Write(answer, (short)call.ApiVersion);
@@ -84,7 +84,7 @@ internal sealed class AccessCalls(
                 : null;
             Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
                 : refusal is not null ? new Outcome(KafkaError.InvalidRequest, refusal)
-                : await ChangeAsync(new ChangeStreamsRightsRequest { Add = { ToRight(asked).ToMessage() } }).ConfigureAwait(false);
+                : await ChangeAsync(new ChangeStreamsRightsRequest { Add = { ToRight(asked).ToMessage() } });
             created.Add(new AclCreated { ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
         }
 
@@ -100,8 +100,7 @@ internal sealed class AccessCalls(
             Right[] matching = may ? [.. state().Rights.Where(r => Fits(r, filter))] : [];
             Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
                 : matching.Length == 0 ? default
-                : await ChangeAsync(new ChangeStreamsRightsRequest { Remove = { matching.Select(static r => r.ToMessage()) } })
-                    .ConfigureAwait(false);
+                : await ChangeAsync(new ChangeStreamsRightsRequest { Remove = { matching.Select(static r => r.ToMessage()) } });
             deleted.Add(new AclsDeleted
             {
                 ErrorCode = outcome.Error,
@@ -185,7 +184,7 @@ internal sealed class AccessCalls(
                             },
                         },
                     },
-                    default).ConfigureAwait(false);
+                    default);
             altered.Add(new ScramAltered { User = user.Key, ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
         }
 

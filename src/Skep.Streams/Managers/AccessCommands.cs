@@ -21,7 +21,7 @@ internal static class AccessCommands
         Outcome outcome;
         try
         {
-            outcome = await streams.ProposeAndSpreadAsync(command, default).ConfigureAwait(false);
+            outcome = await streams.ProposeAndSpreadAsync(command, default);
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)
         {

@@ -34,19 +34,19 @@ internal sealed class BrokerSession : IDisposable
     /// <exception cref="RpcException">The broker does not begin with its start.</exception>
     public async Task RunAsync(string nodeId, IAsyncStreamReader<BrokerMessage> from, IServerStreamWriter<ManagersMessage> to)
     {
-        if (!await from.MoveNext(_ending.Token).ConfigureAwait(false) || from.Current.Start is not { } start)
+        if (!await from.MoveNext(_ending.Token) || from.Current.Start is not { } start)
         {
             throw new RpcException(new Status(StatusCode.InvalidArgument, "a broker's first message must be its start"));
         }
 
-        await BeginAsync(nodeId, start).ConfigureAwait(false);
+        await BeginAsync(nodeId, start);
         Task sending = SendAsync(to);
         try
         {
-            while (await from.MoveNext(_ending.Token).ConfigureAwait(false))
+            while (await from.MoveNext(_ending.Token))
             {
                 _managers.Hear(_broker, _epoch, this);
-                await TakeAsync(from.Current).ConfigureAwait(false);
+                await TakeAsync(from.Current);
                 if (!_isStopping && !IsAlive)
                 {
                     throw new RpcException(new Status(
@@ -57,8 +57,8 @@ internal sealed class BrokerSession : IDisposable
         finally
         {
             _managers.Lose(_broker, _epoch, this);
-            await _ending.CancelAsync().ConfigureAwait(false);
-            await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _ending.CancelAsync();
+            await sending.Quietly();
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class BrokerSession : IDisposable
                 seen = _hasSeen.Task;
             }
 
-            await seen.WaitAsync(_ending.Token).ConfigureAwait(false);
+            await seen.WaitAsync(_ending.Token);
         }
     }
 
@@ -116,8 +116,7 @@ internal sealed class BrokerSession : IDisposable
         else
         {
             Outcome outcome = await _managers.ProposeAsync(
-                new StreamsCommand { StartBroker = new StartBroker { NodeId = nodeId, Start = start } }, _ending.Token)
-                    .ConfigureAwait(false);
+                new StreamsCommand { StartBroker = new StartBroker { NodeId = nodeId, Start = start } }, _ending.Token);
             (_broker, _epoch) = ((int)outcome.Number, outcome.Epoch);
         }
 
@@ -144,8 +143,7 @@ internal sealed class BrokerSession : IDisposable
         switch (message.MessageCase)
         {
             case BrokerMessage.MessageOneofCase.Serving:
-                await ProposeAsync(new StreamsCommand { Serve = new BrokerEpoch { Broker = _broker, Epoch = message.Serving } })
-                    .ConfigureAwait(false);
+                await ProposeAsync(new StreamsCommand { Serve = new BrokerEpoch { Broker = _broker, Epoch = message.Serving } });
                 break;
             case BrokerMessage.MessageOneofCase.Seen:
                 lock (_gate)
@@ -163,12 +161,11 @@ internal sealed class BrokerSession : IDisposable
                 _ = AnswerAsync(message.Call);
                 break;
             case BrokerMessage.MessageOneofCase.Disk:
-                _managers.Measure(_broker, message.Disk);
+                _managers.Measure(_broker, _epoch, message.Disk);
                 break;
             case BrokerMessage.MessageOneofCase.Stopping:
                 _isStopping = true;
-                await ProposeAsync(new StreamsCommand { Miss = new BrokerEpoch { Broker = _broker, Epoch = _epoch } })
-                    .ConfigureAwait(false);
+                await ProposeAsync(new StreamsCommand { Miss = new BrokerEpoch { Broker = _broker, Epoch = _epoch } });
                 Send(new ManagersMessage { Stopped = true });
                 break;
             default:
@@ -180,7 +177,7 @@ internal sealed class BrokerSession : IDisposable
     {
         try
         {
-            await _managers.ProposeAsync(command, _ending.Token).ConfigureAwait(false);
+            await _managers.ProposeAsync(command, _ending.Token);
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException
             or OperationCanceledException)
@@ -191,7 +188,7 @@ internal sealed class BrokerSession : IDisposable
 
     private async Task AnswerAsync(KafkaCall call)
     {
-        ReadOnlyMemory<byte> body = await _managers.AnswerAsync(call).ConfigureAwait(false);
+        ReadOnlyMemory<byte> body = await _managers.AnswerAsync(call);
         Send(new ManagersMessage
         {
             Answer = new KafkaAnswer { Id = call.Id, Body = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(body) },
@@ -215,9 +212,9 @@ internal sealed class BrokerSession : IDisposable
 
     private async Task SendAsync(IServerStreamWriter<ManagersMessage> to)
     {
-        await foreach (ManagersMessage message in _out.Reader.ReadAllAsync(_ending.Token).ConfigureAwait(false))
+        await foreach (ManagersMessage message in _out.Reader.ReadAllAsync(_ending.Token))
         {
-            await to.WriteAsync(message, _ending.Token).ConfigureAwait(false);
+            await to.WriteAsync(message, _ending.Token);
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
         switch (call.ApiKey)
         {
             case ApiKeys.OffsetCommit:
-                answer = await CommitAsync(caller, Call.Read<OffsetCommitRequest>(call), version).ConfigureAwait(false);
+                answer = await CommitAsync(caller, Call.Read<OffsetCommitRequest>(call), version);
                 break;
             case ApiKeys.OffsetFetch:
                 answer = Fetch(caller, Call.Read<OffsetFetchRequest>(call), version);
@@ -33,7 +33,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
             case ApiKeys.JoinGroup:
                 JoinGroupRequest join = Call.Read<JoinGroupRequest>(call);
                 answer = May(StreamsOperation.Read, join.GroupId)
-                    ? await groups.JoinAsync(join, version, call.ClientId, call.ClientHost).ConfigureAwait(false)
+                    ? await groups.JoinAsync(join, version, call.ClientId, call.ClientHost)
                     : new JoinGroupResponse { ErrorCode = No, ProtocolName = "", Leader = "", MemberId = join.MemberId, Members = [] };
                 break;
             case ApiKeys.Heartbeat:
@@ -48,7 +48,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                 break;
             case ApiKeys.SyncGroup:
                 SyncGroupRequest sync = Call.Read<SyncGroupRequest>(call);
-                answer = May(StreamsOperation.Read, sync.GroupId) ? await groups.SyncAsync(sync).ConfigureAwait(false)
+                answer = May(StreamsOperation.Read, sync.GroupId) ? await groups.SyncAsync(sync)
                     : new SyncGroupResponse { ErrorCode = No };
                 break;
             case ApiKeys.DescribeGroups:
@@ -65,13 +65,13 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                 DeleteGroupsRequest delete = Call.Read<DeleteGroupsRequest>(call);
                 string[] kept = [.. delete.Groups.Where(g => !May(StreamsOperation.Delete, g))];
                 delete.Groups = [.. delete.Groups.Except(kept)];
-                DeleteGroupsResponse deleted = await groups.DeleteAsync(delete).ConfigureAwait(false);
+                DeleteGroupsResponse deleted = await groups.DeleteAsync(delete);
                 deleted.Results = [.. deleted.Results, .. kept.Select(static g => new DeletedGroup { GroupId = g, ErrorCode = No })];
                 answer = deleted;
                 break;
             case ApiKeys.OffsetDelete:
                 OffsetDeleteRequest offsets = Call.Read<OffsetDeleteRequest>(call);
-                answer = May(StreamsOperation.Delete, offsets.GroupId) ? await groups.DeleteAsync(offsets).ConfigureAwait(false)
+                answer = May(StreamsOperation.Delete, offsets.GroupId) ? await groups.DeleteAsync(offsets)
                     : new OffsetDeleteResponse { ErrorCode = No, Topics = [] };
                 break;
             default:
@@ -110,12 +110,12 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
             || !MayTopic(caller, StreamsOperation.Read, version >= FirstVersionWithIds ? metadata().Find(t.TopicId)?.Name : t.Name))];
         if (refused.Length == 0)
         {
-            return await groups.CommitAsync(request, version).ConfigureAwait(false);
+            return await groups.CommitAsync(request, version);
         }
 
         request.Topics = [.. request.Topics.Except(refused)];
         OffsetCommitResponse response = request.Topics.Length > 0
-            ? await groups.CommitAsync(request, version).ConfigureAwait(false) : new OffsetCommitResponse { Topics = [] };
+            ? await groups.CommitAsync(request, version) : new OffsetCommitResponse { Topics = [] };
         response.Topics = [.. response.Topics, .. refused.Select(t => new CommittedTopic
         {
             Name = t.Name,

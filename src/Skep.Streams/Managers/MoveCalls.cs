@@ -30,9 +30,9 @@ internal sealed class MoveCalls(
                 new AlterPartitionReassignmentsResponse { ErrorCode = No, Responses = [] },
             ApiKeys.ListPartitionReassignments when !May(StreamsOperation.Describe) =>
                 new ListPartitionReassignmentsResponse { ErrorCode = No, Topics = [] },
-            ApiKeys.ElectLeaders => await ElectAsync(Call.Read<ElectLeadersRequest>(call)).ConfigureAwait(false),
+            ApiKeys.ElectLeaders => await ElectAsync(Call.Read<ElectLeadersRequest>(call)),
             ApiKeys.AlterPartitionReassignments =>
-                await MoveAsync(Call.Read<AlterPartitionReassignmentsRequest>(call)).ConfigureAwait(false),
+                await MoveAsync(Call.Read<AlterPartitionReassignmentsRequest>(call)),
             ApiKeys.ListPartitionReassignments => List(Call.Read<ListPartitionReassignmentsRequest>(call)),
             _ => null,
         };
@@ -54,9 +54,9 @@ internal sealed class MoveCalls(
                 Outcome outcome = await AskAsync(topic.Topic, p, key => new StreamsCommand
                 {
                     Elect = new ElectLeader { Partition = key, IsUnclean = request.ElectionType == Unclean },
-                }).ConfigureAwait(false);
+                });
                 return new ElectedPartition { PartitionId = p, ErrorCode = outcome.Error, ErrorMessage = outcome.Message };
-            })).ConfigureAwait(false);
+            }));
 
             // Whoever asks for all wants to hear only of those where there was something to do.
             results.Add(new ElectedTopic
@@ -79,9 +79,9 @@ internal sealed class MoveCalls(
                 Name = topic.Name,
                 Partitions = await Task.WhenAll(topic.Partitions.Select(async p =>
                 {
-                    Outcome outcome = await MoveAsync(topic.Name, p, request.AllowReplicationFactorChange).ConfigureAwait(false);
+                    Outcome outcome = await MoveAsync(topic.Name, p, request.AllowReplicationFactorChange);
                     return new ReassignedPartition { Index = p.Index, ErrorCode = outcome.Error, ErrorMessage = outcome.Message };
-                })).ConfigureAwait(false),
+                })),
             });
         }
 
@@ -110,12 +110,12 @@ internal sealed class MoveCalls(
         return await AskAsync(topic, asked.Index, key => new StreamsCommand
         {
             Move = new MovePartition { Partition = key, Target = { asked.Replicas ?? [] } },
-        }).ConfigureAwait(false);
+        });
     }
 
     private async Task<Outcome> AskAsync(string topic, int index, Func<PartitionKey, StreamsCommand> command) =>
         metadata().Find(topic) is { } known
-            ? await propose(command(new PartitionKey { Topic = Wire.Bytes(known.Id), Index = index }), default).ConfigureAwait(false)
+            ? await propose(command(new PartitionKey { Topic = Wire.Bytes(known.Id), Index = index }), default)
             : new Outcome(KafkaError.UnknownTopicOrPartition, $"there is no topic '{topic}'");
 
     private ListPartitionReassignmentsResponse List(ListPartitionReassignmentsRequest request)

@@ -8,9 +8,13 @@ namespace Skep.Streams.Managers;
 
 /// <summary>Has the managers' leader do what <see cref="BrokerStandings"/> and <see cref="Balancer"/> say.</summary>
 /// <param name="standings">What is wanted of each broker.</param>
+/// <param name="reports">What the brokers have reported.</param>
+/// <param name="levelOfManagers">Tells the lowest feature level of any manager.</param>
 /// <param name="propose">Proposes a command.</param>
 /// <param name="logger">Where messages go.</param>
-internal sealed partial class PartitionMover(BrokerStandings standings, Func<StreamsCommand, Task<Outcome>> propose, ILogger logger)
+internal sealed partial class PartitionMover(
+    BrokerStandings standings, BrokerReports reports, Func<int?> levelOfManagers, Func<StreamsCommand, Task<Outcome>> propose,
+    ILogger logger)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongPeriod = TimeSpan.FromSeconds(5);
@@ -81,6 +85,12 @@ internal sealed partial class PartitionMover(BrokerStandings standings, Func<Str
             bool isNew = !ReferenceEquals(metadata, _seen);
             (_seen, _lastLook) = (metadata, now);
             commands = standings.Look(metadata, now);
+            commands.AddRange(reports.DueElections(metadata));
+            if (StreamsLevel.Wanted(metadata, levelOfManagers()) is var level && level != metadata.Level)
+            {
+                commands.Add(new StreamsCommand { SetLevel = level });
+            }
+
             if (commands.Count == 0 && (isNew || !_isBalanced || now - _lastBalance >= LongPeriod))
             {
                 _lastBalance = now;
@@ -135,7 +145,7 @@ internal sealed partial class PartitionMover(BrokerStandings standings, Func<Str
         try
         {
             Tell(commands);
-            await Task.WhenAll(commands.Select(propose)).ConfigureAwait(false);
+            await Task.WhenAll(commands.Select(propose));
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)
         {

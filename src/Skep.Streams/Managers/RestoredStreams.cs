@@ -30,6 +30,8 @@ public static class RestoredStreams
                     record.Partition.LeaderEpoch += Ahead;
                     record.Partition.Version += Ahead;
                     record.Partition.Left.Clear(); // what a broker has may be younger than this
+                    record.Partition.Eligible.Clear(); // records may have been committed without them since
+                    record.Partition.Suspect.Clear();
                     break;
                 case StreamsRecord.RecordOneofCase.NextProducerId:
                     record.NextProducerId += Ahead;

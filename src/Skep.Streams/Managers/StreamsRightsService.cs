@@ -24,7 +24,7 @@ public sealed class StreamsRightsService(StreamsService streams) : StreamsRights
     public override async Task<ChangeStreamsRightsResponse> Change(ChangeStreamsRightsRequest request, ServerCallContext context)
     {
         ArgumentNullException.ThrowIfNull(request);
-        Outcome outcome = await AccessCommands.RunAsync(streams, new StreamsCommand { Rights = request }).ConfigureAwait(false);
+        Outcome outcome = await AccessCommands.RunAsync(streams, new StreamsCommand { Rights = request });
         return new ChangeStreamsRightsResponse { Removed = (int)outcome.Number };
     }
 }

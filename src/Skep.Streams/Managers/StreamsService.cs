@@ -67,7 +67,8 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         _topics = new TopicCalls(() => _machine.Current, ProposeAndSpreadAsync, Groups, guard);
         _groupCalls = new GroupCalls(Groups, () => _machine.Current, guard);
         _access = new AccessCalls(() => _machine.Current.Access, ProposeAndSpreadAsync, guard);
-        Mover = new PartitionMover(new BrokerStandings(standingOf, replaceAfter), c => ProposeAsync(c, default), _logger);
+        Mover = new PartitionMover(
+            new BrokerStandings(standingOf, replaceAfter), Reports, () => LevelOfManagers(), c => ProposeAsync(c, default), _logger);
         _moves = new MoveCalls(() => _machine.Current, ProposeAndSpreadAsync, Mover.RoomOf, guard);
         _ticker = time.CreateTimer(static me => ((StreamsService)me!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -77,6 +78,12 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
     /// <summary>What the group of consumer groups is to be opened with.</summary>
     public IStateMachine CoordinatorMachine => _groupTable;
+
+    /// <summary>Tells the lowest feature level that any manager supports; null while that is not known.</summary>
+    public Func<int?> LevelOfManagers { get; init; } = static () => null;
+
+    /// <summary>The latest report of each broker. Only the managers' leader has them.</summary>
+    internal BrokerReports Reports { get; } = new();
 
     internal Func<string> ClusterId { get; }
 
@@ -125,7 +132,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
         try
         {
-            await session.RunAsync(_nodeOf(context), requestStream, responseStream).ConfigureAwait(false);
+            await session.RunAsync(_nodeOf(context), requestStream, responseStream);
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or NotLeaderException or ProposalLostException
             or LogFullException or ObjectDisposedException)
@@ -144,7 +151,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _ticker.DisposeAsync().ConfigureAwait(false);
+        await _ticker.DisposeAsync();
         EndSessions();
     }
 
@@ -172,7 +179,11 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         }
     }
 
-    internal void Measure(int broker, BrokerDisk disk) => Mover.Measure(broker, disk);
+    internal void Measure(int broker, long epoch, BrokerDisk disk)
+    {
+        Reports.Put(broker, epoch, disk);
+        Mover.Measure(broker, disk);
+    }
 
     internal Action Follow(Action<StreamsRecords> follower, Action<StreamsMetadata> begin) => _machine.Follow(follower, begin);
 
@@ -181,7 +192,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     // A client that creates a topic uses it at once, by whichever broker: all know of it when the answer comes.
     internal async Task<Outcome> ProposeAndSpreadAsync(StreamsCommand command, CancellationToken ct)
     {
-        Outcome outcome = await ProposeAsync(command, ct).ConfigureAwait(false);
+        Outcome outcome = await ProposeAsync(command, ct);
         BrokerSession[] sessions;
         lock (_gate)
         {
@@ -189,7 +200,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         }
 
         await Task.WhenAll(sessions.Select(static s => s.WaitAsync())).WaitAsync(SpreadPatience, _time, ct)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            .Quietly();
         return outcome;
     }
 
@@ -197,10 +208,10 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     {
         try
         {
-            return await _topics.AnswerAsync(call).ConfigureAwait(false)
-                ?? await _groupCalls.AnswerAsync(call).ConfigureAwait(false)
-                ?? await _moves.AnswerAsync(call).ConfigureAwait(false)
-                ?? await _access.AnswerAsync(call).ConfigureAwait(false) ?? default;
+            return await _topics.AnswerAsync(call)
+                ?? await _groupCalls.AnswerAsync(call)
+                ?? await _moves.AnswerAsync(call)
+                ?? await _access.AnswerAsync(call) ?? default;
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)
         {
@@ -230,6 +241,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
                 (_term, _ledSince) = (status.Term, Now);
                 _watch.Clear();
                 Mover.Clear();
+                Reports.Clear();
             }
 
             missing = _isMissing ? [] : [.. _watch.Missing(_machine.Current, SeemsGone, Now)];
@@ -260,8 +272,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
             foreach ((int broker, long epoch) in missing)
             {
                 LogGivenUp(_logger, broker, _machine.Current.Brokers[broker].NodeId);
-                await ProposeAsync(new StreamsCommand { Miss = new BrokerEpoch { Broker = broker, Epoch = epoch } }, default)
-                    .ConfigureAwait(false);
+                await ProposeAsync(new StreamsCommand { Miss = new BrokerEpoch { Broker = broker, Epoch = epoch } }, default);
             }
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)

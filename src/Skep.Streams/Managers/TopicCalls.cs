@@ -34,13 +34,13 @@ internal sealed class TopicCalls(
                 : $"the client has not logged in, and has no right to {operation} for the topic {topic}");
         IKafkaStructure? answer = call.ApiKey switch
         {
-            ApiKeys.CreateTopics => await CreateAsync(Call.Read<CreateTopicsRequest>(call), Refusal).ConfigureAwait(false),
-            ApiKeys.DeleteTopics => await DeleteAsync(Call.Read<DeleteTopicsRequest>(call), version, Refusal).ConfigureAwait(false),
-            ApiKeys.InitProducerId => await TakeProducerIdsAsync().ConfigureAwait(false),
-            ApiKeys.AlterConfigs => await AlterAsync(Call.Read<AlterConfigsRequest>(call), Refusal).ConfigureAwait(false),
-            ApiKeys.CreatePartitions => await GrowAsync(Call.Read<CreatePartitionsRequest>(call), Refusal).ConfigureAwait(false),
+            ApiKeys.CreateTopics => await CreateAsync(Call.Read<CreateTopicsRequest>(call), Refusal),
+            ApiKeys.DeleteTopics => await DeleteAsync(Call.Read<DeleteTopicsRequest>(call), version, Refusal),
+            ApiKeys.InitProducerId => await TakeProducerIdsAsync(),
+            ApiKeys.AlterConfigs => await AlterAsync(Call.Read<AlterConfigsRequest>(call), Refusal),
+            ApiKeys.CreatePartitions => await GrowAsync(Call.Read<CreatePartitionsRequest>(call), Refusal),
             ApiKeys.IncrementalAlterConfigs =>
-                await AlterAsync(Call.Read<IncrementalAlterConfigsRequest>(call), Refusal).ConfigureAwait(false),
+                await AlterAsync(Call.Read<IncrementalAlterConfigsRequest>(call), Refusal),
             _ => null,
         };
         return answer is null ? default(ReadOnlyMemory<byte>?) : Call.Write(answer, version);
@@ -49,7 +49,7 @@ internal sealed class TopicCalls(
     // A broker takes a block of ids for its clients.
     private async Task<InitProducerIdResponse> TakeProducerIdsAsync()
     {
-        Outcome outcome = await propose(new StreamsCommand { TakeProducerIds = ProducerIdsAtOnce }, default).ConfigureAwait(false);
+        Outcome outcome = await propose(new StreamsCommand { TakeProducerIds = ProducerIdsAtOnce }, default);
         return new InitProducerIdResponse { ErrorCode = outcome.Error, ProducerId = outcome.Number, ProducerEpoch = 0 };
     }
 
@@ -63,7 +63,7 @@ internal sealed class TopicCalls(
                 ? new CreatedTopic { Name = named.Key, ErrorCode = KafkaError.InvalidRequest, ErrorMessage = "the request names it twice" }
                 : refusal(StreamsOperation.Create, named.Key) is { } no
                 ? new CreatedTopic { Name = named.Key, ErrorCode = no.Error, ErrorMessage = no.Message }
-                : await CreateAsync(named.First(), request.ValidateOnly).ConfigureAwait(false));
+                : await CreateAsync(named.First(), request.ValidateOnly));
         }
 
         return new CreateTopicsResponse { Topics = [.. created] };
@@ -81,12 +81,12 @@ internal sealed class TopicCalls(
             command.Partitions.AddRange(partitions.Select(static p => new Replicas { Brokers = { p } }));
             command.Topic.Settings.Add(Given(topic.Configs.Select(static c => (c.Name, c.Value))));
 
-            refusal = await propose(new StreamsCommand { Create = command }, default).ConfigureAwait(false);
+            refusal = await propose(new StreamsCommand { Create = command }, default);
             if (refusal is { Error: KafkaError.InvalidReplicaAssignment } && topic.Assignments.Length == 0
                 && !ReferenceEquals(now, metadata()))
             {
                 // The chosen brokers have died meanwhile: others are chosen.
-                return await CreateAsync(topic, validateOnly).ConfigureAwait(false);
+                return await CreateAsync(topic, validateOnly);
             }
         }
 
@@ -179,10 +179,10 @@ internal sealed class TopicCalls(
 
             Outcome? no = refusal(StreamsOperation.Delete, topic.Name);
             Outcome outcome = no ?? await propose(
-                new StreamsCommand { Delete = new V1.DeleteTopic { Topic = Wire.Bytes(topic.Id) } }, default).ConfigureAwait(false);
+                new StreamsCommand { Delete = new V1.DeleteTopic { Topic = Wire.Bytes(topic.Id) } }, default);
             if (no is null)
             {
-                await groups.ForgetAsync(topic.Id).ConfigureAwait(false);
+                await groups.ForgetAsync(topic.Id);
             }
 
             deleted.Add(new DeletedTopic
@@ -204,7 +204,7 @@ internal sealed class TopicCalls(
         foreach (GrowTopic asked in request.Topics)
         {
             Outcome outcome = refusal(StreamsOperation.Alter, asked.Name)
-                ?? await GrowAsync(asked, request.ValidateOnly).ConfigureAwait(false);
+                ?? await GrowAsync(asked, request.ValidateOnly);
             grown.Add(new GrownTopic { Name = asked.Name, ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
         }
 
@@ -240,7 +240,7 @@ internal sealed class TopicCalls(
 
         var command = new AddPartitions { Topic = Wire.Bytes(topic.Id), First = topic.Partitions.Length };
         command.Partitions.AddRange(partitions.Select(static p => new Replicas { Brokers = { p } }));
-        return validateOnly ? default : await propose(new StreamsCommand { Add = command }, default).ConfigureAwait(false);
+        return validateOnly ? default : await propose(new StreamsCommand { Add = command }, default);
     }
 
     // All settings that the request does not name go back to their defaults.
@@ -254,7 +254,7 @@ internal sealed class TopicCalls(
                 resource.ResourceType,
                 resource.ResourceName,
                 _ => (set, metadata().Find(resource.ResourceName)?.Settings.Given.Keys.Except(set.Keys).ToList() ?? []),
-                request.ValidateOnly).ConfigureAwait(false);
+                request.ValidateOnly);
             altered.Add(new AlteredResource
             {
                 ErrorCode = outcome.Error,
@@ -276,8 +276,7 @@ internal sealed class TopicCalls(
             // Kafka's tool for reassignments ends by deleting limits that it may have set on brokers.
             bool isNothing = resource.ResourceType == BrokerResource && resource.Configs.All(static c => c.Operation == DeleteSetting);
             Outcome outcome = isNothing ? default : refusal(StreamsOperation.AlterConfigs, resource.ResourceName) ?? await ChangeAsync(
-                resource.ResourceType, resource.ResourceName, topic => Combine(topic, resource.Configs), request.ValidateOnly)
-                    .ConfigureAwait(false);
+                resource.ResourceType, resource.ResourceName, topic => Combine(topic, resource.Configs), request.ValidateOnly);
             altered.Add(new IncrementallyAltered
             {
                 ErrorCode = outcome.Error,
@@ -346,6 +345,6 @@ internal sealed class TopicCalls(
             command.Set.Add(key, value);
         }
 
-        return validateOnly ? default : await propose(new StreamsCommand { Settings = command }, default).ConfigureAwait(false);
+        return validateOnly ? default : await propose(new StreamsCommand { Settings = command }, default);
     }
 }

@@ -20,9 +20,9 @@ public sealed class UsersService(StreamsService streams) : Users.UsersBase
         // Every broker gets the proofs, and Kafka's clients bound their rounds: users of the console alone are safer without.
         bool forStreams = request.HasForStreams ? request.ForStreams
             : !streams.Metadata.Access.Users.TryGetValue(request.Name, out Access.User? known) || known.Proofs.Length > 0;
-        PasswordProof[] proofs = forStreams ? await Task.Run(() => Scram.Prove(request.Password)).ConfigureAwait(false) : [];
+        PasswordProof[] proofs = forStreams ? await Task.Run(() => Scram.Prove(request.Password)) : [];
         var put = new PutUser { User = new V1.User { Name = request.Name, Proofs = { proofs } }, IsNew = request.IsNew };
-        await AccessCommands.RunAsync(streams, new StreamsCommand { PutUser = put }).ConfigureAwait(false);
+        await AccessCommands.RunAsync(streams, new StreamsCommand { PutUser = put });
         return new PutUserResponse();
     }
 
@@ -30,7 +30,7 @@ public sealed class UsersService(StreamsService streams) : Users.UsersBase
     public override async Task<RemoveUserResponse> Remove(RemoveUserRequest request, ServerCallContext context)
     {
         ArgumentNullException.ThrowIfNull(request);
-        await AccessCommands.RunAsync(streams, new StreamsCommand { RemoveUser = request.Name }).ConfigureAwait(false);
+        await AccessCommands.RunAsync(streams, new StreamsCommand { RemoveUser = request.Name });
         return new RemoveUserResponse();
     }
 

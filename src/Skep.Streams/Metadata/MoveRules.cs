@@ -31,7 +31,7 @@ internal static class MoveRules
                 return new Outcome(KafkaError.NoReassignmentInProgress, "the partition does not move");
             }
 
-            Add(topic, index, PartitionMoves.Cancel(state, command.Reason, now.IsAlive), changes);
+            changes.Records.Add(StreamsRules.RecordOf(now, topic, index, PartitionMoves.Cancel(state, command.Reason, now.IsAlive)));
             return default;
         }
 
@@ -42,7 +42,8 @@ internal static class MoveRules
 
         if (!(state.IsMoving ? state.Target : state.Replicas).SequenceEqual(command.Target))
         {
-            Add(topic, index, PartitionMoves.Begin(state, [.. command.Target], command.Reason, now.IsAlive), changes);
+            changes.Records.Add(
+                StreamsRules.RecordOf(now, topic, index, PartitionMoves.Begin(state, [.. command.Target], command.Reason, now.IsAlive)));
         }
 
         return default;
@@ -77,6 +78,18 @@ internal static class MoveRules
                 command.IsUnclean ? $"broker {state.Leader} leads it, and has all acknowledged records" : "the preferred leader leads it");
         }
 
+        if (command is { IsUnclean: true, Longest: { } longest } && now.Level >= StreamsLevel.Second)
+        {
+            if (command.LeaderEpoch != state.LeaderEpoch || !state.Replicas.Contains(longest.Broker) || !now.IsAlive(longest.Broker)
+                || now.Brokers[longest.Broker].Record.Epoch != longest.Epoch)
+            {
+                return new Outcome(KafkaError.EligibleLeadersNotAvailable, "its replicas changed during the election; try again");
+            }
+
+            changes.Records.Add(Unclean(topic, index, PartitionMoves.Lead(state with { InSync = [longest.Broker] }, longest.Broker)));
+            return default;
+        }
+
         PartitionState elected = command.IsUnclean ? PartitionMoves.ElectUnclean(state, now.IsAlive)
             : PartitionMoves.ElectPreferred(state, now.IsAlive);
         if (ReferenceEquals(elected, state))
@@ -89,7 +102,7 @@ internal static class MoveRules
                     $"broker {state.Replicas[0]} is to lead it, and does not answer or is not in sync");
         }
 
-        Add(topic, index, elected, changes);
+        changes.Records.Add(command.IsUnclean ? Unclean(topic, index, elected) : StreamsRules.RecordOf(now, topic, index, elected));
         return default;
     }
 
@@ -126,6 +139,7 @@ internal static class MoveRules
             ? (topic, key.Index)
             : null;
 
-    private static void Add(Topic topic, int index, PartitionState state, StreamsRecords changes) =>
-        changes.Records.Add(StreamsRules.With(topic, index, state).ToRecord(index));
+    // The new leader's log is the truth from now on, so no other replica is eligible.
+    private static StreamsRecord Unclean(Topic topic, int index, PartitionState state) =>
+        topic.ToRecord(index, EligibleReplicas.Clear(state));
 }

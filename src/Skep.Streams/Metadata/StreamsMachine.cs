@@ -26,8 +26,8 @@ internal sealed class StreamsMachine : IStateMachine
         _awaited[token] = outcome;
         try
         {
-            await group.ProposeAsync(command.ToByteArray(), ct).ConfigureAwait(false);
-            return await outcome.Task.ConfigureAwait(false);
+            await group.ProposeAsync(command.ToByteArray(), ct);
+            return await outcome.Task;
         }
         finally
         {

@@ -41,6 +41,9 @@ internal sealed record StreamsMetadata
     /// <summary>No broker gets a number up to this one again.</summary>
     public int HighestRemoved { get; private init; }
 
+    /// <summary>The feature level that all managers and brokers support; see <see cref="StreamsLevel"/>.</summary>
+    public int Level { get; private init; } = StreamsLevel.First;
+
     /// <summary>The topic of a name; null if there is none.</summary>
     public Topic? Find(string? name) => name is not null && Names.TryGetValue(name, out Guid id) ? Topics[id] : null;
 
@@ -62,6 +65,7 @@ internal sealed record StreamsMetadata
         long nextProducerId = from.NextProducerId;
         AccessState access = from.Access;
         int highestRemoved = from.HighestRemoved;
+        int level = from.Level;
         var partitions = new Dictionary<Guid, ImmutableArray<PartitionState>.Builder>();
         foreach (StreamsRecord record in changes.Records)
         {
@@ -95,6 +99,9 @@ internal sealed record StreamsMetadata
                     brokers.Remove(record.RemovedBroker);
                     highestRemoved = Math.Max(highestRemoved, record.RemovedBroker);
                     break;
+                case StreamsRecord.RecordOneofCase.Level:
+                    level = record.Level;
+                    break;
                 default:
                     // One of users and rights, or a later version's.
                     access = AccessRecords.Apply(access, record);
@@ -126,6 +133,7 @@ internal sealed record StreamsMetadata
             Access = access,
             NextProducerId = nextProducerId,
             HighestRemoved = highestRemoved,
+            Level = level,
         };
     }
 
@@ -133,6 +141,7 @@ internal sealed record StreamsMetadata
     public IEnumerable<StreamsRecord> ToRecords()
     {
         yield return new StreamsRecord { NextProducerId = NextProducerId };
+        yield return new StreamsRecord { Level = Level };
         foreach (StreamsRecord record in AccessRecords.Of(Access))
         {
             yield return record;
@@ -182,6 +191,8 @@ internal sealed record StreamsMetadata
             Before = [.. info.Before],
             Reason = info.Reason,
             Left = [.. info.Left],
+            Eligible = [.. info.Eligible],
+            Suspect = [.. info.Suspect],
         };
         if (info.Index == partitions.Count)
         {

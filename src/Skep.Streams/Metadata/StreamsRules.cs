@@ -41,6 +41,7 @@ internal static class StreamsRules
             StreamsCommand.CommandOneofCase.Elect => MoveRules.Elect(now, command.Elect, changes),
             StreamsCommand.CommandOneofCase.Standing => MoveRules.Change(now, command.Standing, changes),
             StreamsCommand.CommandOneofCase.RemoveBroker => MoveRules.Remove(now, command.RemoveBroker, changes),
+            StreamsCommand.CommandOneofCase.SetLevel => SetLevel(now, command.SetLevel, changes),
             _ => new Outcome(KafkaError.UnsupportedVersion),
         };
         return (changes, outcome);
@@ -58,15 +59,37 @@ internal static class StreamsRules
             BrokerRecord.Start(known?.Record, folder, command.Start.FolderEpoch, index);
         int id = known?.Id ?? Math.Max(now.HighestRemoved, now.Brokers.IsEmpty ? 0 : now.Brokers.Keys.Last()) + 1;
         var given = command.Start.GivenAway.Select(static g => (Wire.Id(g.Topic), g.Index)).ToHashSet();
+        var suspects = command.Start.Suspect.Select(static g => (Wire.Id(g.Topic), g.Index)).ToHashSet();
         BrokerStart start = command.Start.Clone();
         start.GivenAway.Clear();
+        start.Suspect.Clear();
+        start.AllSuspect = false;
         changes.Records.Add(new Broker(id, command.NodeId, start, record) { Standing = known?.Standing ?? default }.ToRecord());
+
         bool IsAlive(int broker) => broker != id && now.IsAlive(broker);
-        bool HasData(Topic topic, int index) => hasItsData && !given.Contains((topic.Id, index));
-        ChangeAll(now, changes, (topic, index, state) => !HasData(topic, index) ? PartitionDecisions.LoseData(state, id, IsAlive)
-            : topic.Settings.Log.IsLazy ? PartitionDecisions.Leave(state, id, IsAlive)
-            : PartitionDecisions.Elect(state, IsAlive));
+        ChangeAll(now, changes, (topic, index, state) =>
+        {
+            bool isLost = !hasItsData || given.Contains((topic.Id, index));
+            bool isLazy = topic.Settings.Log.IsLazy;
+            bool isSuspect = hasItsData && now.Level >= StreamsLevel.Second
+                && (suspects.Contains((topic.Id, index)) || (!isLost && command.Start.AllSuspect));
+            PartitionState next = isLost || isSuspect ? PartitionDecisions.LoseData(state, id, IsAlive)
+                : isLazy ? PartitionDecisions.Leave(state, id, IsAlive)
+                : PartitionDecisions.Elect(state, IsAlive);
+            return WithEligible(now, topic, state, next, IsAlive, isLost || isSuspect || isLazy ? id : null, isSuspect || !isLost);
+        });
         return new Outcome(0, Number: id, Epoch: index);
+    }
+
+    private static Outcome SetLevel(StreamsMetadata now, int level, StreamsRecords changes)
+    {
+        changes.Records.Add(new StreamsRecord { Level = level });
+        if (level < StreamsLevel.Second)
+        {
+            ChangeAll(now, changes, static (_, _, state) => EligibleReplicas.Clear(state));
+        }
+
+        return default;
     }
 
     private static Outcome Serve(StreamsMetadata now, BrokerEpoch command, StreamsRecords changes)
@@ -77,7 +100,8 @@ internal static class StreamsRules
         }
 
         changes.Records.Add((broker with { Record = broker.Record.Serve() }).ToRecord());
-        ChangeAll(now, changes, (_, _, state) => PartitionDecisions.Elect(state, b => b == command.Broker || now.IsAlive(b)));
+        bool IsAlive(int broker) => broker == command.Broker || now.IsAlive(broker);
+        ChangeAll(now, changes, (topic, _, state) => WithEligible(now, topic, state, PartitionDecisions.Elect(state, IsAlive), IsAlive));
         return default;
     }
 
@@ -90,8 +114,8 @@ internal static class StreamsRules
 
         changes.Records.Add((broker with { Record = broker.Record with { IsAlive = false } }).ToRecord());
         bool IsAlive(int other) => other != command.Broker && now.IsAlive(other);
-        ChangeAll(
-            now, changes, (_, _, state) => PartitionDecisions.Elect(PartitionDecisions.Leave(state, command.Broker, IsAlive), IsAlive));
+        ChangeAll(now, changes, (topic, _, state) => WithEligible(
+            now, topic, state, PartitionDecisions.Elect(PartitionDecisions.Leave(state, command.Broker, IsAlive), IsAlive), IsAlive));
         return default;
     }
 
@@ -105,10 +129,11 @@ internal static class StreamsRules
         var change = new SetChange(
             command.Leader, command.LeaderEpoch, command.Version, [.. command.InSync.Select(static m => (m.Broker, m.Epoch))]);
         (SetChangeResult result, PartitionState state) = PartitionDecisions.Change(
-            topic.Partitions[command.Index], change, b => now.IsAlive(b) ? now.Brokers[b].Record.Epoch : null);
+            topic.Partitions[command.Index], change, b => now.IsAlive(b) ? now.Brokers[b].Record.Epoch : null,
+            mayResign: now.Level >= StreamsLevel.Second);
         if (result == SetChangeResult.Done)
         {
-            changes.Records.Add(With(topic, command.Index, state).ToRecord(command.Index));
+            changes.Records.Add(RecordOf(now, topic, command.Index, state));
         }
 
         return default;
@@ -167,7 +192,19 @@ internal static class StreamsRules
         }
 
         ImmutableSortedDictionary<string, string> given = topic.Settings.Given.RemoveRange(command.Reset).SetItems(command.Set);
-        changes.Records.Add((topic with { Settings = new TopicSettings(given) }).ToRecord());
+        Topic changed = topic with { Settings = new TopicSettings(given) };
+        changes.Records.Add(changed.ToRecord());
+        for (int i = 0; i < topic.Partitions.Length; i++)
+        {
+            // A leader that commits with fewer replicas leaves the eligible ones behind. Without a leader, nothing is committed.
+            PartitionState state = topic.Partitions[i];
+            if (state.HasEnoughInSync(changed.MinInSync(i)) && EligibleReplicas.Clear(state) is var cleared
+                && !ReferenceEquals(cleared, state))
+            {
+                changes.Records.Add(topic.ToRecord(i, cleared));
+            }
+        }
+
         return default;
     }
 
@@ -209,12 +246,19 @@ internal static class StreamsRules
                 PartitionState state = change(topic, i, topic.Partitions[i]);
                 if (!ReferenceEquals(state, topic.Partitions[i]))
                 {
-                    changes.Records.Add(With(topic, i, state).ToRecord(i));
+                    changes.Records.Add(topic.ToRecord(i, state));
                 }
             }
         }
     }
 
-    internal static Topic With(Topic topic, int index, PartitionState state) =>
-        topic with { Partitions = topic.Partitions.SetItem(index, state) };
+    /// <summary>The record for a partition's next state.</summary>
+    internal static StreamsRecord RecordOf(StreamsMetadata now, Topic topic, int index, PartitionState next) =>
+        topic.ToRecord(index, WithEligible(now, topic, topic.Partitions[index], next, now.IsAlive));
+
+    private static PartitionState WithEligible(
+        StreamsMetadata now, Topic topic, PartitionState before, PartitionState after, Func<int, bool> isAlive, int? unsound = null,
+        bool isSuspect = false) => now.Level < StreamsLevel.Second
+        ? after
+        : EligibleReplicas.Update(before, after, topic.Settings.MinInSync(after.Copies), isAlive, unsound, isSuspect);
 }

@@ -23,27 +23,27 @@ internal sealed record Topic(Guid Id, string Name, TopicSettings Settings, Immut
         return new StreamsRecord { Topic = info };
     }
 
-    public StreamsRecord ToRecord(int index)
+    public StreamsRecord ToRecord(int index) => ToRecord(index, Partitions[index]);
+
+    public StreamsRecord ToRecord(int index, PartitionState state) => new()
     {
-        PartitionState state = Partitions[index];
-        return new StreamsRecord
+        Partition = new PartitionInfo
         {
-            Partition = new PartitionInfo
-            {
-                Topic = Wire.Bytes(Id),
-                Index = index,
-                Replicas = { state.Replicas },
-                InSync = { state.InSync },
-                Leader = state.Leader,
-                LeaderEpoch = state.LeaderEpoch,
-                Version = state.Version,
-                Target = { state.Target },
-                Before = { state.Before },
-                Reason = state.Reason,
-                Left = { state.Left },
-            },
-        };
-    }
+            Topic = Wire.Bytes(Id),
+            Index = index,
+            Replicas = { state.Replicas },
+            InSync = { state.InSync },
+            Leader = state.Leader,
+            LeaderEpoch = state.LeaderEpoch,
+            Version = state.Version,
+            Target = { state.Target },
+            Before = { state.Before },
+            Reason = state.Reason,
+            Left = { state.Left },
+            Eligible = { state.Eligible },
+            Suspect = { state.Suspect },
+        },
+    };
 
     /// <summary>The in-sync replicas without which no record is committed.</summary>
     public int MinInSync(int index) => Settings.MinInSync(Partitions[index].Copies);

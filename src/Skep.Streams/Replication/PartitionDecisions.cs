@@ -16,7 +16,12 @@ public static class PartitionDecisions
     /// <param name="change">What the leader asks for.</param>
     /// <param name="epochOf">The broker epoch of a broker that is alive; null for others.</param>
     /// <returns>The result, and the state, which is the same unless the result is <see cref="SetChangeResult.Done"/>.</returns>
-    public static (SetChangeResult Result, PartitionState State) Change(PartitionState state, SetChange change, Func<int, long?> epochOf)
+    public static (SetChangeResult Result, PartitionState State) Change(PartitionState state, SetChange change, Func<int, long?> epochOf) =>
+        Change(state, change, epochOf, mayResign: false);
+
+    /// <summary>The same, where a leader may resign by leaving itself out of the in-sync replicas.</summary>
+    internal static (SetChangeResult Result, PartitionState State) Change(
+        PartitionState state, SetChange change, Func<int, long?> epochOf, bool mayResign)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(change);
@@ -24,7 +29,7 @@ public static class PartitionDecisions
         SetChangeResult result =
             change.Leader != state.Leader || change.LeaderEpoch != state.LeaderEpoch ? SetChangeResult.NotLeader
             : change.Version != state.Version ? SetChangeResult.OldVersion
-            : !change.InSync.Any(m => m.Broker == state.Leader) || change.InSync.Any(m => !state.Replicas.Contains(m.Broker))
+            : !change.InSync.Any(m => mayResign || m.Broker == state.Leader) || change.InSync.Any(m => !state.Replicas.Contains(m.Broker))
                 ? SetChangeResult.Invalid
             : change.InSync.Any(m => epochOf(m.Broker) != m.BrokerEpoch) ? SetChangeResult.MemberNotReady
             : SetChangeResult.Done;

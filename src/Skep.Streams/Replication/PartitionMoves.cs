@@ -95,6 +95,6 @@ public static class PartitionMoves
         state.Replicas.Length == state.Before.Length && state.Target.Length == state.Before.Length
         && state.Target.All(state.Before.Contains);
 
-    private static PartitionState Lead(PartitionState state, int leader) =>
+    internal static PartitionState Lead(PartitionState state, int leader) =>
         state with { Leader = leader, LeaderEpoch = state.LeaderEpoch + 1, Version = state.Version + 1 };
 }

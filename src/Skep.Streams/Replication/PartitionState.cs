@@ -29,6 +29,15 @@ public sealed record PartitionState(
     /// </summary>
     public ImmutableArray<int> Left { get; init; } = [];
 
+    /// <summary>
+    /// The eligible leader replicas (KIP-966). They left the in-sync replicas when too few were left to commit anything, so they have every
+    /// committed record.
+    /// </summary>
+    public ImmutableArray<int> Eligible { get; init; } = [];
+
+    /// <summary>Replicas that would be eligible, had they not restarted with a log that may have lost its last records.</summary>
+    public ImmutableArray<int> Suspect { get; init; } = [];
+
     /// <summary>Whether a move is under way.</summary>
     public bool IsMoving => !Target.IsEmpty;
 

@@ -1,0 +1,31 @@
+using Skep.Api;
+using Skep.Store.Durability;
+using Skep.Store.Members;
+using Skep.Streams.Metadata;
+using SwarmNode = Docker.Swarmkit.V1.Node;
+
+namespace Skep.Node.Services.Streams;
+
+/// <summary>Reads the managers' feature levels of streams from their nodes' labels.</summary>
+internal sealed class ManagerLevels(DurableStore store)
+{
+    private string[] _nodes = [];
+
+    /// <summary>The lowest level of any manager; null while one has not described itself.</summary>
+    public int? Lowest()
+    {
+        MembersView members = store.Members.View;
+        if (_nodes.Length != members.Members.Count || !_nodes.All(n => members.OfNode(n) is not null))
+        {
+            _nodes = [.. store.Store.Read(static v => v.List<SwarmNode>().Select(static n => n.Id).ToArray())
+                .Where(n => members.OfNode(n) is not null)];
+        }
+
+        int?[] levels = store.Store.Read(v => Array.ConvertAll(_nodes, n => LevelOf(v.Get<SwarmNode>(n))));
+        return levels.Length < members.Members.Count || levels.Contains(null) ? null : levels.Min();
+    }
+
+    private static int? LevelOf(SwarmNode? node) => node?.Description is not { } description ? null
+        : int.TryParse(description.Engine?.Labels.GetValueOrDefault(StreamsLabel.Level), out int level) ? level
+        : StreamsLevel.First;
+}

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using Skep.Streams.Metadata;
+using Skep.Streams.Replication;
+using Skep.Streams.Storage;
+using Skep.V1;
+
+namespace Skep.Streams.Managers;
+
+/// <summary>What brokers have reported to the managers' leader: their faults, and where their logs without a leader end.</summary>
+internal sealed class BrokerReports
+{
+    private readonly ConcurrentDictionary<int, Report> _reports = [];
+
+    public void Put(int broker, long epoch, BrokerDisk disk) => _reports[broker] = new Report(
+        epoch, disk.Faults, disk.LogEnds.ToLookup(static e => new PartitionId(Wire.Id(e.Partition.Topic), e.Partition.Index)));
+
+    public void Clear() => _reports.Clear();
+
+    /// <summary>The faults in a broker's latest report; null if it has not reported to this leader yet.</summary>
+    public IReadOnlyList<BrokerFault>? FaultsOf(int broker) => _reports.GetValueOrDefault(broker)?.Faults;
+
+    /// <summary>The command that elects the live replica with the longest log: the highest last epoch, then the highest offset.</summary>
+    /// <returns>null while a live replica has not reported its log, or none is alive.</returns>
+    public StreamsCommand? ElectLongest(StreamsMetadata metadata, Topic topic, int index)
+    {
+        PartitionState state = topic.Partitions[index];
+        var logs = new List<(BrokerEpoch Broker, LogEnd End)>();
+        foreach (int broker in state.Replicas.Where(metadata.IsAlive))
+        {
+            if (_reports.GetValueOrDefault(broker) is not { } report || report.Epoch != metadata.Brokers[broker].Record.Epoch
+                || report.LogEnds[new PartitionId(topic.Id, index)].FirstOrDefault(e => e.LeaderEpoch == state.LeaderEpoch) is not { } end)
+            {
+                return null;
+            }
+
+            logs.Add((new BrokerEpoch { Broker = broker, Epoch = report.Epoch }, end));
+        }
+
+        return logs.Count == 0 ? null : new StreamsCommand
+        {
+            Elect = new ElectLeader
+            {
+                Partition = new PartitionKey { Topic = Wire.Bytes(topic.Id), Index = index },
+                IsUnclean = true,
+                Longest = logs.MaxBy(static l => (l.End.LastEpoch, l.End.EndOffset)).Broker,
+                LeaderEpoch = state.LeaderEpoch,
+            },
+        };
+    }
+
+    /// <summary>The elections for partitions that have only suspect replicas left.</summary>
+    public IEnumerable<StreamsCommand> DueElections(StreamsMetadata metadata) => metadata.Topics.Values.SelectMany(
+        topic => Enumerable.Range(0, topic.Partitions.Length)
+            .Where(i => topic.Partitions[i].InSync.IsEmpty && EligibleReplicas.NeedsLongestLog(topic.Partitions[i], metadata.IsAlive))
+            .Select(i => ElectLongest(metadata, topic, i))
+            .OfType<StreamsCommand>());
+
+    private sealed record Report(long Epoch, IReadOnlyList<BrokerFault> Faults, ILookup<PartitionId, LogEnd> LogEnds);
+}

@@ -6,7 +6,7 @@ public sealed class Filters
 {
     private const string Record = """
         {"status":503,"path":"/shop/cart","ms":12.5,"agent":"Mozilla Firefox","user":{"id":"Zo\u00eb"},"ok":false,
-         "long":1234567890123456789,"hash":"0e12"}
+         "long":1234567890123456789,"hash":"0e12","none":null,"tags":["new"]}
         """;
 
     [Theory]
@@ -30,6 +30,18 @@ public sealed class Filters
     [InlineData("long = 1234567890123456789", true)]
     [InlineData("long = 1234567890123456788", false)]
     [InlineData("hash = 0e34", false)]
+    [InlineData("tags[0] = new and $.user.id = Zoë", true)]
+    [InlineData("none = null and absent = NULL and user.absent = null", true)]
+    [InlineData("user.id = null", false)]
+    [InlineData("user.id != null and user != null and tags != null", true)]
+    [InlineData("none != null", false)]
+    [InlineData("absent != null", false)]
+    [InlineData("ok = False", true)]
+    [InlineData("status = 500, 503 and ms > 1", true)]
+    [InlineData("status = 500, 502", false)]
+    [InlineData("status != 500, 503", false)]
+    [InlineData("status != 500, 502", true)]
+    [InlineData("path starts with \"/admin\", \"/shop\" and ms > 1", true)]
     public void Take_the_records_for_which_all_conditions_hold(string filter, bool isTaken)
     {
         Assert.Equal(JsonSearch.Found, RecordFilter.Parse(filter).Check(Text.Bytes(Record), out bool taken));
@@ -60,6 +72,8 @@ public sealed class Filters
     [InlineData("status => 500")]
     [InlineData("path =~ shop")]
     [InlineData("user..id = 1")]
+    [InlineData("status > 500, 502")]
+    [InlineData("method = \"GET\", POST")]
     public void Are_refused_where_a_part_is_missing(string filter) =>
         Assert.Throws<FormatException>(() => RecordFilter.Parse(filter));
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Skep.Kafka;
 using Skep.Pipelines.Measures;
 using Skep.Pipelines.Records;
@@ -29,23 +30,38 @@ public sealed class RecordCounter(RecordFilter? filter, JsonPath? field, Measure
 
     private static RecordFate Of(JsonSearch search) => search == JsonSearch.Missing ? RecordFate.NoField : RecordFate.NotJson;
 
+    // So that 1.0 and 1 are one key, as they are equal in a filter.
+    private static ReadOnlySpan<byte> WithoutTrailingZeros(ReadOnlySpan<byte> number) =>
+        number.Contains((byte)'.') && !number.ContainsAny("eE"u8) ? number.TrimEnd((byte)'0').TrimEnd((byte)'.') : number;
+
     private RecordFate Take(ReadOnlySpan<byte> record)
     {
+        if (filter is null && field is null)
+        {
+            return Count(record);
+        }
+
+        ReadOnlySpan<byte> json = JsonRecord.ObjectOf(record);
         if (filter is not null)
         {
-            JsonSearch search = filter.Check(record, out bool isTaken);
+            JsonSearch search = filter.Check(json, out bool isTaken);
             if (!isTaken)
             {
                 return search == JsonSearch.Found ? RecordFate.Filtered : Of(search);
             }
         }
 
-        ReadOnlySpan<byte> key = record;
-        if (field is { } path && path.Find(record, out key) is var found && found != JsonSearch.Found)
+        if (field is not { } path)
         {
-            return Of(found);
+            return Count(record);
         }
 
+        JsonSearch found = path.Find(json, out ReadOnlySpan<byte> key, out JsonTokenType type);
+        return found == JsonSearch.Found ? Count(type == JsonTokenType.Number ? WithoutTrailingZeros(key) : key) : Of(found);
+    }
+
+    private RecordFate Count(ReadOnlySpan<byte> key)
+    {
         if (key.Length > measure.MostKeyBytes)
         {
             return RecordFate.KeyTooLong;

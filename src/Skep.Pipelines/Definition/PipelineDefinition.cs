@@ -49,6 +49,17 @@ public sealed record PipelineDefinition
     /// <summary>The memory that each task may use, in bytes.</summary>
     public required long MemoryBytes { get; init; }
 
+    /// <summary>
+    /// Why its field or filter is probably a mistake that counts nothing; null if neither is. Only a new pipeline is refused for it:
+    /// a stored one runs.
+    /// </summary>
+    public string? Problem => Field?.Problem is { } ofField ? $"field: {ofField}"
+        : Filter?.Problem is { } ofFilter ? $"filter: {ofFilter}"
+        : null;
+
+    /// <summary>Whether tasks of Skep 0.2.0 would misread its field or filter.</summary>
+    public bool IsNewSyntax => Field?.IsNewSyntax == true || Filter?.IsNewSyntax == true;
+
     /// <summary>What its tasks count.</summary>
     public CountingRules Rules => new(Filter, Field, Sketch.Create, Window, Grace);
 

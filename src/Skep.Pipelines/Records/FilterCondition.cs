@@ -1,11 +1,11 @@
 using System.Buffers;
-using System.Buffers.Text;
-using System.Text;
+using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Skep.Pipelines.Records;
 
 /// <summary>A condition on one field: <c>status &gt;= 500</c>.</summary>
-internal sealed class FilterCondition
+internal sealed partial class FilterCondition
 {
     private const string And = " and ";
 
@@ -18,21 +18,36 @@ internal sealed class FilterCondition
     private static readonly string[] Unknown = [" or ", "&&", "||"];
 
     private readonly string _comparison;
-    private readonly byte[] _value;
-    private readonly double? _number;
-    private readonly decimal? _exact;
 
-    private FilterCondition(JsonPath field, string comparison, string value)
+    // The field is compared with each: it must match one, or with != none.
+    private readonly FilterValue[] _values;
+
+    private FilterCondition(JsonPath field, string comparison, FilterValue[] values, string? unquoted)
     {
-        (Field, _comparison, _value) = (field, comparison, Encoding.UTF8.GetBytes(value));
-        (_number, _exact) = (Number(_value), Exact(_value));
-        if (comparison is ">=" or "<=" or ">" or "<" && _number is null)
+        (Field, _values) = (field, values);
+        _comparison = comparison switch { "==" => "=", "<>" => "!=", _ => comparison };
+        if (IsOrder && values is not [{ Number: not null }])
         {
-            throw new FormatException($"{field.Text} {comparison} {value}: expected a number after {comparison}");
+            throw new FormatException($"{field.Text} {comparison} {unquoted ?? "\"…\""}: expected a number after {comparison}");
         }
+
+        Problem = field.Problem ?? (values.Length == 1 && unquoted is not null ? ProblemOf(unquoted) : null);
     }
 
     public JsonPath Field { get; }
+
+    /// <summary>Why the condition is probably a mistake; null if it is none.</summary>
+    public string? Problem { get; }
+
+    /// <summary>Whether Skep 0.2.0 refuses it, or takes other records by it.</summary>
+    public bool IsNewSyntax => Field.IsNewSyntax || _values.Length > 1 || ComparesWithNull
+        || (IsEquality && _values[0] is { IsBoolean: true, Bytes: var word } && word.AsSpan().ContainsAnyInRange((byte)'A', (byte)'Z'));
+
+    private bool IsOrder => _comparison[0] is '<' or '>';
+
+    private bool IsEquality => _comparison is "=" or "!=";
+
+    private bool ComparesWithNull => IsEquality && _values[0].IsNull;
 
     /// <summary>Reads a condition, and the "and" behind it.</summary>
     /// <exception cref="FormatException">The text does not begin with one.</exception>
@@ -59,33 +74,83 @@ internal sealed class FilterCondition
         }
 
         text = rest[comparison.Length..].TrimStart();
-        string value = Value(ref text, whole);
-        return new FilterCondition(new JsonPath(field), comparison.TrimEnd(), value);
+        if (QuotedValues(ref text, whole) is { } quoted)
+        {
+            return new FilterCondition(new JsonPath(field), comparison.TrimEnd(), quoted, null);
+        }
+
+        string value = UnquotedValue(ref text, whole);
+        string[] items = NumberList().IsMatch(value) ? value.Split(',', StringSplitOptions.TrimEntries) : [value];
+        return new FilterCondition(
+            new JsonPath(field), comparison.TrimEnd(), [.. items.Select(static i => new FilterValue(i, isQuoted: false))], value);
     }
 
-    /// <summary>Whether a field's value fulfils it.</summary>
-    public bool Holds(ReadOnlySpan<byte> value) => _comparison switch
+    /// <summary>Checks a record.</summary>
+    /// <returns>Whether the record has what decides.</returns>
+    public JsonSearch Check(ReadOnlySpan<byte> record, out bool holds)
     {
-        "=" or "==" => IsEqual(value),
-        "!=" or "<>" => !IsEqual(value),
-        "starts with" => value.StartsWith(_value),
-        "ends with" => value.EndsWith(_value),
-        "contains" => value.IndexOf(_value) >= 0,
-        _ => Number(value) is { } number && _comparison switch
+        JsonSearch search = Field.Find(record, out ReadOnlySpan<byte> value, out JsonTokenType type);
+        if (search == JsonSearch.Missing && ComparesWithNull)
         {
-            ">=" => number >= _number,
-            "<=" => number <= _number,
-            ">" => number > _number,
-            _ => number < _number,
-        },
+            holds = (type is JsonTokenType.None or JsonTokenType.Null) == (_comparison == "=");
+            return JsonSearch.Found;
+        }
+
+        holds = search == JsonSearch.Found && Holds(value);
+        return search;
+    }
+
+    /// <summary>Whether the other condition fails for every value for which this one holds.</summary>
+    public bool Excludes(FilterCondition other) => Field.Text == other.Field.Text && _comparison switch
+    {
+        "=" => (other.IsEquality || other.IsOrder) && !_values.Any(v => v.IsBoolean || other.Holds(v.Bytes)),
+        ">" or ">=" when other._comparison is "<" or "<=" => _values[0].Number > other._values[0].Number
+            || (_values[0].Number == other._values[0].Number && (_comparison, other._comparison) is not (">=", "<=")),
+        _ => false,
     };
 
-    private static double? Number(ReadOnlySpan<byte> text) =>
-        Utf8Parser.TryParse(text, out double number, out int read) && read == text.Length && double.IsFinite(number) ? number : null;
+    // With a space after each comma, since 1,000 and 1,5 are single numbers to some.
+    [GeneratedRegex(@"^-?[0-9]+(\.[0-9]+)?(\s*,\s+-?[0-9]+(\.[0-9]+)?)+$")]
+    private static partial Regex NumberList();
 
-    // Long numbers stay apart, and so do names such as 0e12 and 0e34.
-    private static decimal? Exact(ReadOnlySpan<byte> text) =>
-        Utf8Parser.TryParse(text, out decimal number, out int read, 'F') && read == text.Length ? number : null;
+    [GeneratedRegex(@"^[^\s,]+(\s*,\s+[^\s,]+)+$|^[\[(]?[0-9]+(\s*[,|]\s*[0-9]+)+[\])]?$")]
+    private static partial Regex OtherList();
+
+    [GeneratedRegex(@"^[0-9]+\.\.[0-9]+$|^[0-9](xx|XX)$|^\*[^*]+$|^[^*]+\*$")]
+    private static partial Regex RangeOrWildcard();
+
+    private string? ProblemOf(string value)
+    {
+        string? advice = OtherList().IsMatch(value) ? "write a list as 500, 502 or as \"GET\", \"POST\""
+            : IsEquality && RangeOrWildcard().IsMatch(value) ? "there are no ranges or wildcards: use <, >, starts with or ends with"
+            : null;
+        return advice is null ? null : $"{value} would be compared as one text; {advice}. For this very text, write \"{value}\"";
+    }
+
+    private bool Holds(ReadOnlySpan<byte> value)
+    {
+        foreach (FilterValue wanted in _values)
+        {
+            if (Matches(value, wanted))
+            {
+                return _comparison != "!=";
+            }
+        }
+
+        return _comparison == "!=";
+    }
+
+    private bool Matches(ReadOnlySpan<byte> value, FilterValue wanted) => _comparison switch
+    {
+        "=" or "!=" => wanted.IsEqualTo(value),
+        "starts with" => value.StartsWith(wanted.Bytes),
+        "ends with" => value.EndsWith(wanted.Bytes),
+        "contains" => value.IndexOf(wanted.Bytes) >= 0,
+        ">=" => FilterValue.NumberOf(value) >= wanted.Number,
+        "<=" => FilterValue.NumberOf(value) <= wanted.Number,
+        ">" => FilterValue.NumberOf(value) > wanted.Number,
+        _ => FilterValue.NumberOf(value) < wanted.Number,
+    };
 
     // A name ends at a space or a comparison, unless it is in quotes.
     private static string FieldName(ref ReadOnlySpan<char> text)
@@ -101,18 +166,31 @@ internal sealed class FilterCondition
         return name;
     }
 
-    // A value goes on to the next "and", unless it is in quotes.
-    private static string Value(ref ReadOnlySpan<char> text, string whole)
+    // One value in quotes, or several with commas between them; null if the text begins with no quote.
+    private static FilterValue[]? QuotedValues(ref ReadOnlySpan<char> text, string whole)
     {
-        if (Quoted(ref text) is { } quoted)
+        var values = new List<FilterValue>();
+        while (Quoted(ref text) is { } quoted)
         {
+            values.Add(new FilterValue(quoted, isQuoted: true));
             ReadOnlySpan<char> behind = text.TrimStart();
-            text = behind.IsEmpty ? default
-                : behind.StartsWith(And.AsSpan(1), StringComparison.OrdinalIgnoreCase) ? behind[(And.Length - 1)..].TrimStart()
-                : throw new FormatException($"\"{whole}\": expected \"and\" or the end after the quotes, not \"{behind}\"");
-            return quoted;
+            if (behind is not [',', ..])
+            {
+                text = behind.IsEmpty ? default
+                    : behind.StartsWith(And.AsSpan(1), StringComparison.OrdinalIgnoreCase) ? behind[(And.Length - 1)..].TrimStart()
+                    : throw new FormatException($"\"{whole}\": expected \"and\" or the end after the quotes, not \"{behind}\"");
+                return [.. values];
+            }
+
+            text = behind[1..].TrimStart();
         }
 
+        return values.Count == 0 ? null : throw new FormatException($"\"{whole}\": expected a value in quotes after the comma");
+    }
+
+    // It goes on to the next "and".
+    private static string UnquotedValue(ref ReadOnlySpan<char> text, string whole)
+    {
         int end = text.IndexOf(And, StringComparison.OrdinalIgnoreCase);
         string value = (end < 0 ? text : text[..end]).Trim().ToString();
         text = end < 0 ? default : text[(end + And.Length)..].TrimStart();
@@ -152,7 +230,4 @@ internal sealed class FilterCondition
         text = text[(end + 2)..];
         return inside;
     }
-
-    private bool IsEqual(ReadOnlySpan<byte> value) =>
-        value.SequenceEqual(_value) || (_exact is { } number && Exact(value) is { } other && number == other);
 }

@@ -21,8 +21,8 @@ public enum JsonSearch
 
 /// <summary>
 /// The place of a field in a JSON object: its name, or a path of names with dots between them for nested objects. A name that itself
-/// contains dots (<c>service.name</c>) takes precedence over the path. The value is the text of a string, or a number, true or false as
-/// written.
+/// contains dots (<c>service.name</c>) takes precedence over the path, and both over the forms of <see cref="PathSteps"/>. The value is
+/// the text of a string, or a number, true or false as written.
 /// </summary>
 public readonly struct JsonPath
 {
@@ -37,6 +37,7 @@ public readonly struct JsonPath
 
     // Names joined by dots, by the index of the first one and by their number.
     private readonly byte[][][] _joined;
+    private readonly PathSteps? _steps;
 
     /// <summary>Reads a path.</summary>
     /// <exception cref="FormatException">It is none.</exception>
@@ -56,6 +57,8 @@ public readonly struct JsonPath
         }
 
         Text = path;
+        _steps = PathSteps.Parse(path, out string? problem);
+        Problem = problem is null ? null : $"{path} selects no value: {problem}. For a field with this very name, write [\"{path}\"]";
         _joined = [.. Enumerable.Range(0, names.Length).Select(i =>
             (byte[][])[.. Enumerable.Range(1, names.Length - i).Select(
                 n => Encoding.UTF8.GetBytes(string.Join('.', names.Skip(i).Take(n))))])];
@@ -64,12 +67,22 @@ public readonly struct JsonPath
     /// <summary>The path as it was written.</summary>
     public string Text { get; }
 
+    /// <summary>Why the path is probably a mistake, which only a field with this very name would match; null if it is none.</summary>
+    public string? Problem { get; }
+
+    /// <summary>Whether Skep 0.2.0 finds other values by it.</summary>
+    internal bool IsNewSyntax => _steps is not null;
+
     /// <summary>Finds the field in a record.</summary>
     /// <param name="record">The record.</param>
     /// <param name="value">Its value, until this thread searches again.</param>
-    public JsonSearch Find(ReadOnlySpan<byte> record, out ReadOnlySpan<byte> value)
+    public JsonSearch Find(ReadOnlySpan<byte> record, out ReadOnlySpan<byte> value) => Find(record, out value, out _);
+
+    /// <summary>Finds the field, and also tells its type: <see cref="JsonTokenType.None"/> if the record lacks it.</summary>
+    internal JsonSearch Find(ReadOnlySpan<byte> record, out ReadOnlySpan<byte> value, out JsonTokenType type)
     {
         value = default;
+        type = JsonTokenType.None;
         if (record.TrimStart(" \t\r\n"u8) is not [(byte)'{', ..])
         {
             // Logs often contain lines that are not JSON. This check costs almost nothing; an exception from the reader would cost
@@ -81,11 +94,19 @@ public readonly struct JsonPath
         try
         {
             reader.Read();
-            if (!(MayHaveDots(record) ? TryFindLongest(ref reader) : TryFind(ref reader)))
+            bool isFound = MayHaveDots(record) ? TryFindLongest(ref reader) : TryFind(ref reader);
+            if (!isFound && _steps is not null)
+            {
+                reader = new Utf8JsonReader(record, reader.CurrentState.Options);
+                isFound = reader.Read() && _steps.TryFind(ref reader);
+            }
+
+            if (!isFound)
             {
                 return JsonSearch.Missing;
             }
 
+            type = reader.TokenType;
             value = reader.ValueSpan;
             if (reader.TokenType == JsonTokenType.String && reader.ValueIsEscaped)
             {

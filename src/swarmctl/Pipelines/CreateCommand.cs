@@ -31,6 +31,10 @@ internal static class CreateCommand
     {
         string file = streams.Words(Words, 1, 1, "FILE")[0];
         (byte[] bytes, PipelineDefinition definition) = await DefinitionFile.ReadAsync(file, s.Around, ct);
+        if (definition.Problem is { } problem)
+        {
+            throw new UserException($"{file}: {problem}");
+        }
         string group = definition.Group;
         if ((await s.Control.ListServicesAsync(new() { Filters = new() { Names = { group } } }, cancellationToken: ct)).Services.Count > 0
             || (await s.Control.ListConfigsAsync(new() { Filters = new() { Names = { group } } }, cancellationToken: ct)).Configs.Count > 0)
@@ -165,6 +169,10 @@ internal static class CreateCommand
             },
         };
         var placement = new Placement();
+        if (definition.IsNewSyntax)
+        {
+            placement.Constraints.Add($"engine.labels.{SkepMark.EngineLabel}!=0.2.0");
+        }
         await PipelineConnection.HandOnAsync(s, streams, definition.Name, definition.Group, process, placement, ct);
         RestartPolicy restart = SpecMerge.NewRestartPolicy();
         restart.Delay = Duration.FromTimeSpan(TimeSpan.FromSeconds(1));

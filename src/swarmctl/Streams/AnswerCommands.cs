@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Skep.Api;
 using Skep.Kafka;
 using Skep.Pipelines.Counting;
@@ -63,6 +64,11 @@ internal static class AnswerCommands
     {
         string[] keys = run.Flags.GetValue(Key) is { Length: > 0 } given ? given
             : throw new UserException("no key given: say which values to look up with --key VALUE");
+        foreach (string key in keys.Where(k => run.Flags.GetValue(Json) is not null && k.Contains('.') && k.EndsWith('0')
+            && decimal.TryParse(k, CultureInfo.InvariantCulture, out _)))
+        {
+            run.Around.Warn($"--key {key} finds only strings: numbers are counted without trailing zeros");
+        }
         var measure = new FrequencyMeasure(keys);
         ITally tally = await CountAsync(run, measure, ct);
         SketchOutput.Write(run.Around, run.Json, measure.Sketch, keys, tally);
@@ -78,7 +84,7 @@ internal static class AnswerCommands
             : throw new UserException($"--window {windowText}: expected a time such as 30s, 5m or 1h");
         var rules = new CountingRules(
             FilterOf(run.Flags.GetValue(Filter)),
-            run.Flags.GetValue(Json) is { } path ? JsonField.PathOf(path) : null,
+            run.Flags.GetValue(Json) is { } path ? FieldOf(path) : null,
             () => measure,
             window,
             TimeSpan.Zero,
@@ -113,11 +119,18 @@ internal static class AnswerCommands
         }
     }
 
+    private static JsonPath FieldOf(string text)
+    {
+        JsonPath path = JsonField.PathOf(text);
+        return path.Problem is { } problem ? throw new UserException($"--json: {problem}") : path;
+    }
+
     private static RecordFilter? FilterOf(string? text)
     {
         try
         {
-            return string.IsNullOrWhiteSpace(text) ? null : RecordFilter.Parse(text);
+            RecordFilter? filter = string.IsNullOrWhiteSpace(text) ? null : RecordFilter.Parse(text);
+            return filter?.Problem is { } problem ? throw new UserException($"--filter: {problem}") : filter;
         }
         catch (FormatException e)
         {

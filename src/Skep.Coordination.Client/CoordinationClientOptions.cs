@@ -42,6 +42,11 @@ public sealed record CoordinationClientOptions
     /// </summary>
     public SslClientAuthenticationOptions? Tls { get; init; }
 
+    /// <summary>
+    /// Opens the connection to a host and port, for instance through a tunnel; null for a TCP socket. TLS runs on top of it.
+    /// </summary>
+    public Func<string, int, CancellationToken, Task<Stream>>? ConnectCallback { get; init; }
+
     /// <summary>Whether to repeat unanswered reads after a reconnect, at most eight times. Writes are never repeated.</summary>
     public bool RetryReads { get; init; } = true;
 

@@ -32,12 +32,9 @@ internal static class Handshake
     /// <summary>Opens a connection without a session.</summary>
     public static async Task<Stream> DialAsync(ServerAddress server, CoordinationClientOptions options, CancellationToken ct)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        Stream? stream = null;
+        Stream stream = await (options.ConnectCallback ?? ConnectAsync)(server.Host, server.Port, ct).ConfigureAwait(false);
         try
         {
-            await socket.ConnectAsync(server.Host, server.Port, ct).ConfigureAwait(false);
-            stream = new NetworkStream(socket, ownsSocket: true);
             if (options.Tls is not null)
             {
                 var tls = new SslStream(stream);
@@ -48,7 +45,21 @@ internal static class Handshake
         }
         catch
         {
-            stream?.Dispose();
+            await stream.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private static async Task<Stream> ConnectAsync(string host, int port, CancellationToken ct)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(host, port, ct).ConfigureAwait(false);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
             socket.Dispose();
             throw;
         }

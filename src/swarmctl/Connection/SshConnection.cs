@@ -14,6 +14,9 @@ internal static class SshConnection
     /// <summary>What the user is told where there is no <c>ssh</c>.</summary>
     public const string MissingClient = "there is no ssh on this machine's PATH; install an ssh client";
 
+    /// <summary>How long a connection may take where ssh must log in first, and may ask the user.</summary>
+    public static readonly TimeSpan LoginTimeout = TimeSpan.FromSeconds(60);
+
     private const string Scheme = "ssh://";
     private const int NoClient = 254;
 
@@ -60,14 +63,19 @@ internal static class SshConnection
         });
     }
 
+    /// <summary>Has ssh connect to a port from another machine. If it cannot, reading from the stream fails with ssh's message.</summary>
+    /// <exception cref="UnreachableException">There is no <c>ssh</c> here.</exception>
+    public static Stream Forward(SshMachine machine, string host, int port) => new ProcessStream(
+        Start(["-W", $"[{host}]:{port}", .. machine.Arguments], isQuiet: false, keepsErrors: true));
+
     // An interrupt goes to every program of the terminal. This command still needs its connection then, to clean up.
-    private static Process Start(IReadOnlyList<string> arguments, bool isQuiet)
+    private static Process Start(IReadOnlyList<string> arguments, bool isQuiet, bool keepsErrors = false)
     {
         string script = $"command -v ssh >/dev/null || exit {NoClient}; trap '' INT; exec ssh \"$@\"{(isQuiet ? " 2>/dev/null" : "")}";
         ProcessStartInfo start = OperatingSystem.IsWindows()
             ? new("ssh", arguments)
             : new("/bin/sh", ["-c", script, "ssh", .. arguments]);
-        (start.RedirectStandardInput, start.RedirectStandardOutput) = (true, true);
+        (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (true, true, keepsErrors);
         try
         {
             return Process.Start(start)!;
@@ -101,6 +109,7 @@ internal static class SshConnection
     {
         private readonly Stream _output = process.StandardOutput.BaseStream;
         private readonly Stream _input = process.StandardInput.BaseStream;
+        private readonly Task<string>? _errors = process.StartInfo.RedirectStandardError ? LastErrorsAsync(process.StandardError) : null;
 
         public override bool CanRead => true;
 
@@ -112,8 +121,19 @@ internal static class SshConnection
 
         public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            _output.ReadAsync(buffer, cancellationToken);
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            int read = await _output.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            if (read == 0 && !buffer.IsEmpty && _errors is not null)
+            {
+                await process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
+                if (process.ExitCode != 0)
+                {
+                    throw new IOException($"ssh: {await _errors.WaitAsync(cancellationToken).ConfigureAwait(false)}");
+                }
+            }
+            return read;
+        }
 
         public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
             ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
@@ -152,6 +172,16 @@ internal static class SshConnection
                 process.Dispose();
             }
             base.Dispose(disposing);
+        }
+
+        private static async Task<string> LastErrorsAsync(StreamReader errors)
+        {
+            (string? previous, string? last) = (null, null);
+            while (await errors.ReadLineAsync().ConfigureAwait(false) is { } line)
+            {
+                (previous, last) = (last, line);
+            }
+            return previous is null ? last ?? "it failed" : $"{previous}; {last}";
         }
     }
 }

@@ -15,6 +15,8 @@ internal sealed class CoordinationRun(ParseResult flags)
     // A server that has not answered by then may not exist; only then does the command check whether a process listens.
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(300);
 
+    private CoordinationClientOptions? _options;
+
     public ParseResult Flags => flags;
 
     public CommandEnvironment Around { get; } = (CommandEnvironment)flags.InvocationConfiguration;
@@ -63,7 +65,32 @@ internal sealed class CoordinationRun(ParseResult flags)
 
     /// <summary>Opens a session with one of the servers.</summary>
     /// <exception cref="UserException">No server can be reached.</exception>
-    public Task<CoordinationClient> ConnectAsync(CancellationToken ct) => ConnectAsync(ServerFlags.Read(flags), ct);
+    public async Task<CoordinationClient> ConnectAsync(CancellationToken ct) => await ConnectAsync(await OptionsAsync(ct), ct);
+
+    /// <summary>How to connect: to the servers that the user names, or else to one of the cluster.</summary>
+    /// <exception cref="UserException">A flag is wrong, or no server of the cluster can be reached.</exception>
+    public async Task<CoordinationClientOptions> OptionsAsync(CancellationToken ct) =>
+        _options ??= flags.GetValue(ServerFlags.Server) is null
+            ? await DiscoverAsync(ServerFlags.Read(flags), ct)
+            : ServerFlags.Read(flags);
+
+    // Always the first server that responds. With a random one, a command might not see what the command before it wrote.
+    private async Task<CoordinationClientOptions> DiscoverAsync(CoordinationClientOptions options, CancellationToken ct)
+    {
+        FoundServers found = await ServerDiscovery.FindCoordinationAsync(flags, ServerFlags.Default, ct);
+        options = options with { Servers = found.Addresses };
+        if (found.Via is { } via)
+        {
+            options = options with
+            {
+                ConnectCallback = (host, port, token) => ServerConnection.OpenAsync(via, host, port, token),
+                ConnectTimeout = SshConnection.LoginTimeout,
+            };
+        }
+        return found is { Via: null, Addresses.Count: 1 }
+            ? options
+            : options with { Servers = [await FourLetterWord.FirstToRespondAsync(options, ct)] };
+    }
 
     private static async Task<CoordinationClient> ConnectAsync(CoordinationClientOptions options, CancellationToken ct)
     {
@@ -71,7 +98,8 @@ internal sealed class CoordinationRun(ParseResult flags)
         Task<CoordinationClient> connecting = CoordinationClient.ConnectAsync(options, stop.Token);
         try
         {
-            if (await Task.WhenAny(connecting, Task.Delay(Soon, ct)) != connecting && await NobodyListensAsync(options, ct))
+            if (options.ConnectCallback is null
+                && await Task.WhenAny(connecting, Task.Delay(Soon, ct)) != connecting && await NobodyListensAsync(options, ct))
             {
                 await stop.CancelAsync();
             }
@@ -98,7 +126,7 @@ internal sealed class CoordinationRun(ParseResult flags)
     /// <param name="ct">Cancels the call.</param>
     public async Task MakeParentsAsync(CoordinationClient client, string path, CancellationToken ct)
     {
-        CoordinationClientOptions options = ServerFlags.Read(flags);
+        CoordinationClientOptions options = await OptionsAsync(ct);
         if (options.Chroot.Length == 0 || await client.ExistsAsync("/", ct) is not null)
         {
             await MakeAboveAsync(client, path, ct);

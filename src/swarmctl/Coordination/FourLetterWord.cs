@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Skep.Coordination.Client;
+using Swarmctl.Connection;
 
 namespace Swarmctl.Coordination;
 
@@ -11,26 +12,36 @@ namespace Swarmctl.Coordination;
 internal static class FourLetterWord
 {
     private const int MaxAnswerBytes = 64 * 1024 * 1024;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     /// <summary>The answer of the first server that gives one; null if the server does not allow this word.</summary>
     /// <exception cref="UserException">No server can be reached.</exception>
     public static async Task<string?> AskAsync(CoordinationClientOptions options, string word, CancellationToken ct)
     {
+        string response = (await AskAnyAsync(options, word, ct)).Response;
+        return response.Contains("is not executed because it is not in the whitelist", StringComparison.Ordinal) ? null : response;
+    }
+
+    /// <summary>The first server that can be reached.</summary>
+    /// <exception cref="UserException">There is none.</exception>
+    public static async Task<string> FirstToRespondAsync(CoordinationClientOptions options, CancellationToken ct) =>
+        (await AskAnyAsync(options, "ruok", ct)).Server;
+
+    private static async Task<(string Server, string Response)> AskAnyAsync(
+        CoordinationClientOptions options, string word, CancellationToken ct)
+    {
         string reason = "";
         foreach (string server in options.Servers)
         {
             using var late = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            late.CancelAfter(Patience);
+            late.CancelAfter(options.ConnectTimeout);
             try
             {
-                string answer = await AskAsync(server, options.Tls, word, late.Token);
-                return answer.Contains("is not executed because it is not in the whitelist", StringComparison.Ordinal) ? null : answer;
+                return (server, await AskAsync(server, options, word, late.Token));
             }
             catch (Exception e) when (e is SocketException or IOException or AuthenticationException or OperationCanceledException
                 && !ct.IsCancellationRequested)
             {
-                reason = e is OperationCanceledException ? $"no answer within {Patience.TotalSeconds:0} s" : e.Message;
+                reason = e is OperationCanceledException ? $"no answer within {options.ConnectTimeout.TotalSeconds:0} s" : e.Message;
             }
         }
         throw CoordinationRun.Unreachable(options, reason);
@@ -43,16 +54,22 @@ internal static class FourLetterWord
         return (server[..colon].Trim('[', ']'), int.Parse(server.AsSpan(colon + 1), CultureInfo.InvariantCulture));
     }
 
-    private static async Task<string> AskAsync(string server, SslClientAuthenticationOptions? tls, string word, CancellationToken ct)
+    private static async Task<string> AskAsync(string server, CoordinationClientOptions options, string word, CancellationToken ct)
     {
         (string host, int port) = Split(server);
-        using var client = new TcpClient();
-        await client.ConnectAsync(host, port, ct);
-        await using Stream stream = tls is null ? client.GetStream() : new SslStream(client.GetStream());
+        SslClientAuthenticationOptions? tls = options.Tls;
+        Stream plain = await (options.ConnectCallback?.Invoke(host, port, ct) ?? ServerConnection.OpenAsync(via: null, host, port, ct));
+        await using Stream stream = tls is null ? plain : new SslStream(plain);
         if (stream is SslStream secured)
         {
-            tls!.TargetHost ??= host;
-            await secured.AuthenticateAsClientAsync(tls, ct);
+            // A copy, because the next server has another name.
+            var forHost = new SslClientAuthenticationOptions
+            {
+                TargetHost = tls!.TargetHost ?? host,
+                ClientCertificateContext = tls.ClientCertificateContext,
+                CertificateChainPolicy = tls.CertificateChainPolicy,
+            };
+            await secured.AuthenticateAsClientAsync(forHost, ct);
         }
         await stream.WriteAsync(Encoding.ASCII.GetBytes(word), ct);
         using var answer = new MemoryStream();

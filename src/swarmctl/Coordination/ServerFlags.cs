@@ -10,12 +10,12 @@ namespace Swarmctl.Coordination;
 /// <summary>The flags for the servers to connect to, the credentials, and TLS.</summary>
 internal static class ServerFlags
 {
-    private const string Default = "127.0.0.1:2181";
+    public const string Default = "127.0.0.1:2181";
 
     public static readonly Option<string> Server = new("--server")
     {
-        Description = $"Servers to connect to, host:port[,host:port][/chroot] (default \"{Default}\", or $SWARM_COORDINATION)",
-        DefaultValueFactory = _ => Environment.GetEnvironmentVariable("SWARM_COORDINATION") is { Length: > 0 } given ? given : Default,
+        Description = $"Servers to connect to, host:port[,host:port][/chroot] (default: $SWARM_COORDINATION, the cluster's, or {Default})",
+        DefaultValueFactory = static _ => Environment.GetEnvironmentVariable("SWARM_COORDINATION") is { Length: > 0 } given ? given : null!,
         HelpName = "string",
     };
 
@@ -26,12 +26,13 @@ internal static class ServerFlags
 
     public static Symbol[] All => [Server, Auth, AuthFile, .. TlsFlags.All];
 
+    /// <summary>What the flags say; <see cref="CoordinationRun.OptionsAsync"/> adds the cluster's server.</summary>
     /// <exception cref="UserException">A flag has a wrong value, or its file cannot be read.</exception>
     public static CoordinationClientOptions Read(ParseResult flags)
     {
         try
         {
-            return CoordinationClientOptions.Parse(flags.GetValue(Server)!) with
+            return CoordinationClientOptions.Parse(flags.GetValue(Server) ?? Default) with
             {
                 Auth = [.. (flags.GetValue(Auth) ?? []).Concat(AuthLines(flags.GetValue(AuthFile))).Select(ReadAuth)],
                 Tls = TlsFlags.Read(flags),

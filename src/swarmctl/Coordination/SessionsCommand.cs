@@ -13,7 +13,7 @@ internal static class SessionsCommand
 
     private static async Task RunAsync(CoordinationRun run, CancellationToken ct)
     {
-        CoordinationClientOptions options = ServerFlags.Read(run.Flags);
+        CoordinationClientOptions options = await run.OptionsAsync(ct);
         string? dump = await FourLetterWord.AskAsync(options, "dump", ct);
         string? connections = await FourLetterWord.AskAsync(options, "cons", ct);
         if (dump is null && connections is null)

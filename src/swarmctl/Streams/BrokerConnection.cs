@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Skep.Kafka;
+using Swarmctl.Connection;
 
 namespace Swarmctl.Streams;
 
@@ -11,6 +12,7 @@ internal sealed class BrokerConnection : IDisposable
 {
     private const int MostAnswerBytes = 256 * 1024 * 1024;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Stream _stream;
     private readonly KafkaWriter _writer = new();
@@ -21,33 +23,42 @@ internal sealed class BrokerConnection : IDisposable
     /// <exception cref="IOException">The broker cannot be reached.</exception>
     /// <exception cref="UserException">The broker refuses the login.</exception>
     public static async Task<BrokerConnection> ConnectAsync(
-        string host, int port, SslClientAuthenticationOptions? tls, SaslLogin? login, CancellationToken ct)
+        string host, int port, SshMachine? via, SslClientAuthenticationOptions? tls, SaslLogin? login, CancellationToken ct)
     {
+        TimeSpan timeout = via is null ? ConnectTimeout : SshConnection.LoginTimeout;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(TimeSpan.FromSeconds(5));
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        patience.CancelAfter(timeout);
+        Stream? stream = null;
         try
         {
-            await socket.ConnectAsync(host, port, patience.Token);
-            Stream stream = new NetworkStream(socket, ownsSocket: true);
+            stream = await ServerConnection.OpenAsync(via, host, port, patience.Token);
             if (tls is not null)
             {
                 var secure = new SslStream(stream);
-                await secure.AuthenticateAsClientAsync(WithName(tls, host), patience.Token);
                 stream = secure;
+                await secure.AuthenticateAsClientAsync(WithName(tls, host), patience.Token);
             }
             var connection = new BrokerConnection(stream);
             if (login is not null)
             {
                 await login.RunAsync(connection, isPrivate: tls is not null, patience.Token);
             }
+            else if (via is not null)
+            {
+                // Only a response shows that ssh has reached the broker.
+                await connection.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0, patience.Token);
+            }
+            stream = null;
             return connection;
         }
         catch (Exception e) when (e is SocketException or AuthenticationException
             || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {
-            socket.Dispose();
-            throw new IOException(e is OperationCanceledException ? "no answer within 5 seconds" : e.Message, e);
+            throw new IOException(e is OperationCanceledException ? $"no answer within {timeout.TotalSeconds:0} seconds" : e.Message, e);
+        }
+        finally
+        {
+            stream?.Dispose();
         }
     }
 

@@ -4,6 +4,7 @@ using Skep.Kafka;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Output;
+using Swarmctl.Sketches;
 
 namespace Swarmctl.Streams;
 
@@ -146,24 +147,41 @@ internal static class GroupCommands
             await run.CoordinatorAsync(group, ct), new DescribeGroupsRequest { Groups = [group] }, Version, ct)).Groups[0];
     }
 
-    // Which member reads which partition.
+    // Which member reads which partition. Groups of other types, such as Kafka Connect's, have assignments in formats of their own.
     private static async Task<Dictionary<(string, int), string>> OwnersAsync(StreamsRun run, string group, CancellationToken ct)
     {
         var owners = new Dictionary<(string, int), string>();
-        foreach (DescribedMember member in (await DescribeAsync(run, group, ct)).Members.Where(static m => m.Assignment.Length > 0))
+        DescribedGroup described = await DescribeAsync(run, group, ct);
+        foreach (DescribedMember member in described.Members.Where(m => described.ProtocolType == "consumer" && m.Assignment.Length > 0))
         {
-            var reader = new KafkaReader(member.Assignment);
-            reader.Int16();
-            for (int topics = reader.Int32(); topics > 0; topics--)
+            string owner = $"{member.ClientId} at {member.ClientHost.TrimStart('/')}";
+            try
             {
-                string topic = reader.Text(isFlexible: false);
-                for (int partitions = reader.Int32(); partitions > 0; partitions--)
-                {
-                    owners[(topic, reader.Int32())] = $"{member.ClientId} at {member.ClientHost.TrimStart('/')}";
-                }
+                PartitionsOf(member).ForEach(partition => owners[partition] = owner);
+            }
+            catch (KafkaFormatException e)
+            {
+                // Brokers store whatever a client sends.
+                run.Around.Warn($"{group}: the assignment of {KeyText.Printable(owner)} is malformed: {e.Message}");
             }
         }
         return owners;
+    }
+
+    private static List<(string Topic, int Partition)> PartitionsOf(DescribedMember member)
+    {
+        var assigned = new List<(string, int)>();
+        var reader = new KafkaReader(member.Assignment);
+        reader.Int16();
+        for (int topics = reader.Int32(); topics > 0; topics--)
+        {
+            string topic = reader.Text(isFlexible: false);
+            for (int partitions = reader.Int32(); partitions > 0; partitions--)
+            {
+                assigned.Add((topic, reader.Int32()));
+            }
+        }
+        return assigned;
     }
 }
 

@@ -4,8 +4,8 @@ using Swarmctl.Connection;
 namespace Swarmctl.Streams;
 
 /// <summary>
-/// <c>swarmctl streams …</c>: commands for brokers of Kafka's protocol, Skep's or Kafka's. Only those about rights use a manager's
-/// control socket.
+/// <c>swarmctl streams …</c>: commands for brokers of Kafka's protocol, Skep's or Kafka's. A manager's control socket tells where
+/// the brokers are, and takes the commands about rights.
 /// </summary>
 internal static class StreamsCommands
 {
@@ -18,6 +18,7 @@ internal static class StreamsCommands
         ConsumeCommand.Make(),
         TopicCommands.Create(),
         TopicCommands.Delete(),
+        DescribeCommand.Make(),
         AnswerCommands.Distinct(),
         ElectCommand.Make(),
         AnswerCommands.Frequency(),

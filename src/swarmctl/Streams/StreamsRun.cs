@@ -19,8 +19,8 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
 
     private static readonly Option<string> Server = new("--server")
     {
-        Description = $"Brokers to connect to, host:port[,host:port] (default \"{Default}\", or $SWARM_STREAMS)",
-        DefaultValueFactory = _ => Environment.GetEnvironmentVariable("SWARM_STREAMS") is { Length: > 0 } given ? given : Default,
+        Description = $"Brokers to connect to, host:port[,host:port] (default: $SWARM_STREAMS, the cluster's, or {Default})",
+        DefaultValueFactory = static _ => Environment.GetEnvironmentVariable("SWARM_STREAMS") is { Length: > 0 } given ? given : null!,
         HelpName = "string",
     };
 
@@ -39,6 +39,7 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
     };
 
     private readonly Dictionary<int, BrokerConnection> _brokers = [];
+    private FoundServers? _found;
     private SaslLogin? _login;
     private BrokerConnection? _first;
 
@@ -51,8 +52,8 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
     /// <summary>The flags that say which brokers to connect to, and how.</summary>
     public static Symbol[] Connection => [Server, User, Password, .. TlsFlags.All];
 
-    /// <summary>The brokers to connect to.</summary>
-    public string Servers => flags.GetValue(Server)!;
+    /// <summary>The brokers to connect to. Those of the cluster are known after the first request.</summary>
+    public string Servers => flags.GetValue(Server) ?? string.Join(',', _found?.Addresses ?? [Default]);
 
     /// <summary>Whether the user named them with the flag itself.</summary>
     public bool HasServerFlag => flags.GetResult(Server) is { Implicit: false };
@@ -125,7 +126,7 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
             MetadataResponse known = await MetadataAsync([], ct);
             MetadataBroker address = known.Brokers.FirstOrDefault(b => b.NodeId == broker)
                 ?? throw new IOException($"broker {broker} does not answer");
-            _brokers[broker] = connection = await BrokerConnection.ConnectAsync(address.Host, address.Port, Tls(), Login(), ct);
+            _brokers[broker] = connection = await BrokerConnection.ConnectAsync(address.Host, address.Port, _found?.Via, Tls(), Login(), ct);
         }
         try
         {
@@ -257,6 +258,10 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
 
     private async Task<BrokerConnection> ConnectAsync(CancellationToken ct)
     {
+        if (flags.GetValue(Server) is null)
+        {
+            _found ??= await ServerDiscovery.FindBrokersAsync(flags, Default, ct);
+        }
         string given = Servers;
         var reasons = new List<string>();
         foreach (string server in given.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Union(_known))
@@ -268,7 +273,7 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
             }
             try
             {
-                return await BrokerConnection.ConnectAsync(server[..colon].Trim('[', ']'), port, Tls(), Login(), ct);
+                return await BrokerConnection.ConnectAsync(server[..colon].Trim('[', ']'), port, _found?.Via, Tls(), Login(), ct);
             }
             catch (IOException e)
             {
@@ -276,8 +281,8 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
             }
         }
         throw new UserException(
-            $"no broker answers at {given}: {reasons.FirstOrDefault()}. Does swarmd serve one there (`swarmd --streams 9092`)? "
-            + "Name another with --server or $SWARM_STREAMS");
+            $"no broker answers at {given}{_found?.Origin}: {reasons.FirstOrDefault()}. Does swarmd serve one there "
+            + "(`swarmd --streams 9092`)? Name another with --server or $SWARM_STREAMS");
     }
 
     private SslClientAuthenticationOptions? Tls()

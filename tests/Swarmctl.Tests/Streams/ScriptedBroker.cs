@@ -24,6 +24,9 @@ internal sealed class ScriptedBroker : IDisposable
     /// <summary>Called before each answer with the key of its API. An exception closes the connection.</summary>
     public Action<short> OnRequest { get; set; } = static _ => { };
 
+    /// <summary>The responses to further APIs, by their keys.</summary>
+    public Dictionary<short, Func<IKafkaStructure>> Responses { get; } = [];
+
     public void Dispose() => _listener.Dispose();
 
     private async Task AcceptAsync()
@@ -54,7 +57,7 @@ internal sealed class ScriptedBroker : IDisposable
         int start = writer.BeginFrame();
         writer.Int32(reader.Int32());
         reader.NullableText(isFlexible: false);
-        if (key != ApiKeys.Fetch)
+        if (key is not (ApiKeys.Fetch or ApiKeys.ApiVersions or ApiKeys.FindCoordinator))
         {
             reader.TagCount();
             writer.UnsignedVarint(0);
@@ -65,7 +68,7 @@ internal sealed class ScriptedBroker : IDisposable
             ApiKeys.Metadata => Describe(),
             ApiKeys.ListOffsets => List(ListOffsetsRequest.Read(ref reader, version)),
             ApiKeys.Fetch => Fetch(FetchRequest.Read(ref reader, version)),
-            _ => throw new NotSupportedException($"API {key}"),
+            _ => Responses[key](),
         };
         answer.Write(writer, version);
         writer.EndFrame(start);

@@ -34,6 +34,8 @@ public sealed class FakeManager : IAsyncDisposable
 
     public FakeUsage Usage { get; } = new();
 
+    public FakeStreams Streams { get; } = new();
+
     /// <summary>Why every answer may be out of date; null where none may.</summary>
     public string? MayBeStale { get; set; }
 
@@ -65,7 +67,7 @@ public sealed class FakeManager : IAsyncDisposable
         builder.Services.AddGrpc();
         builder.Services.AddSingleton(Control)
             .AddSingleton(Logs).AddSingleton(Why).AddSingleton(Ca).AddSingleton(Managers).AddSingleton(Unlocking).AddSingleton(Packages);
-        builder.Services.AddSingleton(Usage);
+        builder.Services.AddSingleton(Usage).AddSingleton(Streams);
         _server = builder.Build();
         _server.Use((call, next) =>
         {
@@ -83,6 +85,7 @@ public sealed class FakeManager : IAsyncDisposable
         _server.MapGrpcService<FakeUnlocking>();
         _server.MapGrpcService<FakePackages>();
         _server.MapGrpcService<FakeUsage>();
+        _server.MapGrpcService<FakeStreams>();
         await _server.StartAsync();
         return this;
     }

@@ -1,0 +1,30 @@
+using System.Net.Sockets;
+
+namespace Swarmctl.Connection;
+
+/// <summary>Opens connections to the ports of brokers and coordination servers.</summary>
+internal static class ServerConnection
+{
+    /// <param name="via">The machine from which ssh connects; null to connect from this one.</param>
+    /// <param name="host">The host, as that machine names it.</param>
+    /// <param name="port">The port.</param>
+    /// <param name="ct">Cancels the call.</param>
+    public static async Task<Stream> OpenAsync(SshMachine? via, string host, int port, CancellationToken ct)
+    {
+        if (via is not null)
+        {
+            return SshConnection.Forward(via, host, port);
+        }
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(host, port, ct).ConfigureAwait(false);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+}

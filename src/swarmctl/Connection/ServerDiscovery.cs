@@ -1,0 +1,94 @@
+using System.CommandLine;
+using Grpc.Core;
+using Skep.V1;
+using Swarmctl.Nodes.Adding;
+
+namespace Swarmctl.Connection;
+
+/// <summary>The servers for a command that names none.</summary>
+/// <param name="Addresses">Their host:port, in the order in which to try them.</param>
+/// <param name="Via">The machine from which ssh reaches them; null for this one.</param>
+/// <param name="Origin">For error messages: where the addresses are from, in parentheses after a space.</param>
+internal sealed record FoundServers(IReadOnlyList<string> Addresses, SshMachine? Via, string Origin);
+
+/// <summary>Asks the manager at the control socket where its cluster serves streams and coordination.</summary>
+internal static class ServerDiscovery
+{
+    // Longer than a manager waits for a leader before it responds with what it knows.
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
+
+    /// <summary>The brokers; that of the manager's own node first, since a loopback address may be another machine's.</summary>
+    /// <exception cref="UserException">The manager is on another machine, and cannot be reached.</exception>
+    public static Task<FoundServers> FindBrokersAsync(ParseResult flags, string fallback, CancellationToken ct) => FindAsync(
+        flags,
+        fallback,
+        async (control, token) =>
+        {
+            var client = new StreamsOverview.StreamsOverviewClient(control.Invoker);
+            BrokerRow[] brokers =
+                [.. (await client.BrokersAsync(new() { Limit = Skep.Api.Paging.MaxLimit }, cancellationToken: token)).Rows];
+            string? node = brokers.All(b => b.Address == brokers[0].Address && JoinOffer.IsOnlyHere(b.Address))
+                ? null
+                : await ControlConnection.NodeIdAsync(control.Socket, token);
+            IEnumerable<string> addresses =
+                brokers.OrderBy(static b => !b.Alive).ThenBy(b => b.NodeId != node).Select(static b => b.Address);
+
+            // An advertised address may not be reachable from the broker's own machine.
+            return brokers.Any(b => b.NodeId == node && b.Alive && !JoinOffer.IsOnlyHere(b.Address))
+                ? addresses.Append(fallback)
+                : addresses;
+        },
+        ct);
+
+    /// <summary>The coordination servers; those on the loopback first.</summary>
+    /// <exception cref="UserException">The manager is on another machine, and cannot be reached.</exception>
+    public static Task<FoundServers> FindCoordinationAsync(ParseResult flags, string fallback, CancellationToken ct) => FindAsync(
+        flags,
+        fallback,
+        static async (control, token) =>
+        {
+            var client = new CoordinationOverview.CoordinationOverviewClient(control.Invoker);
+            return (await client.StatusAsync(new(), cancellationToken: token)).Addresses.OrderBy(static a => !JoinOffer.IsOnlyHere(a));
+        },
+        ct);
+
+    private static async Task<FoundServers> FindAsync(
+        ParseResult flags, string fallback, Func<ControlConnection, CancellationToken, Task<IEnumerable<string>>> ask, CancellationToken ct)
+    {
+        string socket = flags.GetValue(GlobalFlags.Socket)!;
+        SshMachine? via = SshMachine.Parse(socket)?.Machine;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(via is null ? Timeout : SshConnection.LoginTimeout);
+        string reason;
+        try
+        {
+            // Addresses that may be out of date are good enough to try.
+            using var control = new ControlConnection(socket, stale: static _ => { });
+            string[] addresses = [.. (await ask(control, timeout.Token)).Distinct()];
+            if (addresses.Length > 0)
+            {
+                return new FoundServers(addresses, via, $" (as {socket} names them)");
+            }
+            reason = "knows of none";
+        }
+        catch (RpcException e) when (ControlConnection.WhyUnreachable(e, socket) is { } why)
+        {
+            // A port of this machine must not stand in for a cluster elsewhere.
+            reason = SshConnection.IsFor(socket)
+                ? throw new UserException(ControlConnection.Unreachable(e, socket)!)
+                : $"cannot be reached: {why}";
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+        {
+            reason = "cannot name one";
+        }
+        catch (Exception e) when (e is RpcException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            reason = timeout.IsCancellationRequested
+                ? "does not respond"
+                : $"names none: {(e as RpcException)?.Status.Detail ?? e.Message}";
+            ((CommandEnvironment)flags.InvocationConfiguration).Warn($"trying {fallback}, since {socket} {reason}");
+        }
+        return new FoundServers([fallback], via, $" (the default, since {socket} {reason})");
+    }
+}

@@ -1,17 +1,31 @@
 #!/usr/bin/env bash
-# eng/keep-release.sh PROGRAMS VERSION: has the swarmd and swarmctl of a release, in the folder PROGRAMS, write what its users
-# store: a state directory, a backup, sketches. What_earlier_releases_stored opens them with the programs of today.
+# eng/keep-release.sh BINARIES VERSION: has the swarmd and swarmctl of a release, in the directory BINARIES, write what its users
+# store: a state directory, a backup, sketches. What_earlier_releases_stored opens them with today's build.
+# It needs root and kcat. The pipeline's task runs as a user of its own, who must be able to read BINARIES.
 set -euo pipefail
 programs=$(realpath "$1") kept=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")/tests/Skep.Acceptance/Released/$2
 work=$(mktemp -d /tmp/skep-release.XXXXXX)
-export PATH="$programs:$PATH" SWARM_SOCKET=$work/swarm.sock
+export PATH="$programs:$PATH" SWARM_SOCKET=$work/swarm.sock SWARM_STREAMS=127.0.0.1:14292
 mkdir -p "$kept"
 
 swarmd -d "$work/state" --hostname node-1 --listen-control-api "$SWARM_SOCKET" --listen-remote-api 127.0.0.1:14242 \
-  --coordination 127.0.0.1:14281 --engine-addr "unix://$work/none" >"$work/log" 2>&1 &
-daemon=$!
-trap 'kill -9 $daemon 2>/dev/null || true; rm -rf "$work"' EXIT
-for _ in $(seq 100); do swarmctl cluster ls >/dev/null 2>&1 && break; sleep 0.2; done
+  --coordination 127.0.0.1:14281 --streams "$SWARM_STREAMS" --streams-peers 127.0.0.1:14243 \
+  --engine-addr "unix://$work/none" >"$work/log" 2>&1 &
+daemon=$! consumer=
+trap 'kill -9 $daemon $consumer 2>/dev/null || true; rm -rf "$work"' EXIT
+
+# Repeats a command until its output matches a pattern.
+until_matches() {
+  local pattern=$1; shift
+  for _ in $(seq 200); do [[ ! $("$@" 2>/dev/null) =~ $pattern ]] || return 0; sleep 0.3; done
+  echo "'$*' never printed $pattern" >&2
+  exit 1
+}
+
+# Writes numbered records that compress well, in one batch: produce TOPIC FIRST LAST [FLAG...]
+produce() { seq -f 'record %g, record, record, record' "$2" "$3" | kcat -b "$SWARM_STREAMS" -P -t "$1" -p 0 -X linger.ms=200 "${@:4}"; }
+
+until_matches default swarmctl cluster ls
 
 swarmctl service create --name web --image redis:3.0.5 --replicas 0 --label tier=front
 echo listen=1 | swarmctl config create settings
@@ -23,10 +37,51 @@ swarmctl coordination create "${coordination[@]}" /app/leaf "two"
 swarmctl coordination set "${coordination[@]}" /app "three"
 
 echo "correct horse" >"$kept/passphrase"
+swarmctl role set team-a --weight 2 --limit-cpu 8 --limit-memory 32g
+swarmctl user add --password-file "$kept/passphrase" admin
+swarmctl user add --password-file "$kept/passphrase" billing
+swarmctl user role billing operator
+swarmctl streams allow admin administer '*'
+swarmctl streams allow billing read orders --group billing
+
+# A segment for each codec. No record may expire: the test reads them years later.
+until_matches orders swarmctl streams create orders --config retention.ms=-1 --config segment.ms=1000
+first=1
+for codec in none gzip snappy lz4 zstd; do
+  produce orders $first $((first + 19)) -z $codec
+  first=$((first + 20))
+  sleep 1.5
+done
+
+# Its member is still there when the broker is killed, so the group does not expire either.
+swarmctl streams reset billing --topic orders --to 30
+kcat -b "$SWARM_STREAMS" -G billing -q -X enable.auto.commit=false -X enable.auto.offset.store=false orders >/dev/null 2>&1 &
+consumer=$!
+until_matches 'billing +Stable' swarmctl streams groups
+
+swarmctl streams create visits --partitions 2 --config retention.ms=-1
+swarmctl streams create visitors --config retention.ms=-1
+printf '{"user":{"id":"%s"},"status":200}\n' ant bee bee | swarmctl streams produce visits
+printf '%s\n' 'name = visitors' 'source = visits' 'filter = status < 500' 'field = user.id' 'sketch = distinct' 'window = 1s' \
+  'grace = 1s' 'target = visitors' | swarmctl pipeline create --user admin --password-file "$kept/passphrase" -
+until_matches '"distinct":2' swarmctl streams consume visitors
+# A task would outlive the daemon, and leave its process id in the state directory.
+swarmctl service scale pipeline-visitors=0
+until_matches '^$' swarmctl task ls --quiet
+
+swarmctl streams create journaled --config retention.ms=-1
+produce journaled 1 10
+segment=$(grep -l "record 1," "$work"/state/streams/*.log | xargs ls -t | sed -n 1p)
+synced=$(stat -c %s "$segment")
+produce journaled 11 20
+swarmctl streams access closed
 swarmctl cluster backup --force --passphrase-file "$kept/passphrase" "$kept/backup"
 
-# Killed, as power cuts do it: the log ends with what was written last.
-kill -9 $daemon; wait $daemon 2>/dev/null || true
+# Killed, as power cuts do it: the log ends with what was written last, and a segment lacks records that only the journal has.
+kill -9 $daemon $consumer; wait $daemon $consumer 2>/dev/null || true
+[ "$(stat -c %s "$segment")" -gt "$synced" ]
+truncate -s "$synced" "$segment"
+for journal in "$work"/state/streams/journal-*; do fallocate --dig-holes "$journal"; done
 tar -C "$work" --sparse --exclude='*.sock' -czf "$kept/state.tar.gz" state
 
 printf '%s\n' ant bee bee wasp wasp wasp >"$work/keys"

@@ -39,6 +39,7 @@ need_node_clients() {
 
 use_programs() {
   wait "$1" || exit 1
+  wait_for_release_build
   export PATH="$PWD/bin:$PATH" SKEP_BIN="$PWD/bin"
 }
 

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Skep.Acceptance.Harness;
 
 /// <summary>The published executables that are tested: those in $SKEP_BIN, else in bin/ of the repository.</summary>
@@ -12,9 +14,10 @@ internal static class Programs
 
     public static string Swarmd => Path.Combine(Folder, "swarmd");
 
-    /// <summary>What an upgrade begins with: the swarmd in $SKEP_EARLIER_BIN, else the one that is tested.</summary>
-    public static string EarlierSwarmd =>
-        Environment.GetEnvironmentVariable("SKEP_EARLIER_BIN") is { Length: > 0 } given ? Path.Combine(given, "swarmd") : Swarmd;
+    /// <summary>The swarmd of the latest release, in $SKEP_EARLIER_BIN. The test fails if there is none, or it is this version.</summary>
+    public static string EarlierSwarmd => field ??= FindEarlierSwarmd();
+
+    public static string EarlierSwarmctl => Path.Combine(Path.GetDirectoryName(EarlierSwarmd)!, "swarmctl");
 
     public static string Swarmctl => Path.Combine(Folder, "swarmctl");
 
@@ -24,6 +27,26 @@ internal static class Programs
         Assert.SkipUnless(
             File.Exists(Swarmd) && File.Exists(Swarmctl), $"swarmd and swarmctl are not in {Folder}: ./run --build puts them there");
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a node that runs process tasks needs root");
+    }
+
+    private static string FindEarlierSwarmd()
+    {
+        Need();
+        string? directory = Environment.GetEnvironmentVariable("SKEP_EARLIER_BIN");
+        string earlier = Path.Combine(directory ?? "", "swarmd");
+        Assert.True(
+            !string.IsNullOrEmpty(directory) && File.Exists(earlier),
+            $"SKEP_EARLIER_BIN=\"{directory}\" has no swarmd of the latest release: ./test Acceptance builds it and sets the variable");
+        Assert.True(
+            VersionOf(earlier) != VersionOf(Swarmd),
+            $"{earlier} has the version of {Swarmd}, so nothing would be upgraded: raise VersionPrefix after a release");
+        return earlier;
+    }
+
+    private static string VersionOf(string swarmd)
+    {
+        using Process process = Process.Start(new ProcessStartInfo(swarmd, "--version") { RedirectStandardOutput = true })!;
+        return process.StandardOutput.ReadToEnd();
     }
 
     private static string FindRepository()

@@ -6,10 +6,7 @@ using Skep.Jute;
 
 namespace Skep.Acceptance.Managers;
 
-/// <summary>
-/// Managers are stopped and started as another build, one after another. SKEP_EARLIER_BIN names the folder of the one they come
-/// from.
-/// </summary>
+/// <summary>Managers of the latest release are stopped and started as this build, one after another.</summary>
 public sealed class An_upgrade
 {
     [Fact]
@@ -18,6 +15,9 @@ public sealed class An_upgrade
         string[] servers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{SkepCluster.FreePort()}")];
         await using var c = new SkepCluster { Program = Programs.EarlierSwarmd };
         await c.FoundAsync("--coordination", servers[0]);
+
+        // On a busy machine a restart may take longer than three default heartbeats, after which the node's tasks are replaced.
+        await c.OkAsync("cluster", "update", "default", "--heartbeatperiod", "30s");
         string token = await c.ManagerTokenAsync();
         c.JoinManager("node-2", token, "--coordination", servers[1]);
         c.JoinManager("node-3", token, "--coordination", servers[2]);

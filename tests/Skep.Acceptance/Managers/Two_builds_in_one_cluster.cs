@@ -4,7 +4,7 @@ using Skep.Coordination.Client;
 
 namespace Skep.Acceptance.Managers;
 
-/// <summary>Managers of two builds that stay in one cluster for a while. SKEP_EARLIER_BIN names the folder of the earlier one.</summary>
+/// <summary>Managers of the latest release and of this build that stay in one cluster for a while.</summary>
 public sealed class Two_builds_in_one_cluster
 {
     private readonly string[] _servers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{SkepCluster.FreePort()}")];
@@ -13,7 +13,6 @@ public sealed class Two_builds_in_one_cluster
     [Fact]
     public async Task Each_leads_the_other_and_all_managers_can_go_back_to_the_earlier_one()
     {
-        Assert.SkipWhen(Programs.EarlierSwarmd == Programs.Swarmd, "SKEP_EARLIER_BIN names no earlier build");
         await using var c = new SkepCluster { Program = Programs.EarlierSwarmd };
         await c.FoundAsync("--coordination", _servers[0]);
         string token = await c.ManagerTokenAsync();
@@ -50,11 +49,7 @@ public sealed class Two_builds_in_one_cluster
             string name = $"through-{manager.Name}-{++_services}";
             await c.WrittenAsync(() => c.CreateAsync(name, "exec sleep 100000"));
             await c.RunsAsync(name, 1);
-            foreach (string program in (string[])
-            [
-                Programs.Swarmctl,
-                Path.Combine(Path.GetDirectoryName(Programs.EarlierSwarmd)!, "swarmctl"),
-            ])
+            foreach (string program in (string[])[Programs.Swarmctl, Programs.EarlierSwarmctl])
             {
                 string nodes = (await Shell.RunAsync(
                     program, ["node", "ls"], environment: new Dictionary<string, string> { ["SWARM_SOCKET"] = manager.Socket })).Ok;

@@ -1,5 +1,7 @@
 using System.Text;
+using System.Text.Json;
 using Skep.Acceptance.Harness;
+using Skep.Acceptance.Streams;
 using Skep.Coordination.Client;
 
 namespace Skep.Acceptance.Managers;
@@ -17,17 +19,23 @@ public sealed class What_earlier_releases_stored
     [MemberData(nameof(Releases))]
     public async Task A_state_directory_opens_with_all_that_was_in_it(string release)
     {
+        Programs.Need();
         string server = $"127.0.0.1:{SkepCluster.FreePort()}";
-        await using var c = new SkepCluster();
+        await using var c = new SkepCluster { Program = ReadablePrograms.Swarmd };
         (await Shell.RunAsync("tar", ["-xzf", Kept(release, "state.tar.gz"), "-C", c.Folder])).Ok.ToString();
         Directory.Move(Path.Combine(c.Folder, "state"), Path.Combine(c.Folder, "node-1"));
-        await c.FoundAsync("--coordination", server);
-        await HasAllAsync(c);
+        await c.FoundAsync(["--coordination", server, .. Brokers.Flags()]);
+        await HasAllAsync(c, release);
 
         await using CoordinationClient client = await CoordinationClient.ConnectAsync(server, TestContext.Current.CancellationToken);
         Assert.Equal("three", Encoding.UTF8.GetString((await client.GetDataAsync("/app")).Data.Span));
         Assert.Equal("two", Encoding.UTF8.GetString((await client.GetDataAsync("/app/leaf")).Data.Span));
         await client.SetDataAsync("/app", "four"u8.ToArray(), version: 1);
+        if (HasStreams(release))
+        {
+            await HasRecordsAsync(c, release);
+            await PipelineContinuesAsync(c, release);
+        }
     }
 
     [Theory]
@@ -36,7 +44,7 @@ public sealed class What_earlier_releases_stored
     {
         await using var c = new SkepCluster();
         await c.FoundAsync("--restore", Kept(release, "backup"), "--restore-passphrase-file", Kept(release, "passphrase"));
-        await HasAllAsync(c);
+        await HasAllAsync(c, release);
     }
 
     [Theory]
@@ -58,7 +66,10 @@ public sealed class What_earlier_releases_stored
         }
     }
 
-    private static async Task HasAllAsync(SkepCluster c)
+    // Streams, users, shares and pipelines came with the same release.
+    private static bool HasStreams(string release) => Version.Parse(release) >= new Version(0, 2, 0);
+
+    private static async Task HasAllAsync(SkepCluster c, string release)
     {
         Assert.Matches(@"web +redis:3\.0\.5 +0/0", await c.OkAsync("service", "ls"));
         Assert.Contains("settings", await c.OkAsync("config", "ls"), StringComparison.Ordinal);
@@ -66,7 +77,55 @@ public sealed class What_earlier_releases_stored
         Assert.Contains("back", await c.OkAsync("network", "ls"), StringComparison.Ordinal);
         await c.CreateAsync("work", "exec sleep 100000");
         await c.RunsAsync("work", 1);
+        if (!HasStreams(release))
+        {
+            return;
+        }
+        Assert.Matches("team-a +2 +0 of 8 +0 B of 32 GiB", await c.OkAsync("role", "ls"));
+        Assert.Matches("(?s)admin.*billing +operator", await c.OkAsync("user", "ls"));
+        Assert.Matches("billing +read +topic orders", await c.OkAsync("streams", "rights"));
+        Assert.Contains("closed", await c.OkAsync("streams", "access"), StringComparison.Ordinal);
+        Assert.Matches("visitors +visits +distinct +1s +visitors", await c.OkAsync("pipeline", "ls"));
     }
+
+    private static async Task HasRecordsAsync(SkepCluster c, string release)
+    {
+        static string Records(int count) => string.Concat(Enumerable.Range(1, count).Select(i => $"record {i}, record, record, record\n"));
+        Task<Said> As(string user, params string[] arguments) => StreamsAsync(c, release, user, null, arguments);
+
+        await Wait.Until("the broker serves", async () => (await As("admin", "consume", "orders")).Exit == 0, c.LogsAsync);
+        Assert.Equal(Records(100), (await As("billing", "consume", "orders")).Ok);
+        Assert.Equal(Records(20), (await As("admin", "consume", "journaled")).Ok);
+        Assert.Matches("orders +0 +30 +100 +70", (await As("billing", "lag", "billing")).Ok);
+        Assert.Matches(@"segment\.ms +1000 +no", (await As("admin", "config", "orders")).Ok);
+        Assert.Equal(255, (await As("billing", "consume", "journaled")).Exit);
+        Assert.Equal(255, (await Brokers.CtlAsync(c, null, "consume", "orders")).Exit);
+
+        _ = (await StreamsAsync(c, release, "admin", "record 21, record, record, record", "produce", "journaled")).Ok;
+        Assert.Equal(Records(21), (await As("admin", "consume", "journaled")).Ok);
+    }
+
+    // It logs in with its stored password, and counts the new record and none of the three earlier ones.
+    private static async Task PipelineContinuesAsync(SkepCluster c, string release)
+    {
+        long[] counted = [];
+        await c.OkAsync("service", "scale", "pipeline-visitors=1");
+        _ = (await StreamsAsync(c, release, "admin", """{"user":{"id":"wasp"},"status":200}""", "produce", "visits")).Ok;
+        await Wait.Until(
+            "the pipeline writes another result",
+            async () =>
+            {
+                string results = (await StreamsAsync(c, release, "admin", null, "consume", "visitors")).Ok;
+                counted = [.. results.Split('\n', StringSplitOptions.RemoveEmptyEntries).Distinct()
+                    .Select(static r => JsonDocument.Parse(r).RootElement.GetProperty("counted").GetInt64())];
+                return counted.Length > 1;
+            },
+            async () => (await c.CtlAsync("service", "logs", "pipeline-visitors")).Output + await c.LogsAsync());
+        Assert.Equal([3, 1], counted);
+    }
+
+    private static Task<Said> StreamsAsync(SkepCluster c, string release, string user, string? input, params string[] arguments) =>
+        Brokers.CtlAsync(c, input, [.. arguments, "--user", user, "--password-file", Kept(release, "passphrase")]);
 
     private static string Kept(params string[] path) => Path.Combine([Programs.Repository, "tests/Skep.Acceptance/Released", .. path]);
 }

@@ -48,6 +48,7 @@ public static class KafkaError
     public const short NonEmptyGroup = 68;
     public const short GroupIdNotFound = 69;
     public const short FetchSessionIdNotFound = 70;
+    public const short TopicDeletionDisabled = 73;
     public const short FencedLeaderEpoch = 74;
     public const short UnknownLeaderEpoch = 75;
     public const short UnsupportedCompression = 76;
@@ -60,6 +61,7 @@ public static class KafkaError
     public const short EligibleLeadersNotAvailable = 83;
     public const short ElectionNotNeeded = 84;
     public const short NoReassignmentInProgress = 85;
+    public const short GroupSubscribedToTopic = 86;
     public const short InvalidRecord = 87;
     public const short ResourceNotFound = 91;
     public const short DuplicateResource = 92;

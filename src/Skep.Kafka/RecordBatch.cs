@@ -156,6 +156,12 @@ public readonly ref struct RecordBatch
     public static void SetBrokerTime(Span<byte> batch, long timestamp)
     {
         batch[22] |= 8;
+        SetMaxTimestamp(batch, timestamp);
+    }
+
+    /// <summary>Sets the latest time in the header of a batch, and the checksum that goes with it.</summary>
+    public static void SetMaxTimestamp(Span<byte> batch, long timestamp)
+    {
         BinaryPrimitives.WriteInt64BigEndian(batch[35..], timestamp);
         BinaryPrimitives.WriteUInt32BigEndian(batch[17..], Crc32C.Compute(batch[ChecksumStart..]));
     }

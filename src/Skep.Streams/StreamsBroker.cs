@@ -19,6 +19,10 @@ public sealed class StreamsBroker : IAsyncDisposable
 {
     private static readonly TimeSpan HandshakePatience = TimeSpan.FromSeconds(10);
 
+    // Connections are closed after 10 idle minutes, as in Kafka. Otherwise those of vanished clients would count towards the limit.
+    private const int MaxIdleChecks = 10;
+    private static readonly TimeSpan IdleCheckPeriod = TimeSpan.FromMinutes(1);
+
     private readonly StreamsBrokerOptions _options;
     private readonly LocalBroker _broker;
     private readonly RequestRouter _router;
@@ -27,6 +31,7 @@ public sealed class StreamsBroker : IAsyncDisposable
     private readonly OtherMachines _others;
     private readonly Authenticator _authenticator;
     private readonly ILogger _logger;
+    private readonly ITimer _idleCheck;
     private readonly ConcurrentDictionary<ClientConnection, LoginCalls> _connected = [];
 
     /// <param name="options">How the node is a broker.</param>
@@ -42,9 +47,9 @@ public sealed class StreamsBroker : IAsyncDisposable
         (_options, _logger) = (options, logger);
         _broker = new LocalBroker(options, time, logger);
         _authenticator = new Authenticator(() => _broker.Metadata.Access, _broker.WaitUntilServingAsync, time, logger);
-        _router = new RequestRouter(_broker, logger);
-        _peers = new ConnectionListener(options.ListenPeers, ServePeerAsync, logger);
-        _clients = new ConnectionListener(options.Listen, ServeClientAsync, logger);
+        _router = new RequestRouter(_broker);
+        _peers = new ConnectionListener(options.ListenPeers, ServePeerAsync, _broker.Faults, logger);
+        _clients = new ConnectionListener(options.Listen, ServeClientAsync, _broker.Faults, logger);
         _others = new OtherMachines(_broker, ServeClientAsync, logger);
         if (IPAddress.IsLoopback(options.Listen.Address))
         {
@@ -52,8 +57,10 @@ public sealed class StreamsBroker : IAsyncDisposable
         }
 
         _broker.OnBrokers += EndRemoved;
+        _broker.OnBrokers += _ => _router.ReserveProducerIds();
+        _idleCheck = time.CreateTimer(static me => ((StreamsBroker)me!).CloseIdle(), this, IdleCheckPeriod, IdleCheckPeriod);
 
-        _broker.Start(_clients.Endpoint.Port, _peers.Endpoint.Port);
+        _broker.Start(options.AdvertisedPort ?? _clients.Endpoint.Port, _peers.Endpoint.Port);
     }
 
     /// <summary>Where clients are served.</summary>
@@ -67,6 +74,7 @@ public sealed class StreamsBroker : IAsyncDisposable
     {
         // The leaderships go first. Clients hear of it by the answers to their requests.
         await _broker.DisposeAsync();
+        await _idleCheck.DisposeAsync();
         await _clients.DisposeAsync();
         await _others.DisposeAsync();
         await _peers.DisposeAsync();
@@ -92,7 +100,10 @@ public sealed class StreamsBroker : IAsyncDisposable
     private async Task ServeClientAsync(Socket socket, CancellationToken ct)
     {
         var from = (IPEndPoint)socket.RemoteEndPoint!;
-        var peer = new ClientPeer(Text(from), (IPEndPoint)socket.LocalEndPoint!, IsLoopback(from.Address), Certificate: "");
+        var peer = new ClientPeer(Text(from), (IPEndPoint)socket.LocalEndPoint!, IsLoopback(from.Address), Certificate: "")
+        {
+            GetsAdvertised = AddressBook.GetsAdvertised(_options, IsLoopback(from.Address)),
+        };
         Stream stream = new NetworkStream(socket, ownsSocket: true);
         if (_options.Tls is { } tls)
         {
@@ -126,6 +137,17 @@ public sealed class StreamsBroker : IAsyncDisposable
         finally
         {
             _connected.TryRemove(connection, out _);
+        }
+    }
+
+    private void CloseIdle()
+    {
+        foreach ((ClientConnection connection, _) in _connected)
+        {
+            if (connection.CheckIdle() > MaxIdleChecks)
+            {
+                connection.Close();
+            }
         }
     }
 

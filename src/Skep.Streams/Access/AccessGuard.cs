@@ -52,14 +52,23 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
         return isAllowed;
     }
 
+    /// <summary>Whether a client may do something with a topic. As in Kafka, Create on the cluster allows creating any topic.</summary>
+    public bool MayForTopic(Caller caller, StreamsOperation operation, string topic) =>
+        (operation == StreamsOperation.Create && state().Of(caller).Allow(operation, StreamsResource.Cluster, Right.ClusterName))
+        || May(caller, operation, StreamsResource.Topic, topic);
+
     /// <summary>Whether a client may change users and rights. For that it needs a right, also where everybody may do everything.</summary>
-    public bool MayChangeAccess(Caller caller)
+    public bool MayChangeAccess(Caller caller) => HasForCluster(caller, StreamsOperation.Alter);
+
+    /// <summary>The same for listing users and rights.</summary>
+    public bool MayDescribeAccess(Caller caller) => HasForCluster(caller, StreamsOperation.Describe);
+
+    private bool HasForCluster(Caller caller, StreamsOperation operation)
     {
-        bool may = caller.User.Length > 0
-            && state().Of(caller).Has(StreamsOperation.Alter, StreamsResource.Cluster, Right.ClusterName);
+        bool may = caller.User.Length > 0 && state().Of(caller).Has(operation, StreamsResource.Cluster, Right.ClusterName);
         if (!may)
         {
-            LogRefused(logger, Name(caller), caller.Host, StreamsOperation.Alter, StreamsResource.Cluster, Right.ClusterName);
+            LogRefused(logger, Name(caller), caller.Host, operation, StreamsResource.Cluster, Right.ClusterName);
         }
 
         return may;

@@ -3,19 +3,26 @@ using Skep.Streams.Metadata;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>Checks what clients send to a partition, in the order in which Kafka does. It is pure.</summary>
+/// <summary>Checks what clients send to a partition, in the order in which Kafka does. It has no clock and does no I/O.</summary>
 internal static class BatchCheck
 {
+    /// <summary>A compressed batch may hold as much as the largest uncompressed request.</summary>
+    public const int MaxDecompressedBytes = 100 * 1024 * 1024;
+
+    private const long NoTimestamp = -1;
     private const short FirstVersionWithZstd = 7;
     private const int FormatAt = 16;
 
-    /// <summary>Checks the records of a request.</summary>
+    /// <summary>
+    /// Checks the records of a request, and sets the batch's MaxTimestamp from them if it is wrong: retention and lookups by time rely on
+    /// that field, and some clients, such as sarama before 1.45.1, leave it at -1.
+    /// </summary>
     /// <param name="records">What the client has sent for the partition.</param>
     /// <param name="version">The version of the request.</param>
     /// <param name="settings">The topic's settings.</param>
     /// <param name="nowMs">The time, in milliseconds since 1970.</param>
     /// <returns>The protocol's error and what is wrong; 0 if nothing is.</returns>
-    public static (short Error, string? Message) Check(ReadOnlySpan<byte> records, short version, TopicSettings settings, long nowMs)
+    public static (short Error, string? Message) Check(Span<byte> records, short version, TopicSettings settings, long nowMs)
     {
         if (records.Length > FormatAt && records[FormatAt] < RecordBatch.Format)
         {
@@ -35,53 +42,110 @@ internal static class BatchCheck
             return (KafkaError.CorruptMessage, e.Message);
         }
 
-        return batch.Compression == KafkaCompression.Zstd && version < FirstVersionWithZstd
-            ? (KafkaError.UnsupportedCompression, "zstd needs version 7 of Produce")
-            : batch.BaseOffset != 0 ? (KafkaError.InvalidRecord, "a producer's batch must begin with offset 0")
-            : records.Length > settings.MaxBatchBytes
-                ? (KafkaError.MessageTooLarge,
-                    $"a batch has {records.Length} bytes, and max.message.bytes of the topic is {settings.MaxBatchBytes}")
-            : !batch.IsIntact ? (KafkaError.CorruptMessage, "the checksum is wrong")
-            : batch.Count <= 0 || batch.Count != batch.LastOffsetDelta + 1 || !HasItsRecords(batch)
-                ? (KafkaError.InvalidRecord, $"a batch does not have the {batch.Count} records that it names")
-            : batch.IsControl || (batch.ProducerId >= 0 && batch.BaseSequence < 0)
-                ? (KafkaError.InvalidRecord, "a client's batch must not be a control batch, and a numbered one must have a sequence")
-            : batch.Compression > KafkaCompression.Zstd ? (KafkaError.Unknown, "the codec is none that there is")
-            : HasWrongTime(batch, settings, nowMs)
-                ? (KafkaError.InvalidTimestamp, "a record's time is too far from the broker's clock; see message.timestamp.after.max.ms")
-            : batch.IsTransactional ? (KafkaError.TransactionalIdAuthorizationFailed, "Skep has no transactions")
-            : default;
-    }
-
-    private static bool HasWrongTime(in RecordBatch batch, TopicSettings settings, long nowMs) =>
-        batch.HasBrokerTimes || (!settings.HasBrokerTimes && (batch.MaxTimestamp - nowMs > settings.MostAhead.TotalMilliseconds
-            || nowMs - batch.MaxTimestamp > settings.MostBehind.TotalMilliseconds));
-
-    // What is compressed stays so: nothing here grows to more than it was sent as.
-    private static bool HasItsRecords(in RecordBatch batch)
-    {
-        if (batch.Compression != KafkaCompression.None)
+        if (CheckHeader(batch, version, settings) is { Error: not 0 } wrongHeader)
         {
-            return true;
+            return wrongHeader;
         }
 
-        int count = 0;
+        if (CheckRecords(batch, out TimeRange times) is { Error: not 0 } wrongRecords)
+        {
+            return wrongRecords;
+        }
+
+        if (TimeRefusal(batch, times, settings, nowMs) is { } wrongTime)
+        {
+            return (KafkaError.InvalidTimestamp, wrongTime);
+        }
+
+        if (batch.IsTransactional)
+        {
+            return (KafkaError.TransactionalIdAuthorizationFailed, "Skep has no transactions");
+        }
+
+        if (batch.MaxTimestamp != times.Max)
+        {
+            RecordBatch.SetMaxTimestamp(records, times.Max);
+        }
+
+        return default;
+    }
+
+    private static (short Error, string? Message) CheckHeader(in RecordBatch batch, short version, TopicSettings settings) =>
+        batch.Compression == KafkaCompression.Zstd && version < FirstVersionWithZstd
+            ? (KafkaError.UnsupportedCompression, "zstd needs version 7 of Produce")
+        : batch.BaseOffset != 0 ? (KafkaError.InvalidRecord, "a producer's batch must begin with offset 0")
+        : batch.Bytes.Length > settings.MaxBatchBytes
+            ? (KafkaError.MessageTooLarge,
+                $"a batch has {batch.Bytes.Length} bytes, and max.message.bytes of the topic is {settings.MaxBatchBytes}")
+        : !batch.IsIntact ? (KafkaError.CorruptMessage, "the checksum is wrong")
+        : batch.Count <= 0 || batch.Count != batch.LastOffsetDelta + 1 ? WrongCount(batch)
+        : batch.IsControl || (batch.ProducerId >= 0 && batch.BaseSequence < 0)
+            ? (KafkaError.InvalidRecord, "a client's batch must not be a control batch, and a numbered one must have a sequence")
+        : batch.Compression > KafkaCompression.Zstd ? (KafkaError.Unknown, $"the codec {(int)batch.Compression} is unknown")
+        : default;
+
+    private static (short Error, string? Message) CheckRecords(in RecordBatch batch, out TimeRange times)
+    {
+        if (batch.Compression == KafkaCompression.None)
+        {
+            return CheckRecords(batch, batch.Payload, out times);
+        }
+
+        using var decompressed = new RecordBuffer(MaxDecompressedBytes);
         try
         {
-            var records = new RecordReader(batch.Payload);
+            BatchCodec.Decompress(batch, decompressed);
+        }
+        catch (InvalidDataException e)
+        {
+            times = default;
+            return (decompressed.Overflowed ? KafkaError.MessageTooLarge : KafkaError.InvalidRecord, e.Message);
+        }
+
+        return CheckRecords(batch, decompressed.Written, out times);
+    }
+
+    private static (short Error, string? Message) CheckRecords(in RecordBatch batch, ReadOnlySpan<byte> uncompressed, out TimeRange times)
+    {
+        times = default;
+        (long first, long min, long max, int count) = (batch.BaseTimestamp, long.MaxValue, NoTimestamp, 0);
+        try
+        {
+            var records = new RecordReader(uncompressed);
             while (records.MoveNext())
             {
                 if (records.Current.OffsetDelta != count++)
                 {
-                    return false;
+                    return (KafkaError.InvalidRecord, "the offsets of a batch's records must count up from 0");
                 }
+
+                long time = first + records.Current.TimestampDelta;
+                min = time == NoTimestamp ? min : Math.Min(min, time);
+                max = Math.Max(max, time);
             }
         }
-        catch (KafkaFormatException)
+        catch (KafkaFormatException e)
         {
-            return false;
+            return (KafkaError.InvalidRecord, e.Message);
         }
 
-        return count == batch.Count;
+        times = new TimeRange(min, max);
+        return count == batch.Count ? default : WrongCount(batch);
     }
+
+    private static (short Error, string? Message) WrongCount(in RecordBatch batch) =>
+        (KafkaError.InvalidRecord, $"a batch does not have the {batch.Count} records that its header states");
+
+    // The differences are doubles, as those of longs can overflow.
+    private static string? TimeRefusal(in RecordBatch batch, TimeRange times, TopicSettings settings, long nowMs) =>
+        batch.HasBrokerTimes ? "a producer must not set the timestamp type LogAppendTime"
+        : settings.HasBrokerTimes ? null
+        : (double)times.Max - nowMs > settings.MostAhead.TotalMilliseconds
+            ? $"a record's timestamp {times.Max} is too far ahead of the broker's clock ({nowMs}); see message.timestamp.after.max.ms"
+        : nowMs - (double)times.Min > settings.MostBehind.TotalMilliseconds
+            ? $"a record's timestamp {times.Min} is too far behind the broker's clock ({nowMs}); see message.timestamp.before.max.ms"
+        : null;
+
+    // Of the records that have a timestamp. Without any, Min is the largest number and Max is -1.
+    private readonly record struct TimeRange(long Min, long Max);
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
 using Skep.Kafka;
 using Skep.Linux;
@@ -14,6 +15,7 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
     private static readonly TimeSpan NoHandlesPause = TimeSpan.FromMilliseconds(100);
 
     private readonly Func<Socket, CancellationToken, Task> _serve;
+    private readonly BrokerFaults _faults;
     private readonly ILogger _logger;
     private readonly Socket _socket;
     private readonly CancellationTokenSource _ending = new();
@@ -22,11 +24,12 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
 
     /// <param name="address">Where to listen.</param>
     /// <param name="serve">Serves a connection.</param>
+    /// <param name="faults">Where unexpected exceptions go.</param>
     /// <param name="logger">Where messages go.</param>
     /// <exception cref="SocketException">The address cannot be listened on.</exception>
-    public ConnectionListener(IPEndPoint address, Func<Socket, CancellationToken, Task> serve, ILogger logger)
+    public ConnectionListener(IPEndPoint address, Func<Socket, CancellationToken, Task> serve, BrokerFaults faults, ILogger logger)
     {
-        (_serve, _logger) = (serve, logger);
+        (_serve, _faults, _logger) = (serve, faults, logger);
         _socket = ListeningSocket.Open(address);
         Endpoint = (IPEndPoint)_socket.LocalEndPoint!;
         _accepting = Task.Run(AcceptAsync);
@@ -81,9 +84,10 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
 
     private async Task ServeAsync(Socket socket, TaskCompletionSource served)
     {
-        string from = $"{socket.RemoteEndPoint}";
+        string from = "";
         try
         {
+            from = $"{socket.RemoteEndPoint}";
             socket.NoDelay = true;
             await _serve(socket, _ending.Token);
         }
@@ -91,13 +95,13 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
         {
             // The other side went away, or this broker stops.
         }
-        catch (KafkaFormatException e)
+        catch (Exception e) when (e is KafkaFormatException or AuthenticationException)
         {
             LogFormat(_logger, from, e.Message);
         }
         catch (Exception e)
         {
-            LogFailed(_logger, from, e);
+            _faults.Unexpected($"the connection from {from}", e);
         }
         finally
         {
@@ -113,7 +117,4 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
     [LoggerMessage(EventId = 2622, Level = LogLevel.Warning,
         Message = "The connection from {Address} is closed, because it does not follow the protocol: {Reason}")]
     private static partial void LogFormat(ILogger logger, string address, string reason);
-
-    [LoggerMessage(EventId = 2623, Level = LogLevel.Error, Message = "The connection from {Address} failed")]
-    private static partial void LogFailed(ILogger logger, string address, Exception error);
 }

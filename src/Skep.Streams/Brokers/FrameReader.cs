@@ -54,7 +54,7 @@ internal sealed class FrameReader(Stream stream, int mostBytes) : IDisposable
             {
                 // A connection at rest keeps no large buffer.
                 Dispose();
-                await stream.ReadAsync(Memory<byte>.Empty, ct);
+                _ = await stream.ReadAsync(Memory<byte>.Empty, ct);
             }
 
             MakeRoom(length + LengthBytes);

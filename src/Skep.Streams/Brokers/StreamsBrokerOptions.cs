@@ -16,6 +16,12 @@ public sealed record StreamsBrokerOptions
     /// <summary>The host by which clients on other machines reach this broker; null where only this machine's can.</summary>
     public string? AdvertisedHost { get; init; }
 
+    /// <summary>The port by which they reach it; null for the one that it listens on.</summary>
+    public int? AdvertisedPort { get; init; }
+
+    /// <summary>Whether the operator chose <see cref="AdvertisedHost"/>, so it also holds for clients that connect here first.</summary>
+    public bool IsAdvertisedExplicitly { get; init; }
+
     /// <summary>Where other brokers are served.</summary>
     public required IPEndPoint ListenPeers { get; init; }
 

@@ -29,11 +29,22 @@ internal sealed class AddressBook(LocalBroker broker, ClientPeer peer)
     public bool ListsGroups => broker.Self is { } self
         && broker.Metadata.Brokers.Values.All(b => b.Id >= self.Id || !b.Record.IsAlive);
 
+    /// <summary>
+    /// Whether a client is told the advertised address of the broker that it has connected to. The socket's address may be behind a
+    /// forwarded port, and certificates name the advertised one. Only a local client without TLS keeps the loopback, because a machine
+    /// often cannot reach its own public address; unless the advertised address can only be that of a tunnel or proxy on this machine.
+    /// </summary>
+    public static bool GetsAdvertised(StreamsBrokerOptions options, bool isLocal) => options.IsAdvertisedExplicitly
+        && (!isLocal || options.Tls is not null || IPAddress.IsLoopback(options.Listen.Address) || options.AdvertisedHost == "localhost"
+            || (IPAddress.TryParse(options.AdvertisedHost, out IPAddress? address) && IPAddress.IsLoopback(address)));
+
     private (string Host, int Port) Of(Metadata.Broker other)
     {
+        // A broker that passes clients on listens on the loopback, so a host that it advertises is the operator's choice.
         int by = peer.By ?? broker.Self?.Id ?? 0;
-        return other.Id == by ? (Text(peer.CameTo.Address), peer.CameTo.Port)
-            : other.Start.ClientsHost.Length > 0 ? (other.Start.ClientsHost, other.Start.ClientsPort)
+        bool isAdvertised = other.Start.ClientsHost.Length > 0 && (other.Id != by || peer.GetsAdvertised || peer.By is not null);
+        return isAdvertised ? (other.Start.ClientsHost.Trim('[', ']'), other.Start.ClientsPort)
+            : other.Id == by ? (Text(peer.CameTo.Address), peer.CameTo.Port)
             : broker.Metadata.Brokers.GetValueOrDefault(by)?.Start.Loopback == other.Start.Loopback
                 ? (IPAddress.Loopback.ToString(), other.Start.ClientsPort)
             : (Loopback.AddressOf(other.Id).ToString(), peer.CameTo.Port);

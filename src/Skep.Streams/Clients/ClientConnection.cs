@@ -21,6 +21,8 @@ internal sealed class ClientConnection : FrameSender
     private readonly LoginCalls _login;
     private readonly Queue<Answer> _answers = [];
     private TaskCompletionSource? _room;
+    private volatile bool _isClosed;
+    private int _idleChecks;
 
     /// <param name="stream">The connection.</param>
     /// <param name="peer">Who the client is.</param>
@@ -43,8 +45,14 @@ internal sealed class ClientConnection : FrameSender
     /// <exception cref="KafkaFormatException">It does not speak the protocol.</exception>
     public async Task RunAsync(FrameReader frames, CancellationToken ct)
     {
-        while (await frames.NextAsync(ct) is { } frame && Take(frame))
+        while (!_isClosed && await frames.NextAsync(ct) is { } frame)
         {
+            Volatile.Write(ref _idleChecks, 0);
+            if (!(_router.IsReady || await _router.WaitUntilReadyAsync().WaitAsync(ct)) || !Take(frame))
+            {
+                return;
+            }
+
             if (_login.UnderWay is { } login)
             {
                 // What follows depends on who the client is, and in the oldest versions also how it is to be read.
@@ -57,7 +65,25 @@ internal sealed class ClientConnection : FrameSender
     }
 
     /// <summary>Closes the connection: there is no other way to tell the client.</summary>
-    public void Close() => _stream.Dispose();
+    public void Close()
+    {
+        _isClosed = true;
+        _stream.Dispose();
+        lock (_answers)
+        {
+            _room?.TrySetResult();
+        }
+    }
+
+    /// <summary>To be called periodically. A client that waits for a response is not idle, and one that does not read it is.</summary>
+    /// <returns>How many calls in a row have found the connection idle.</returns>
+    public int CheckIdle()
+    {
+        lock (_answers)
+        {
+            return _answers.TryPeek(out Answer? first) && !first.IsDone ? 0 : Interlocked.Increment(ref _idleChecks);
+        }
+    }
 
     /// <summary>An answer is there.</summary>
     public void OnAnswer() => Outgoing.Add(this);
@@ -76,6 +102,7 @@ internal sealed class ClientConnection : FrameSender
                 }
 
                 answer = _answers.Dequeue();
+                _idleChecks = 0;
                 _room?.TrySetResult();
             }
 
@@ -84,7 +111,7 @@ internal sealed class ClientConnection : FrameSender
     }
 
     /// <inheritdoc/>
-    protected override void OnBroken() => _stream.Dispose();
+    protected override void OnBroken() => Close();
 
     // Returns false where Kafka closes the connection: the call or its version is not served.
     private bool Take(Memory<byte> frame)
@@ -144,7 +171,7 @@ internal sealed class ClientConnection : FrameSender
             Task room;
             lock (_answers)
             {
-                if (_answers.Count < MostWaiting)
+                if (_answers.Count < MostWaiting || _isClosed)
                 {
                     _room = null;
                     return;

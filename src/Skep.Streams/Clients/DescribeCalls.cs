@@ -14,19 +14,14 @@ internal sealed class DescribeCalls(LocalBroker broker)
     {
         Results = [.. request.Resources.Select(r =>
         {
-            bool may = r.ResourceType != TopicResource || broker.Guard.May(
-                answer.Connection.Caller, StreamsOperation.DescribeConfigs, StreamsResource.Topic, r.ResourceName);
-            Topic? topic = may && r.ResourceType == TopicResource ? broker.Metadata.Find(r.ResourceName) : null;
+            (short error, DescribedConfig[] configs) = Describe(answer.Connection.Caller, r, request);
             return new DescribedResource
             {
                 ResourceType = r.ResourceType,
                 ResourceName = r.ResourceName,
-                ErrorCode = !may ? KafkaError.TopicAuthorizationFailed
-                    : topic is not null || r.ResourceType == BrokerResource ? (short)0
-                    : r.ResourceType == TopicResource ? KafkaError.UnknownTopicOrPartition : KafkaError.InvalidRequest,
+                ErrorCode = error,
                 ErrorMessage = "",
-                Configs = topic is null ? [] : ConfigTexts.Of(
-                    topic, r.ConfigurationKeys, request.IncludeSynonyms, request.IncludeDocumentation),
+                Configs = configs,
             };
         })],
     });
@@ -68,5 +63,23 @@ internal sealed class DescribeCalls(LocalBroker broker)
                 },
             ],
         });
+    }
+
+    private (short Error, DescribedConfig[] Configs) Describe(Caller caller, DescribeResource resource, DescribeConfigsRequest request)
+    {
+        StreamsMetadata now = broker.Metadata;
+        (string name, string[]? keys) = (resource.ResourceName, resource.ConfigurationKeys);
+        return resource.ResourceType switch
+        {
+            TopicResource when !broker.Guard.May(caller, StreamsOperation.DescribeConfigs, StreamsResource.Topic, name) =>
+                (KafkaError.TopicAuthorizationFailed, []),
+            TopicResource when now.Find(name) is { } topic => (0, ConfigTexts.Of(topic, now.Defaults, keys, request)),
+            TopicResource => (KafkaError.UnknownTopicOrPartition, []),
+            BrokerResource when !broker.Guard.May(caller, StreamsOperation.DescribeConfigs, StreamsResource.Cluster, Right.ClusterName) =>
+                (KafkaError.ClusterAuthorizationFailed, []),
+            BrokerResource when name.Length == 0 => (0, ConfigTexts.OfDefaultBroker(now, keys, request)),
+            BrokerResource => (0, ConfigTexts.OfBroker(now, keys, request)),
+            _ => (KafkaError.InvalidRequest, []),
+        };
     }
 }

@@ -12,7 +12,7 @@ namespace Skep.Streams.Clients;
 internal sealed class MetadataCalls(LocalBroker broker)
 {
     private const short FirstVersionWithCreation = 4;
-    private const short FirstVersionWithIds = 10;
+    private const short FirstVersionWithoutNames = 12;
     private static readonly TimeSpan CreationPatience = TimeSpan.FromSeconds(3);
 
     /// <summary>Lists what is served. A client that asks in a later version gets the oldest layout, and asks again.</summary>
@@ -28,43 +28,55 @@ internal sealed class MetadataCalls(LocalBroker broker)
 
     public async Task HandleAsync(Answer answer, MetadataRequest request)
     {
-        // While the broker starts, there is no broker to name, and clients that hear of none wait for long before they ask again.
         await broker.WaitUntilServingAsync();
         short version = answer.Version;
         Caller caller = answer.Connection.Caller;
         bool wantsAll = request.Topics is null || (version == 0 && request.Topics.Length == 0);
-        if (!wantsAll && (version < FirstVersionWithCreation || request.AllowAutoTopicCreation))
+        bool mayCreate = (version < FirstVersionWithCreation || request.AllowAutoTopicCreation)
+            && broker.Metadata.Defaults.AutoCreatesTopics;
+        if (!wantsAll && mayCreate)
         {
-            await CreateMissingAsync(caller, [.. request.Topics!.Where(static t => t.Name is not null).Select(static t => t.Name!)]);
+            await CreateMissingAsync(caller, [.. request.Topics!.Select(NameOf).OfType<string>()]);
         }
 
         await broker.WaitForDecisionAsync();
         StreamsMetadata now = broker.Metadata;
+        if (broker.Self is not { } self || !now.IsAlive(self.Id))
+        {
+            // Clients would believe a response without brokers or topics, and fail their records. So they ask another broker.
+            answer.Connection.Close();
+            return;
+        }
+
         CallerRights rights = now.Access.Of(caller);
-        bool mayCreate = version < FirstVersionWithCreation || request.AllowAutoTopicCreation;
+        MetadataTopic Find(MetadataTopicName asked)
+        {
+            string? name = NameOf(asked);
+            Topic? topic = name is null ? now.Find(asked.TopicId) : now.Find(name);
+            StreamsOperation needed = topic is null && mayCreate ? StreamsOperation.Create : StreamsOperation.Describe;
+            short error = !broker.Guard.MayForTopic(caller, needed, topic?.Name ?? name ?? "") ? KafkaError.TopicAuthorizationFailed
+                : topic is not null ? (short)0
+                : name is null ? KafkaError.UnknownTopicId
+                : TopicName.RefusalForClients(now, name) is { Error: KafkaError.InvalidTopic } ? KafkaError.InvalidTopic
+                : KafkaError.UnknownTopicOrPartition;
+            return error == 0 ? Describe(now, topic!, request, rights) : new MetadataTopic
+            {
+                Name = name ?? (version < FirstVersionWithoutNames ? "" : null),
+                TopicId = asked.TopicId,
+                ErrorCode = error,
+            };
+        }
+
         IEnumerable<MetadataTopic> topics = wantsAll
             ? now.Names.Values.Select(id => now.Topics[id]).Where(
                 t => rights.Allow(StreamsOperation.Describe, StreamsResource.Topic, t.Name)).Select(t => Describe(now, t, request, rights))
-            : request.Topics!.Select(t => (t.Name is null ? now.Find(t.TopicId) : now.Find(t.Name)) is var topic
-                && !broker.Guard.May(
-                    caller, topic is null && mayCreate ? StreamsOperation.Create : StreamsOperation.Describe, StreamsResource.Topic,
-                    topic?.Name ?? t.Name ?? "")
-                ? new MetadataTopic { Name = t.Name ?? "", TopicId = t.TopicId, ErrorCode = KafkaError.TopicAuthorizationFailed }
-                : topic is not null ? Describe(now, topic, request, rights)
-                : new MetadataTopic
-                {
-                    Name = t.Name ?? (version < 12 ? "" : null),
-                    TopicId = t.TopicId,
-                    ErrorCode = t.Name is null && version >= FirstVersionWithIds ? KafkaError.UnknownTopicId
-                        : TopicName.Refusal(now, t.Name ?? "") is { Error: KafkaError.InvalidTopic } ? KafkaError.InvalidTopic
-                        : KafkaError.UnknownTopicOrPartition,
-                });
+            : request.Topics!.Select(Find);
         answer.End(new MetadataResponse
         {
             Brokers = [.. new AddressBook(broker, answer.Connection.Peer).All.Select(
                 static b => new MetadataBroker { NodeId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Rack })],
-            ClusterId = broker.Self?.ClusterId,
-            ControllerId = broker.Self?.Id ?? -1,
+            ClusterId = self.ClusterId,
+            ControllerId = self.Id,
             Topics = [.. topics],
             ClusterAuthorizedOperations = int.MinValue,
         });
@@ -74,15 +86,17 @@ internal sealed class MetadataCalls(LocalBroker broker)
     /// <summary>Any broker passes requests of groups on to the managers, so the asked one is as good as another.</summary>
     public void Handle(Answer answer, FindCoordinatorRequest request)
     {
-        const sbyte OfGroup = 0;
+        const sbyte OfGroup = 0, OfTransaction = 1;
         (string host, int port) = new AddressBook(broker, answer.Connection.Peer).Here;
         bool isKnown = broker.Self is not null && request.KeyType == OfGroup;
 
-        // Upon any other error clients look for the coordinator of a transaction again and again.
+        // Only with this error do both Java's client and librdkafka give up at once and show the message.
         short error = isKnown ? (short)0
-            : request.KeyType != OfGroup ? KafkaError.TransactionalIdAuthorizationFailed
+            : request.KeyType != OfGroup ? KafkaError.ClusterAuthorizationFailed
             : KafkaError.CoordinatorNotAvailable;
-        string? message = request.KeyType != OfGroup ? "Skep has no transactions" : null;
+        string? message = request.KeyType == OfGroup ? null
+            : request.KeyType == OfTransaction ? "Skep has no transactions, whatever the permissions: remove the setting transactional.id"
+            : "Skep has no share groups, whatever the permissions: use a consumer group";
         (int id, host, port) = isKnown ? (broker.Self!.Id, host, port) : (-1, "", -1);
         answer.End(new FindCoordinatorResponse
         {
@@ -173,6 +187,9 @@ internal sealed class MetadataCalls(LocalBroker broker)
         answer.End(response);
     }
 
+    // Null if the client asks by id. Java's client then sends an empty name.
+    private static string? NameOf(MetadataTopicName asked) => asked.Name is "" && asked.TopicId != default ? null : asked.Name;
+
     private static bool IsName(string name, short version) =>
         version < 3 || (name.Length > 0 && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.')
             && char.IsAsciiLetterOrDigit(name[0]) && char.IsAsciiLetterOrDigit(name[^1]));
@@ -223,8 +240,8 @@ internal sealed class MetadataCalls(LocalBroker broker)
     private async Task CreateMissingAsync(Caller caller, string[] names)
     {
         string[] missing = [.. names.Where(
-            n => broker.Metadata.Find(n) is null && TopicName.Refusal(broker.Metadata, n) is null
-                && broker.Guard.May(caller, StreamsOperation.Create, StreamsResource.Topic, n)).Distinct()];
+            n => broker.Metadata.Find(n) is null && TopicName.RefusalForClients(broker.Metadata, n) is null
+                && broker.Guard.MayForTopic(caller, StreamsOperation.Create, n)).Distinct()];
         if (missing.Length == 0 || broker.Self is null)
         {
             return;
@@ -236,7 +253,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
             Topics = [.. missing.Select(static n =>
                 new Kafka.CreateTopic { Name = n, NumPartitions = -1, ReplicationFactor = -1, Assignments = [], Configs = [] })],
         };
-        await broker.Managers.AskAsync(new KafkaCall
+        ReadOnlyMemory<byte> response = await broker.Managers.AskAsync(new KafkaCall
         {
             ApiKey = CreateTopicsRequest.Api.Key,
             ApiVersion = Version,
@@ -244,6 +261,14 @@ internal sealed class MetadataCalls(LocalBroker broker)
             ClientHost = caller.Host,
             Body = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(Call.Write(request, Version)),
         });
-        await broker.WaitForAsync(m => missing.All(n => m.Find(n) is not null), CreationPatience);
+        string[] created = response.IsEmpty ? [] : Created(response, Version);
+        await broker.WaitForAsync(m => created.All(n => m.Find(n) is not null), CreationPatience);
+    }
+
+    private static string[] Created(ReadOnlyMemory<byte> response, short version)
+    {
+        var reader = new KafkaReader(response);
+        return [.. CreateTopicsResponse.Read(ref reader, version).Topics
+            .Where(static t => t.ErrorCode is 0 or KafkaError.TopicAlreadyExists).Select(static t => t.Name)];
     }
 }

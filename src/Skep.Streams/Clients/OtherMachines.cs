@@ -70,7 +70,7 @@ internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, Can
     {
         try
         {
-            return new ConnectionListener(address, serve, logger);
+            return new ConnectionListener(address, serve, broker.Faults, logger);
         }
         catch (SocketException e)
         {

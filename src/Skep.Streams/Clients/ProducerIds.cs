@@ -5,14 +5,31 @@ using Skep.V1;
 
 namespace Skep.Streams.Clients;
 
-/// <summary>Hands ids to producers that number their batches. The managers give the broker a block of them at a time.</summary>
+/// <summary>
+/// Hands out ids to idempotent producers. The broker gets them from the managers in blocks, ahead of need, so that producers can also
+/// start while the managers have no quorum.
+/// </summary>
 internal sealed class ProducerIds(LocalBroker broker)
 {
     private const int BlockLength = 1_000;
     private readonly Lock _gate = new();
+    private readonly Queue<long> _blocks = [];
     private Task<bool>? _taking;
-    private long _next;
-    private long _end;
+
+    // Of the first block.
+    private int _used;
+
+    /// <summary>Asks the managers for another block, unless a whole one is left.</summary>
+    public void Reserve()
+    {
+        lock (_gate)
+        {
+            if ((_blocks.Count * BlockLength) - _used < BlockLength && _taking is not { IsCompleted: false })
+            {
+                _taking = TakeBlockAsync();
+            }
+        }
+    }
 
     public async Task HandleAsync(Answer answer, InitProducerIdRequest request)
     {
@@ -40,12 +57,20 @@ internal sealed class ProducerIds(LocalBroker broker)
             Task<bool> taking;
             lock (_gate)
             {
-                if (_next < _end)
+                long? id = _blocks.TryPeek(out long first) ? first + _used++ : null;
+                if (_used == BlockLength)
                 {
-                    return _next++;
+                    _blocks.Dequeue();
+                    _used = 0;
                 }
 
-                taking = _taking ??= Task.Run(TakeBlockAsync);
+                Reserve();
+                if (id is not null)
+                {
+                    return id;
+                }
+
+                taking = _taking!;
             }
 
             if (!await taking)
@@ -64,17 +89,17 @@ internal sealed class ProducerIds(LocalBroker broker)
             ApiVersion = Version,
             Body = Google.Protobuf.ByteString.CopyFrom(Call.Write(new InitProducerIdRequest(), Version).Span),
         });
+        if (said.IsEmpty || Read(said, Version) is not { ErrorCode: 0 } block)
+        {
+            return false;
+        }
+
         lock (_gate)
         {
-            _taking = null;
-            if (!said.IsEmpty)
-            {
-                _next = Read(said, Version).ProducerId;
-                _end = _next + BlockLength;
-            }
-
-            return !said.IsEmpty;
+            _blocks.Enqueue(block.ProducerId);
         }
+
+        return true;
     }
 
     private static InitProducerIdResponse Read(ReadOnlyMemory<byte> body, short version)

@@ -1,15 +1,14 @@
 using Google.Protobuf;
-using Microsoft.Extensions.Logging;
 using Skep.Kafka;
 using Skep.Streams.Brokers;
+using Skep.Streams.Metadata;
 using Skep.V1;
 
 namespace Skep.Streams.Clients;
 
 /// <summary>Hands each request to the class that answers it, or to the managers.</summary>
 /// <param name="broker">The broker.</param>
-/// <param name="logger">Where messages go.</param>
-internal sealed partial class RequestRouter(LocalBroker broker, ILogger logger)
+internal sealed class RequestRouter(LocalBroker broker)
 {
     private readonly ProduceCalls _produce = new(broker);
     private readonly FetchCalls _fetch = new(broker);
@@ -17,6 +16,17 @@ internal sealed partial class RequestRouter(LocalBroker broker, ILogger logger)
     private readonly MetadataCalls _metadata = new(broker);
     private readonly DescribeCalls _describe = new(broker);
     private readonly ProducerIds _producerIds = new(broker);
+
+    /// <summary>
+    /// Whether the broker has the cluster's metadata. Without it, every topic would seem to be missing and everything to be permitted.
+    /// </summary>
+    public bool IsReady => !ReferenceEquals(broker.Metadata, StreamsMetadata.Empty);
+
+    /// <summary>Returns when the broker serves, or with false after a few seconds.</summary>
+    public Task<bool> WaitUntilReadyAsync() => broker.WaitUntilServingAsync();
+
+    /// <summary>Asks the managers for producer ids, if few are left.</summary>
+    public void ReserveProducerIds() => _producerIds.Reserve();
 
     /// <summary>Handles a request. What it needs of the frame after its return, it copies.</summary>
     /// <param name="answer">Takes the answer, now or later.</param>
@@ -90,7 +100,7 @@ internal sealed partial class RequestRouter(LocalBroker broker, ILogger logger)
         }
         catch (Exception e)
         {
-            LogFailed(logger, answer.Api.Name, e);
+            broker.Faults.Unexpected($"the connection of a client's {answer.Api.Name} request", e);
             answer.Connection.Close();
         }
     }
@@ -118,7 +128,4 @@ internal sealed partial class RequestRouter(LocalBroker broker, ILogger logger)
         answer.End(said);
         Outgoing.Send();
     }
-
-    [LoggerMessage(EventId = 2617, Level = LogLevel.Error, Message = "A client's request {Api} failed, and its connection is closed")]
-    private static partial void LogFailed(ILogger logger, string api, Exception error);
 }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Skep.Kafka;
+using Skep.Streams.Metadata;
 using Skep.V1;
 
 namespace Skep.Streams.Groups;
@@ -14,16 +15,17 @@ internal sealed partial class ConsumerGroup
     /// <param name="version">The version of the request.</param>
     /// <param name="client">The client's own name and its address.</param>
     /// <param name="newId">The id for a new member.</param>
+    /// <param name="defaults">Has the bounds of the session timeout.</param>
     /// <param name="now">The time.</param>
     /// <param name="answer">Gets the answer, once.</param>
     public void Join(
-        JoinGroupRequest request, short version, (string Id, string Host) client, string newId, TimeSpan now,
+        JoinGroupRequest request, short version, (string Id, string Host) client, string newId, ClusterDefaults defaults, TimeSpan now,
         Action<JoinGroupResponse> answer)
     {
         var protocols = request.Protocols.Select(
             static p => new GroupProtocol { Name = p.Name, Metadata = ByteString.CopyFrom(p.Metadata.Span) }).ToList();
         Member? known = request.MemberId.Length > 0 ? _members.GetValueOrDefault(request.MemberId) : WithInstance(request.GroupInstanceId);
-        short error = Refusal(request, known);
+        short error = Refusal(request, known, defaults);
         if (error != 0)
         {
             answer(new JoinGroupResponse { ErrorCode = error, MemberId = request.MemberId });
@@ -50,13 +52,13 @@ internal sealed partial class ConsumerGroup
             Protocols = { protocols },
             Assignment = known?.State.Assignment ?? ByteString.Empty,
         };
-        bool isUnchanged = known?.HasSame(protocols) == true;
         if (known is not null && known.State.Id != state.Id)
         {
-            Replace(known, state, version, isUnchanged, now, answer);
+            Replace(known, state, version, now, answer);
             return;
         }
 
+        bool isUnchanged = known?.HasSame(protocols) == true;
         bool isLeader = state.Id == Leader;
         Member member = known ?? new Member(state, now);
         (member.State, member.Heard) = (state, now);
@@ -82,9 +84,10 @@ internal sealed partial class ConsumerGroup
         EndRound(now);
     }
 
-    private short Refusal(JoinGroupRequest request, Member? known) =>
+    private short Refusal(JoinGroupRequest request, Member? known, ClusterDefaults defaults) =>
         request.GroupId.Length == 0 ? KafkaError.InvalidGroupId
-        : request.SessionTimeoutMs is < LeastSessionMs or > LongestSessionMs ? KafkaError.InvalidSessionTimeout
+        : request.SessionTimeoutMs < defaults.MinSessionTimeoutMs || request.SessionTimeoutMs > defaults.MaxSessionTimeoutMs
+            ? KafkaError.InvalidSessionTimeout
         : request.ProtocolType.Length == 0 || request.Protocols.Length == 0 || !Agrees(request, known) ? KafkaError.InconsistentProtocol
         : request.MemberId.Length > 0 && WithInstance(request.GroupInstanceId) is { } holder && holder.State.Id != request.MemberId
             ? KafkaError.FencedInstanceId
@@ -101,19 +104,21 @@ internal sealed partial class ConsumerGroup
             && request.Protocols.Any(p => others.All(m => m.State.Protocols.Any(q => q.Name == p.Name))));
     }
 
-    // A member with a fixed instance has started again. It keeps its partitions, and the others notice nothing.
-    private void Replace(
-        Member member, GroupMember state, short version, bool isUnchanged, TimeSpan now, Action<JoinGroupResponse> answer)
+    // A member with a fixed instance has started again. It keeps its partitions, and the others notice nothing, unless it wants
+    // other topics or the group now chooses another protocol.
+    private void Replace(Member member, GroupMember state, short version, TimeSpan now, Action<JoinGroupResponse> answer)
     {
         string former = member.State.Id;
         bool isLeader = Leader == former;
+        bool hasOtherTopics = ProtocolType == Subscription.ProtocolType && Subscription.TopicsOf([member.State]) is { } before
+            && Subscription.TopicsOf([state]) is { } after && !before.SetEquals(after);
         AnswerJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.FencedInstanceId });
         Answer(member, KafkaError.FencedInstanceId);
         _members.Remove(former);
         (member.State, member.Heard, member.Joining) = (state, now, answer);
         _members[state.Id] = member;
         Leader = isLeader ? state.Id : Leader;
-        if (Phase == GroupPhase.Stable && isUnchanged)
+        if (Phase == GroupPhase.Stable && !hasOtherTopics && Vote() == Protocol)
         {
             MustStore = true;
             JoinGroupResponse response = Joined(member);

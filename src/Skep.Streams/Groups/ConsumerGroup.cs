@@ -28,8 +28,6 @@ internal enum GroupPhase
 /// <param name="id">The group's name.</param>
 internal sealed partial class ConsumerGroup(string id)
 {
-    private const int LeastSessionMs = 6_000;
-    private const int LongestSessionMs = 30 * 60 * 1000;
     private const int MostMembers = 10_000;
 
     // The first members of a group mostly come together, and each that came later would cost a rebalance.
@@ -62,6 +60,11 @@ internal sealed partial class ConsumerGroup(string id)
 
     /// <summary>Whether it has never had a member, and nobody is about to join: somebody has only asked for it.</summary>
     public bool IsUnused => Generation == 0 && _members.Count == 0 && _expected.Count == 0;
+
+    /// <summary>The topics that its members subscribe to; null if they are not consumers, so that this is unknown.</summary>
+    public HashSet<string>? SubscribedTopics => _members.Count > 0 && ProtocolType != Subscription.ProtocolType
+        ? null
+        : Subscription.TopicsOf(_members.Values.Select(static m => m.State));
 
     /// <summary>The members that a rebalance waits for.</summary>
     public IEnumerable<Member> Missing => Phase == GroupPhase.PreparingRebalance ? _members.Values.Where(static m => m.Joining is null)

@@ -94,17 +94,27 @@ internal sealed partial class GroupCoordinator
         };
     }
 
-    public async Task<OffsetDeleteResponse> DeleteAsync(OffsetDeleteRequest request)
+    /// <summary>Deletes offsets, except those of topics that the group's members subscribe to.</summary>
+    /// <param name="request">The offsets.</param>
+    /// <param name="mayRead">Whether the client may read a topic.</param>
+    public async Task<OffsetDeleteResponse> DeleteAsync(OffsetDeleteRequest request, Func<string, bool> mayRead)
     {
+        HashSet<string>? subscribed = null;
         short error = !table.Groups.ContainsKey(request.GroupId) ? KafkaError.GroupIdNotFound
-            : With(request.GroupId, static g => g.Members.Count > 0 ? KafkaError.NonEmptyGroup : (short)0);
+            : With(request.GroupId, g => (subscribed = g.SubscribedTopics) is null ? KafkaError.NonEmptyGroup : (short)0);
         var response = new OffsetDeleteResponse { ErrorCode = error };
-        foreach (OffsetDeleteTopic topic in error == 0 ? request.Topics : [])
+
+        // A command without partitions would delete the offsets of all.
+        foreach (OffsetDeleteTopic topic in error == 0 ? request.Topics.Where(static t => t.Partitions.Length > 0) : [])
         {
-            short result = KafkaError.UnknownTopicOrPartition;
-            if (metadata().Find(topic.Name) is { } known)
+            Topic? known = metadata().Find(topic.Name);
+            short result = !mayRead(topic.Name) ? KafkaError.TopicAuthorizationFailed
+                : known is null ? KafkaError.UnknownTopicOrPartition
+                : subscribed!.Contains(topic.Name) ? KafkaError.GroupSubscribedToTopic
+                : (short)0;
+            if (result == 0)
             {
-                var deleted = new DeletedOffsets { Group = request.GroupId, Topic = Wire.Bytes(known.Id) };
+                var deleted = new DeletedOffsets { Group = request.GroupId, Topic = Wire.Bytes(known!.Id) };
                 deleted.Indexes.AddRange(topic.Partitions.Select(static p => p.Index));
                 result = await ProposeAsync(new GroupCommand { DeleteOffsets = deleted });
             }

@@ -17,7 +17,6 @@ namespace Skep.Streams.Groups;
 internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMetadata> metadata, TimeProvider time)
 {
     private const string OnlyType = "classic";
-    private static readonly TimeSpan OffsetsRetention = TimeSpan.FromDays(7);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ConsumerGroup> _groups = [];
@@ -54,18 +53,23 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
         }
     }
 
-    /// <summary>Deletes groups that have been empty for a week, and offsets that nobody has committed for as long.</summary>
+    /// <summary>Deletes the groups and offsets that have been unused for offsets.retention.minutes.</summary>
     public async Task ExpireAsync()
     {
-        long oldest = WallMs - (long)OffsetsRetention.TotalMilliseconds;
-        foreach ((string id, StoredGroup group) in table.Groups)
+        foreach (string id in table.Groups.Keys)
         {
-            bool isOver = group.State is { } state
-                ? state.EmptySinceMs > 0 && state.EmptySinceMs < oldest && group.Offsets.Values.All(o => o.TimeMs < oldest)
-                : group.Offsets.Values.All(o => o.TimeMs < oldest);
-            if (isOver)
+            GroupCommand[] expired;
+            lock (_gate)
             {
-                await DeleteAsync(id);
+                expired = Leads() && table.Groups.TryGetValue(id, out StoredGroup? stored)
+                    ? OffsetExpiry.Of(stored, _groups.GetValueOrDefault(id) ?? Load(id), metadata(), WallMs)
+                    : [];
+            }
+
+            foreach (GroupCommand command in expired)
+            {
+                // What fails here expires at the next check.
+                await (command.CommandCase == GroupCommand.CommandOneofCase.Delete ? DeleteAsync(id) : ProposeAsync(command));
             }
         }
     }
@@ -82,7 +86,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
 
             ConsumerGroup group = Get(request.GroupId);
             string newId = $"{(request.GroupInstanceId is { Length: > 0 } instance ? instance : clientId)}-{Guid.NewGuid()}";
-            group.Join(request, version, (clientId, clientHost), newId, Now, r => answer.TrySetResult(r));
+            group.Join(request, version, (clientId, clientHost), newId, metadata().Defaults, Now, r => answer.TrySetResult(r));
             Store(group);
         }
 
@@ -243,12 +247,14 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
     {
         if (!_groups.TryGetValue(id, out ConsumerGroup? group))
         {
-            GroupState? state = table.Groups.GetValueOrDefault(id)?.State;
-            _groups[id] = group = state is null ? new ConsumerGroup(id) : ConsumerGroup.From(state, Now);
+            _groups[id] = group = Load(id);
         }
 
         return group;
     }
+
+    private ConsumerGroup Load(string id) =>
+        table.Groups.GetValueOrDefault(id)?.State is { } state ? ConsumerGroup.From(state, Now) : new ConsumerGroup(id);
 
     // Whoever led before may have changed groups since this manager last did.
     private bool Leads()

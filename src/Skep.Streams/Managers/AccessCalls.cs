@@ -7,16 +7,18 @@ using User = Skep.V1.User;
 namespace Skep.Streams.Managers;
 
 /// <summary>Kafka's calls about rights and passwords, as the managers' leader answers them.</summary>
-/// <param name="state">The latest users and rights.</param>
+/// <param name="metadata">The latest users and rights.</param>
 /// <param name="propose">Proposes a command.</param>
 /// <param name="guard">Decides what clients may do.</param>
 internal sealed class AccessCalls(
-    Func<AccessState> state, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, AccessGuard guard)
+    Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, AccessGuard guard)
 {
     private const sbyte Any = 1, Match = 2, Literal = 3, Prefixed = 4;
     private const sbyte Deny = 2, Allow = 3;
     private const string UserPrefix = "User:";
     private const string Refused = "this needs a login with the right to alter the cluster: swarmctl streams allow USER administer '*'";
+
+    private Task _lastCredentialChange = Task.CompletedTask;
 
     /// <summary>Answers a call; null if it is none of these.</summary>
     public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
@@ -37,7 +39,7 @@ internal sealed class AccessCalls(
 
     private DescribeAclsResponse Describe(Caller caller, DescribeAclsRequest request)
     {
-        if (!guard.MayChangeAccess(caller))
+        if (!guard.MayDescribeAccess(caller))
         {
             return new DescribeAclsResponse { ErrorCode = KafkaError.ClusterAuthorizationFailed, ErrorMessage = Refused, Resources = [] };
         }
@@ -54,7 +56,7 @@ internal sealed class AccessCalls(
         };
         return new DescribeAclsResponse
         {
-            Resources = [.. state().Rights.Where(r => Fits(r, filter)).GroupBy(static r => (r.Resource, r.Name, r.IsPrefix)).Select(
+            Resources = [.. Matching(filter).GroupBy(static r => (r.Resource, r.Name, r.IsPrefix)).Select(
                 static r => new AclResource
                 {
                     ResourceType = (sbyte)r.Key.Resource,
@@ -81,10 +83,11 @@ internal sealed class AccessCalls(
                 ? $"the principal '{asked.Principal}': expected {UserPrefix}NAME"
                 : asked.PatternType is not (Literal or Prefixed) || asked.PermissionType is not (Deny or Allow)
                 ? "expected a literal or prefixed name, and a permission that allows or denies"
+                : asked.Principal[UserPrefix.Length..] is var user and not Right.All ? Access.User.NameRefusal(user)
                 : null;
             Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
                 : refusal is not null ? new Outcome(KafkaError.InvalidRequest, refusal)
-                : await ChangeAsync(new ChangeStreamsRightsRequest { Add = { ToRight(asked).ToMessage() } });
+                : await AddAsync(ToRight(asked));
             created.Add(new AclCreated { ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
         }
 
@@ -97,7 +100,7 @@ internal sealed class AccessCalls(
         var deleted = new List<AclsDeleted>();
         foreach (AclFilter filter in request.Filters)
         {
-            Right[] matching = may ? [.. state().Rights.Where(r => Fits(r, filter))] : [];
+            Right[] matching = may ? [.. Matching(filter)] : [];
             Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
                 : matching.Length == 0 ? default
                 : await ChangeAsync(new ChangeStreamsRightsRequest { Remove = { matching.Select(static r => r.ToMessage()) } });
@@ -123,7 +126,7 @@ internal sealed class AccessCalls(
 
     private DescribeUserScramCredentialsResponse Describe(Caller caller, DescribeUserScramCredentialsRequest request)
     {
-        if (!guard.MayChangeAccess(caller))
+        if (!guard.MayDescribeAccess(caller))
         {
             return new DescribeUserScramCredentialsResponse
             {
@@ -133,15 +136,17 @@ internal sealed class AccessCalls(
             };
         }
 
-        AccessState now = state();
-        string[] names = request.Users is { Length: > 0 } asked ? [.. asked.Select(static u => u.Name)] : [.. now.Users.Keys];
+        AccessState now = metadata().Access;
+        bool HasCredentials(string user) => now.Users.GetValueOrDefault(user) is { Proofs.Length: > 0 };
+        string[] names = request.Users is { Length: > 0 } asked ? [.. asked.Select(static u => u.Name)]
+            : [.. now.Users.Keys.Where(HasCredentials)];
         return new DescribeUserScramCredentialsResponse
         {
             Results = [.. names.Select(n => new DescribedScramUser
             {
                 User = n,
-                ErrorCode = now.Users.ContainsKey(n) ? (short)0 : KafkaError.ResourceNotFound,
-                ErrorMessage = now.Users.ContainsKey(n) ? null : $"there is no user '{n}'",
+                ErrorCode = HasCredentials(n) ? (short)0 : KafkaError.ResourceNotFound,
+                ErrorMessage = HasCredentials(n) ? null : $"there is no user '{n}' with SCRAM credentials",
                 CredentialInfos = [.. now.Users.TryGetValue(n, out Access.User? user)
                     ? user.Proofs.Select(static p => new ScramInfo { Mechanism = (sbyte)p.Mechanism, Iterations = p.Iterations }) : []],
             })],
@@ -152,43 +157,76 @@ internal sealed class AccessCalls(
     {
         bool may = guard.MayChangeAccess(caller);
         var altered = new List<ScramAltered>();
-        foreach (ScramDeletion deletion in request.Deletions)
+        foreach (string user in request.Deletions.Select(static d => d.Name).Union(request.Upsertions.Select(static u => u.Name)))
         {
-            Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
-                : new Outcome(
-                    KafkaError.UnacceptableCredential, "a user has one password for all mechanisms: remove the user with swarmctl user rm");
-            altered.Add(new ScramAltered { User = deletion.Name, ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
-        }
-
-        foreach (IGrouping<string, ScramUpsertion> user in request.Upsertions.GroupBy(static u => u.Name))
-        {
-            bool areRight = user.All(static u => Scram.Mechanisms.ContainsKey(u.Mechanism)
-                && u.Iterations is >= Scram.LeastIterations and <= Scram.Iterations);
-            Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
-                : !areRight ? new Outcome(
-                    KafkaError.UnacceptableCredential,
-                    $"expected SCRAM-SHA-256 or SCRAM-SHA-512 with {Scram.LeastIterations} to {Scram.Iterations} iterations")
-                : await propose(
-                    new StreamsCommand
-                    {
-                        PutUser = new PutUser
-                        {
-                            User = new User
-                            {
-                                Name = user.Key,
-                                Proofs =
-                                {
-                                    user.Select(static u => Scram.Prove(
-                                        u.Mechanism, u.Iterations, u.Salt.ToArray(), u.SaltedPassword.ToArray())),
-                                },
-                            },
-                        },
-                    },
-                    default);
-            altered.Add(new ScramAltered { User = user.Key, ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
+            Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused) : await AlterInTurnAsync(user, request);
+            altered.Add(new ScramAltered { User = user, ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
         }
 
         return new AlterUserScramCredentialsResponse { Results = [.. altered] };
+    }
+
+    // The command replaces all of a user's credentials, so each change must see the result of the one before.
+    private async Task<Outcome> AlterInTurnAsync(string user, AlterUserScramCredentialsRequest request)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            await Interlocked.Exchange(ref _lastCredentialChange, done.Task);
+            return await AlterAsync(
+                user,
+                [.. request.Deletions.Where(d => d.Name == user).Select(static d => (int)d.Mechanism)],
+                [.. request.Upsertions.Where(u => u.Name == user)]);
+        }
+        finally
+        {
+            done.SetResult();
+        }
+    }
+
+    private async Task<Outcome> AlterAsync(string user, int[] deleted, ScramUpsertion[] set)
+    {
+        int[] changed = [.. deleted, .. set.Select(static u => (int)u.Mechanism)];
+        PasswordProof[] before = [.. metadata().Access.Users.GetValueOrDefault(user)?.Proofs ?? []];
+        if (!changed.All(Scram.Mechanisms.ContainsKey)
+            || set.Any(static u => u.Iterations is < Scram.LeastIterations or > Scram.Iterations))
+        {
+            return new Outcome(
+                KafkaError.UnacceptableCredential,
+                $"expected SCRAM-SHA-256 or SCRAM-SHA-512 with {Scram.LeastIterations} to {Scram.Iterations} iterations");
+        }
+
+        if (changed.Distinct().Count() < changed.Length)
+        {
+            return new Outcome(KafkaError.DuplicateResource, $"the request changes a credential of '{user}' twice");
+        }
+
+        if (deleted.Except(before.Select(static p => p.Mechanism)).Any())
+        {
+            return new Outcome(KafkaError.ResourceNotFound, $"'{user}' has no credential for the mechanism that is to be deleted");
+        }
+
+        // PLAIN checks the first one, which is the latest password.
+        var put = new PutUser { User = new User { Name = user } };
+        put.User.Proofs.AddRange(
+            set.Select(static u => Scram.Prove(u.Mechanism, u.Iterations, u.Salt.ToArray(), u.SaltedPassword.ToArray())));
+        put.User.Proofs.AddRange(before.Where(p => !changed.Contains(p.Mechanism)));
+        if (before.Length > 0)
+        {
+            // A user who is removed meanwhile must not come back with a former password.
+            put.IsNew = false;
+        }
+
+        return await propose(new StreamsCommand { PutUser = put }, default);
+    }
+
+    private IEnumerable<Right> Matching(AclFilter filter) => metadata().Access.Rights.Where(r => Fits(r, filter));
+
+    // As in Kafka, an ACL may come before its user. Released managers refuse that.
+    private Task<Outcome> AddAsync(Right right)
+    {
+        var change = new ChangeStreamsRightsRequest { Add = { right.ToMessage() } };
+        return metadata().Level >= StreamsLevel.Second ? propose(new StreamsCommand { Acls = change }, default) : ChangeAsync(change);
     }
 
     private Task<Outcome> ChangeAsync(ChangeStreamsRightsRequest change) => propose(new StreamsCommand { Rights = change }, default);

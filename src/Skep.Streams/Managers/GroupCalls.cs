@@ -58,7 +58,9 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                 // What a client may not see is not refused, but missing.
                 ListGroupsResponse all = groups.List(Call.Read<ListGroupsRequest>(call));
                 CallerRights rights = metadata().Access.Of(caller);
-                all.Groups = [.. all.Groups.Where(g => rights.Allow(StreamsOperation.Describe, StreamsResource.Group, g.GroupId))];
+                bool seesAll = rights.Allow(StreamsOperation.Describe, StreamsResource.Cluster, Right.ClusterName);
+                all.Groups = [.. all.Groups.Where(
+                    g => seesAll || rights.Allow(StreamsOperation.Describe, StreamsResource.Group, g.GroupId))];
                 answer = all;
                 break;
             case ApiKeys.DeleteGroups:
@@ -71,7 +73,8 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                 break;
             case ApiKeys.OffsetDelete:
                 OffsetDeleteRequest offsets = Call.Read<OffsetDeleteRequest>(call);
-                answer = May(StreamsOperation.Delete, offsets.GroupId) ? await groups.DeleteAsync(offsets)
+                answer = May(StreamsOperation.Delete, offsets.GroupId)
+                    ? await groups.DeleteAsync(offsets, topic => MayTopic(caller, StreamsOperation.Read, topic))
                     : new OffsetDeleteResponse { ErrorCode = No, Topics = [] };
                 break;
             default:
@@ -129,6 +132,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
         return response;
     }
 
+    // A forbidden topic gets an error if the client names it: without one, a consumer would take it for a topic without offsets.
     private OffsetFetchResponse Fetch(Caller caller, OffsetFetchRequest request, short version)
     {
         const short FirstWithGroups = 8;
@@ -141,17 +145,29 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
             }
 
             OffsetFetchResponse one = groups.Fetch(request, version);
-            one.Topics = [.. one.Topics.Where(t => MayTopic(caller, StreamsOperation.Describe, t.Name))];
+            OffsetTopic[] forbidden = [.. one.Topics.Where(t => !MayTopic(caller, StreamsOperation.Describe, t.Name))];
+            foreach (OffsetPartition p in forbidden.SelectMany(static t => t.Partitions))
+            {
+                (p.Offset, p.LeaderEpoch, p.Metadata, p.ErrorCode) = (-1, -1, "", KafkaError.TopicAuthorizationFailed);
+            }
+
+            one.Topics = request.Topics is null ? [.. one.Topics.Except(forbidden)] : one.Topics;
             return one;
         }
 
         OffsetsGroup[] hidden = [.. request.Groups.Where(g => !May(g.GroupId))];
         request.Groups = [.. request.Groups.Except(hidden)];
         OffsetFetchResponse response = groups.Fetch(request, version);
-        foreach (OffsetGroup group in response.Groups)
+        foreach ((OffsetsGroup asked, OffsetGroup group) in request.Groups.Zip(response.Groups))
         {
-            group.Topics = [.. group.Topics.Where(t => MayTopic(
+            OffsetGroupTopic[] forbidden = [.. group.Topics.Where(t => !MayTopic(
                 caller, StreamsOperation.Describe, version >= FirstVersionWithIds ? metadata().Find(t.TopicId)?.Name : t.Name))];
+            foreach (OffsetGroupPartition p in forbidden.SelectMany(static t => t.Partitions))
+            {
+                (p.Offset, p.LeaderEpoch, p.Metadata, p.ErrorCode) = (-1, -1, "", KafkaError.TopicAuthorizationFailed);
+            }
+
+            group.Topics = asked.Topics is null ? [.. group.Topics.Except(forbidden)] : group.Topics;
         }
 
         response.Groups = [.. response.Groups, .. hidden.Select(static g => new OffsetGroup

@@ -66,7 +66,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         var guard = new AccessGuard(() => _machine.Current.Access, time, _logger);
         _topics = new TopicCalls(() => _machine.Current, ProposeAndSpreadAsync, Groups, guard);
         _groupCalls = new GroupCalls(Groups, () => _machine.Current, guard);
-        _access = new AccessCalls(() => _machine.Current.Access, ProposeAndSpreadAsync, guard);
+        _access = new AccessCalls(() => _machine.Current, ProposeAndSpreadAsync, guard);
         Mover = new PartitionMover(
             new BrokerStandings(standingOf, replaceAfter), Reports, () => LevelOfManagers(), c => ProposeAsync(c, default), _logger);
         _moves = new MoveCalls(() => _machine.Current, ProposeAndSpreadAsync, Mover.RoomOf, guard);

@@ -8,7 +8,7 @@ using NewTopic = Skep.Kafka.CreateTopic;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>Kafka's calls that change topics, as the managers' leader answers them.</summary>
+/// <summary>Kafka's calls that change topics and cluster defaults, as the managers' leader answers them.</summary>
 /// <param name="metadata">The latest state.</param>
 /// <param name="propose">Proposes a command.</param>
 /// <param name="groups">Forgets the offsets of deleted topics.</param>
@@ -17,8 +17,6 @@ internal sealed class TopicCalls(
     Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, GroupCoordinator groups,
     AccessGuard guard)
 {
-    /// <summary>More would make one entry of the managers' log too long.</summary>
-    private const int MostPartitions = 10_000;
     private const int ProducerIdsAtOnce = 1_000;
     private const sbyte TopicResource = 2, BrokerResource = 4;
     private const sbyte DeleteSetting = 1;
@@ -28,19 +26,24 @@ internal sealed class TopicCalls(
     {
         short version = (short)call.ApiVersion;
         Caller caller = Call.CallerOf(call);
-        Outcome? Refusal(StreamsOperation operation, string topic) => guard.May(caller, operation, StreamsResource.Topic, topic) ? null
+        Outcome? Refusal(StreamsOperation operation, string topic) => guard.MayForTopic(caller, operation, topic) ? null
             : new Outcome(KafkaError.TopicAuthorizationFailed, caller.User.Length > 0
                 ? $"{caller.User} has no right to {operation} for the topic {topic}: swarmctl streams allow gives it"
                 : $"the client has not logged in, and has no right to {operation} for the topic {topic}");
+        Outcome? AlterRefusal(sbyte type, string name) => type != BrokerResource ? Refusal(StreamsOperation.AlterConfigs, name)
+            : guard.May(caller, StreamsOperation.AlterConfigs, StreamsResource.Cluster, Right.ClusterName) ? null
+            : new Outcome(
+                KafkaError.ClusterAuthorizationFailed,
+                "this needs permission to change the cluster's settings: swarmctl streams allow USER administer '*' gives it");
         IKafkaStructure? answer = call.ApiKey switch
         {
             ApiKeys.CreateTopics => await CreateAsync(Call.Read<CreateTopicsRequest>(call), Refusal),
             ApiKeys.DeleteTopics => await DeleteAsync(Call.Read<DeleteTopicsRequest>(call), version, Refusal),
             ApiKeys.InitProducerId => await TakeProducerIdsAsync(),
-            ApiKeys.AlterConfigs => await AlterAsync(Call.Read<AlterConfigsRequest>(call), Refusal),
+            ApiKeys.AlterConfigs => await AlterAsync(Call.Read<AlterConfigsRequest>(call), AlterRefusal),
             ApiKeys.CreatePartitions => await GrowAsync(Call.Read<CreatePartitionsRequest>(call), Refusal),
             ApiKeys.IncrementalAlterConfigs =>
-                await AlterAsync(Call.Read<IncrementalAlterConfigsRequest>(call), Refusal),
+                await AlterAsync(Call.Read<IncrementalAlterConfigsRequest>(call), AlterRefusal),
             _ => null,
         };
         return answer is null ? default(ReadOnlyMemory<byte>?) : Call.Write(answer, version);
@@ -73,7 +76,7 @@ internal sealed class TopicCalls(
     {
         StreamsMetadata now = metadata();
         (Outcome? refusal, List<ImmutableArray<int>> partitions) = Place(now, topic);
-        refusal ??= TopicName.Refusal(now, topic.Name) ?? SettingsRefusal(topic.Configs.Select(static c => (c.Name, c.Value)));
+        refusal ??= TopicName.RefusalForClients(now, topic.Name) ?? SettingsRefusal(topic.Configs.Select(static c => (c.Name, c.Value)));
         var id = Guid.NewGuid();
         if (refusal is null && !validateOnly)
         {
@@ -98,7 +101,8 @@ internal sealed class TopicCalls(
                 TopicId = validateOnly ? default : id,
                 NumPartitions = partitions.Count,
                 ReplicationFactor = (short)partitions[0].Length,
-                Configs = ConfigTexts.Of(Given(topic.Configs.Select(static c => (c.Name, c.Value)))),
+                Configs = ConfigTexts.OfNewTopic(
+                    Given(topic.Configs.Select(static c => (c.Name, c.Value))), partitions[0].Length, now.Defaults),
             };
     }
 
@@ -118,12 +122,11 @@ internal sealed class TopicCalls(
                 + "replicas"), []);
         }
 
-        int partitions = topic.NumPartitions == -1 ? 1 : topic.NumPartitions;
+        int partitions = topic.NumPartitions == -1 ? now.Defaults.Partitions : topic.NumPartitions;
         int alive = now.Brokers.Values.Count(static b => b.Record.IsAlive);
-        int replicas = topic.ReplicationFactor == -1 ? Math.Clamp(now.Brokers.Count, 1, Placement.DefaultReplicas)
-            : topic.ReplicationFactor;
-        return partitions is < 1 or > MostPartitions
-            ? (new Outcome(KafkaError.InvalidPartitions, $"{partitions} partitions: expected 1 to {MostPartitions}"), [])
+        int replicas = topic.ReplicationFactor == -1 ? now.Defaults.Replicas(now.Brokers.Count) : topic.ReplicationFactor;
+        return partitions is < 1 or > Topic.MaxPartitions
+            ? (new Outcome(KafkaError.InvalidPartitions, $"{partitions} partitions: expected 1 to {Topic.MaxPartitions}"), [])
             : replicas < 1 || replicas > now.Brokers.Count || alive == 0
             ? (new Outcome(
                 KafkaError.InvalidReplicationFactor,
@@ -158,7 +161,7 @@ internal sealed class TopicCalls(
     {
         const short FirstVersionWithIds = 6;
         IEnumerable<(string? Name, Guid Id)> asked = version >= FirstVersionWithIds
-            ? request.Topics.Select(static t => (t.Name, t.TopicId))
+            ? request.Topics.Select(static t => (t is { Name: "" } && t.TopicId != default ? null : t.Name, t.TopicId))
             : request.TopicNames.Select(static n => ((string?)n, default(Guid)));
         var deleted = new List<DeletedTopic>();
         foreach ((string? name, Guid id) in asked)
@@ -177,7 +180,9 @@ internal sealed class TopicCalls(
                 continue;
             }
 
-            Outcome? no = refusal(StreamsOperation.Delete, topic.Name);
+            Outcome? no = refusal(StreamsOperation.Delete, topic.Name) ?? (now.Defaults.DeletesTopics ? null : new Outcome(
+                KafkaError.TopicDeletionDisabled,
+                "topics cannot be deleted: swarmctl streams defaults delete.topic.enable=true allows it"));
             Outcome outcome = no ?? await propose(
                 new StreamsCommand { Delete = new V1.DeleteTopic { Topic = Wire.Bytes(topic.Id) } }, default);
             if (no is null)
@@ -220,11 +225,11 @@ internal sealed class TopicCalls(
         }
 
         int more = asked.Count - topic.Partitions.Length;
-        if (more <= 0 || asked.Count > MostPartitions)
+        if (more <= 0 || asked.Count > Topic.MaxPartitions)
         {
             return new Outcome(
                 KafkaError.InvalidPartitions,
-                $"{topic.Name} has {topic.Partitions.Length} partitions: expected a larger number, up to {MostPartitions}");
+                $"{topic.Name} has {topic.Partitions.Length} partitions: expected a larger number, up to {Topic.MaxPartitions}");
         }
 
         int replicas = topic.Partitions[0].Copies;
@@ -244,16 +249,16 @@ internal sealed class TopicCalls(
     }
 
     // All settings that the request does not name go back to their defaults.
-    private async Task<AlterConfigsResponse> AlterAsync(AlterConfigsRequest request, Func<StreamsOperation, string, Outcome?> refusal)
+    private async Task<AlterConfigsResponse> AlterAsync(AlterConfigsRequest request, Func<sbyte, string, Outcome?> refusal)
     {
         var altered = new List<AlteredResource>();
         foreach (AlterResource resource in request.Resources)
         {
             Dictionary<string, string> set = Given(resource.Configs.Select(static c => (c.Name, c.Value)));
-            Outcome outcome = refusal(StreamsOperation.AlterConfigs, resource.ResourceName) ?? await ChangeAsync(
+            Outcome outcome = refusal(resource.ResourceType, resource.ResourceName) ?? await ChangeAsync(
                 resource.ResourceType,
                 resource.ResourceName,
-                _ => (set, metadata().Find(resource.ResourceName)?.Settings.Given.Keys.Except(set.Keys).ToList() ?? []),
+                given => (set, [.. given.Keys.Except(set.Keys)]),
                 request.ValidateOnly);
             altered.Add(new AlteredResource
             {
@@ -268,15 +273,13 @@ internal sealed class TopicCalls(
     }
 
     private async Task<IncrementalAlterConfigsResponse> AlterAsync(
-        IncrementalAlterConfigsRequest request, Func<StreamsOperation, string, Outcome?> refusal)
+        IncrementalAlterConfigsRequest request, Func<sbyte, string, Outcome?> refusal)
     {
         var altered = new List<IncrementallyAltered>();
         foreach (IncrementalResource resource in request.Resources)
         {
-            // Kafka's tool for reassignments ends by deleting limits that it may have set on brokers.
-            bool isNothing = resource.ResourceType == BrokerResource && resource.Configs.All(static c => c.Operation == DeleteSetting);
-            Outcome outcome = isNothing ? default : refusal(StreamsOperation.AlterConfigs, resource.ResourceName) ?? await ChangeAsync(
-                resource.ResourceType, resource.ResourceName, topic => Combine(topic, resource.Configs), request.ValidateOnly);
+            Outcome outcome = refusal(resource.ResourceType, resource.ResourceName) ?? await ChangeAsync(
+                resource.ResourceType, resource.ResourceName, given => Combine(given, resource.Configs), request.ValidateOnly);
             altered.Add(new IncrementallyAltered
             {
                 ErrorCode = outcome.Error,
@@ -289,7 +292,8 @@ internal sealed class TopicCalls(
         return new IncrementalAlterConfigsResponse { Responses = [.. altered] };
     }
 
-    private static (Dictionary<string, string> Set, List<string> Reset) Combine(Topic topic, IncrementalConfig[] changes)
+    private static (Dictionary<string, string> Set, List<string> Reset) Combine(
+        IReadOnlyDictionary<string, string> given, IncrementalConfig[] changes)
     {
         const sbyte Append = 2, Subtract = 3;
         var set = new Dictionary<string, string>();
@@ -297,7 +301,7 @@ internal sealed class TopicCalls(
         foreach (IncrementalConfig change in changes)
         {
             string[] values = (change.Value ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries);
-            string[] now = (topic.Settings.Given.GetValueOrDefault(change.Name) ?? KnownSetting.Find(change.Name)?.Default ?? "")
+            string[] now = (given.GetValueOrDefault(change.Name) ?? KnownSetting.Find(change.Name)?.Default ?? "")
                 .Split(',', StringSplitOptions.RemoveEmptyEntries);
             switch (change.Operation)
             {
@@ -320,12 +324,20 @@ internal sealed class TopicCalls(
     }
 
     private async Task<Outcome> ChangeAsync(
-        sbyte type, string name, Func<Topic, (Dictionary<string, string> Set, List<string> Reset)> changes, bool validateOnly)
+        sbyte type, string name, Func<IReadOnlyDictionary<string, string>, (Dictionary<string, string> Set, List<string> Reset)> changes,
+        bool validateOnly)
     {
+        if (type == BrokerResource)
+        {
+            StreamsMetadata now = metadata();
+            (Dictionary<string, string> values, List<string> names) = changes(now.Defaults.Given);
+            (ChangeSettings? change, Outcome outcome) = DefaultsChange.Decide(now, name, values, names);
+            return change is null || validateOnly ? outcome : await propose(new StreamsCommand { Defaults = change }, default);
+        }
+
         if (type != TopicResource)
         {
-            return new Outcome(KafkaError.InvalidRequest,
-                "only the settings of topics can be changed; those of a broker are flags of swarmd");
+            return new Outcome(KafkaError.InvalidRequest, $"resource type {type} has no settings: expected 2 (topic) or 4 (broker)");
         }
 
         if (metadata().Find(name) is not { } topic)
@@ -333,7 +345,7 @@ internal sealed class TopicCalls(
             return new Outcome(KafkaError.UnknownTopicOrPartition, $"there is no topic '{name}'");
         }
 
-        (Dictionary<string, string> set, List<string> reset) = changes(topic);
+        (Dictionary<string, string> set, List<string> reset) = changes(topic.Settings.Given);
         if (SettingsRefusal(set.Select(static s => (s.Key, (string?)s.Value))) is { } refusal)
         {
             return refusal;

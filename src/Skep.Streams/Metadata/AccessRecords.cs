@@ -86,7 +86,8 @@ internal static class AccessRecords
     }
 
     /// <returns>The number of rights that were removed, or the error.</returns>
-    public static Outcome Change(AccessState now, ChangeStreamsRightsRequest change, StreamsRecords changes)
+    public static Outcome Change(
+        AccessState now, ChangeStreamsRightsRequest change, StreamsRecords changes, bool allowsUnknownUsers = false)
     {
         Right[] added = [.. change.Add.Select(Right.From)];
         Right[] removed = [.. change.Remove.Select(Right.From).Where(now.Rights.Contains).Distinct()];
@@ -95,7 +96,7 @@ internal static class AccessRecords
             return new Outcome(KafkaError.InvalidRequest, refusal);
         }
 
-        if (added.FirstOrDefault(r => r.User != Right.All && !now.Users.ContainsKey(r.User)) is { } lost)
+        if (!allowsUnknownUsers && added.FirstOrDefault(r => r.User != Right.All && !now.Users.ContainsKey(r.User)) is { } lost)
         {
             return new Outcome(KafkaError.InvalidRequest, $"there is no user '{lost.User}': create one with swarmctl user add {lost.User}");
         }

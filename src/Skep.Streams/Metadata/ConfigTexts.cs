@@ -2,41 +2,67 @@ using Skep.Kafka;
 
 namespace Skep.Streams.Metadata;
 
-/// <summary>The settings of a topic, as answers list them.</summary>
+/// <summary>The settings of a topic or of the cluster, as responses list them.</summary>
 internal static class ConfigTexts
 {
     /// <summary>Where a value comes from, by the protocol's number.</summary>
-    private const sbyte OfTopic = 1, BuiltIn = 5;
+    private const sbyte OfTopic = 1, OfCluster = 3, BuiltIn = 5;
 
-    /// <summary>All settings for the answer to a creation.</summary>
-    public static CreatedConfig[] Of(IReadOnlyDictionary<string, string> given) => [.. KnownSetting.All.Select(s => new CreatedConfig
-    {
-        Name = s.Name,
-        Value = given.GetValueOrDefault(s.Name) ?? s.Default,
-        ConfigSource = given.ContainsKey(s.Name) ? OfTopic : BuiltIn,
-    })];
+    /// <summary>All settings, for the response to a creation.</summary>
+    public static CreatedConfig[] OfNewTopic(IReadOnlyDictionary<string, string> given, int replicas, ClusterDefaults defaults) =>
+    [
+        .. KnownSetting.All.Select(s => (s.Name, Sources: Sources(s, given, replicas, defaults)))
+            .Select(static s => new CreatedConfig { Name = s.Name, Value = s.Sources[0].Value, ConfigSource = s.Sources[0].Source }),
+    ];
 
-    /// <summary>The settings that a client asks for.</summary>
+    /// <summary>The settings of a topic.</summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="names">Their names; null for all.</param>
-    /// <param name="withSynonyms">Whether to say where else the value could come from.</param>
-    /// <param name="withDocumentation">Whether to say what each does.</param>
-    public static DescribedConfig[] Of(Topic topic, string[]? names, bool withSynonyms, bool withDocumentation) =>
-    [.. KnownSetting.All.Where(s => names is null || names.Contains(s.Name)).Select(s =>
+    /// <param name="defaults">The cluster's defaults.</param>
+    /// <param name="names">The settings that the client asks for; null for all.</param>
+    /// <param name="request">Says whether synonyms and documentation are wanted.</param>
+    public static DescribedConfig[] Of(Topic topic, ClusterDefaults defaults, string[]? names, DescribeConfigsRequest request) =>
+    [
+        .. Named(KnownSetting.All, names).Select(
+            s => Describe(s, Sources(s, topic.Settings.Given, topic.Partitions[0].Copies, defaults), request)),
+    ];
+
+    /// <summary>The settings of a broker, which are those of the cluster.</summary>
+    public static DescribedConfig[] OfBroker(StreamsMetadata now, string[]? names, DescribeConfigsRequest request) =>
+    [.. Named(ClusterDefaults.All, names).Select(s =>
     {
-        string byDefault = s.Name == "min.insync.replicas" ? $"{TopicSettings.DefaultMinInSync(topic.Partitions[0].Copies)}"
+        string builtIn = s.Name == ClusterDefaults.ReplicationFactorName ? $"{ClusterDefaults.None.Replicas(now.Brokers.Count)}"
             : s.Default;
-        bool isGiven = topic.Settings.Given.TryGetValue(s.Name, out string? value);
-        ConfigSynonym[] synonyms = [new ConfigSynonym { Name = s.Name, Value = byDefault, Source = BuiltIn }];
-        return new DescribedConfig
-        {
-            Name = s.Name,
-            Value = value ?? byDefault,
-            ConfigSource = isGiven ? OfTopic : BuiltIn,
-            ConfigType = (sbyte)s.Type,
-            Documentation = withDocumentation ? s.Documentation : null,
-            Synonyms = !withSynonyms ? []
-                : isGiven ? [new ConfigSynonym { Name = s.Name, Value = value, Source = OfTopic }, .. synonyms] : synonyms,
-        };
+        return Describe(
+            s, [.. Source(s.Name, now.Defaults.Given.GetValueOrDefault(s.Name), OfCluster), .. Source(s.Name, builtIn, BuiltIn)], request);
     })];
+
+    /// <summary>The settings of the "default broker", which has no name: as in Kafka, only those that were set.</summary>
+    public static DescribedConfig[] OfDefaultBroker(StreamsMetadata now, string[]? names, DescribeConfigsRequest request) =>
+        [.. OfBroker(now, names, request).Where(static c => c.ConfigSource == OfCluster)];
+
+    private static IEnumerable<KnownSetting> Named(IEnumerable<KnownSetting> all, string[]? names) =>
+        all.Where(s => names is not { Length: > 0 } || names.Contains(s.Name));
+
+    // The value that holds comes first.
+    private static ConfigSynonym[] Sources(
+        KnownSetting setting, IReadOnlyDictionary<string, string> given, int replicas, ClusterDefaults defaults) =>
+    [
+        .. Source(setting.Name, given.GetValueOrDefault(setting.Name), OfTopic),
+        .. defaults.ForTopic(setting.Name) is var (name, value) ? Source(name, value, OfCluster) : [],
+        .. Source(
+            setting.Name, setting.Name == "min.insync.replicas" ? $"{TopicSettings.DefaultMinInSync(replicas)}" : setting.Default, BuiltIn),
+    ];
+
+    private static ConfigSynonym[] Source(string name, string? value, sbyte source) =>
+        value is null ? [] : [new ConfigSynonym { Name = name, Value = value, Source = source }];
+
+    private static DescribedConfig Describe(KnownSetting setting, ConfigSynonym[] sources, DescribeConfigsRequest request) => new()
+    {
+        Name = setting.Name,
+        Value = sources[0].Value,
+        ConfigSource = sources[0].Source,
+        ConfigType = (sbyte)setting.Type,
+        Documentation = request.IncludeDocumentation ? setting.Documentation : null,
+        Synonyms = request.IncludeSynonyms ? sources : [],
+    };
 }

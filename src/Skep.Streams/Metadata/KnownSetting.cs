@@ -15,35 +15,40 @@ internal enum SettingType : sbyte
 }
 
 /// <summary>
-/// A setting that a topic can have, by Kafka's name for it. Tools read all of them, and write them back; those without an effect here are
-/// kept.
+/// A setting of a topic or of the cluster, by Kafka's name for it. Tools read all of a topic's, and write them back; those without an
+/// effect here are kept.
 /// </summary>
 /// <param name="Name">The name.</param>
 /// <param name="Type">The type of its value.</param>
 /// <param name="Default">The value that holds where none is given.</param>
 /// <param name="Documentation">What it does.</param>
 /// <param name="Least">The least number.</param>
-internal sealed record KnownSetting(string Name, SettingType Type, string Default, string Documentation, long Least = long.MinValue)
+/// <param name="Max">The largest number.</param>
+internal sealed record KnownSetting(
+    string Name, SettingType Type, string Default, string Documentation, long Least = long.MinValue, long Max = long.MaxValue)
 {
     private const string NoEffect = "Kept for tools, without an effect in Skep.";
+    private const string NoThrottle = "No effect: --streams-move-rate of swarmd limits the rate of all partition moves.";
     private const string Endless = "9223372036854775807";
 
-    /// <summary>All settings.</summary>
+    /// <summary>All settings of a topic.</summary>
     public static readonly IReadOnlyList<KnownSetting> All =
     [
         new("cleanup.policy", SettingType.List, "delete", "What becomes of old records. Skep deletes them, and does not compact."),
         new("compression.gzip.level", SettingType.Int, "-1", NoEffect),
         new("compression.lz4.level", SettingType.Int, "9", NoEffect),
-        new("compression.type", SettingType.Text, "producer", "Skep stores batches as the producer has compressed them."),
+        new("compression.type", SettingType.Text, "producer",
+            "No effect: batches are stored as the producer sends them. Set compression.type in the producer."),
         new("compression.zstd.level", SettingType.Int, "3", NoEffect),
         new("delete.retention.ms", SettingType.Long, "86400000", NoEffect, 0),
         new("file.delete.delay.ms", SettingType.Long, "60000", NoEffect, 0),
         new("flush.messages", SettingType.Long, "1",
-            "1: records are on disk before they are acknowledged. More: as in Kafka, they may not be.", 1),
+            "1: records are on disk before they are acknowledged. Any larger value: they are acknowledged from memory. Records are not "
+            + "counted; flush.ms limits how long they stay unsynced.", 1),
         new("flush.ms", SettingType.Long, Endless, "How often files are synced where flush.messages is more than 1.", 0),
-        new("follower.replication.throttled.replicas", SettingType.List, "", NoEffect),
+        new("follower.replication.throttled.replicas", SettingType.List, "", NoThrottle),
         new("index.interval.bytes", SettingType.Int, "4096", NoEffect, 0),
-        new("leader.replication.throttled.replicas", SettingType.List, "", NoEffect),
+        new("leader.replication.throttled.replicas", SettingType.List, "", NoThrottle),
         new("local.retention.bytes", SettingType.Long, "-2", NoEffect, -2),
         new("local.retention.ms", SettingType.Long, "-2", NoEffect, -2),
         new("max.compaction.lag.ms", SettingType.Long, Endless, NoEffect, 1),
@@ -82,34 +87,35 @@ internal sealed record KnownSetting(string Name, SettingType Type, string Defaul
         ("compression.type", ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"], "there are no others"),
     ];
 
-    /// <summary>The setting of a name; null if there is none.</summary>
+    /// <summary>For a cluster default: the setting of topics that it stands in for.</summary>
+    public string? DefaultOf { get; init; }
+
+    /// <summary>The topic setting of a name; null if there is none.</summary>
     public static KnownSetting? Find(string name) => ByName.GetValueOrDefault(name);
 
-    /// <summary>Why a value is refused; null if it is taken.</summary>
-    public static string? Refusal(string name, string value)
-    {
-        if (Find(name) is not { } known)
-        {
-            return $"{name} is no setting of a topic";
-        }
+    /// <summary>Why a value of a topic setting is refused; null if it is accepted.</summary>
+    public static string? Refusal(string name, string value) =>
+        Find(name) is { } known ? known.Refusal(value) : $"{name} is no setting of a topic";
 
-        bool isRight = known.Type switch
+    /// <summary>Why a value is refused; null if it is accepted.</summary>
+    public string? Refusal(string value)
+    {
+        bool isRight = Type switch
         {
             SettingType.Boolean => value is "true" or "false",
-            SettingType.Int => int.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int i)
-                && i >= known.Least,
-            SettingType.Long => long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long l)
-                && l >= known.Least,
+            SettingType.Int or SettingType.Long =>
+                long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
+                && number >= Least && number <= Max && (Type == SettingType.Long || number == (int)number),
             SettingType.Double => double.TryParse(value, CultureInfo.InvariantCulture, out _),
             _ => true,
         };
         if (!isRight)
         {
-            string least = known.Least > long.MinValue ? $" of at least {known.Least}" : "";
-            return $"{name} = {value}: expected a value of type {known.Type.ToString().ToLowerInvariant()}{least}";
+            string range = Max < long.MaxValue ? $" from {Least} to {Max}" : Least > long.MinValue ? $" of at least {Least}" : "";
+            return $"{Name} = {value}: expected a value of type {Type.ToString().ToLowerInvariant()}{range}";
         }
 
-        (_, string[]? taken, string? why) = Array.Find(Limited, l => l.Name == name);
-        return taken is null || taken.Contains(value) ? null : $"{name} = {value}: expected {string.Join(" or ", taken)}, because {why}";
+        (_, string[]? taken, string? why) = Array.Find(Limited, l => l.Name == Name);
+        return taken is null || taken.Contains(value) ? null : $"{Name} = {value}: expected {string.Join(" or ", taken)}, because {why}";
     }
 }

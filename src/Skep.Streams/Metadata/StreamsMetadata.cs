@@ -44,6 +44,9 @@ internal sealed record StreamsMetadata
     /// <summary>The feature level that all managers and brokers support; see <see cref="StreamsLevel"/>.</summary>
     public int Level { get; private init; } = StreamsLevel.First;
 
+    /// <summary>The settings of the whole cluster.</summary>
+    public ClusterDefaults Defaults { get; private init; } = ClusterDefaults.None;
+
     /// <summary>The topic of a name; null if there is none.</summary>
     public Topic? Find(string? name) => name is not null && Names.TryGetValue(name, out Guid id) ? Topics[id] : null;
 
@@ -66,6 +69,7 @@ internal sealed record StreamsMetadata
         AccessState access = from.Access;
         int highestRemoved = from.HighestRemoved;
         int level = from.Level;
+        ClusterDefaults defaults = from.Defaults;
         var partitions = new Dictionary<Guid, ImmutableArray<PartitionState>.Builder>();
         foreach (StreamsRecord record in changes.Records)
         {
@@ -76,7 +80,7 @@ internal sealed record StreamsMetadata
                     break;
                 case StreamsRecord.RecordOneofCase.Topic:
                     Guid id = Wire.Id(record.Topic.Id);
-                    var settings = new TopicSettings(record.Topic.Settings.ToImmutableSortedDictionary(StringComparer.Ordinal));
+                    var settings = new TopicSettings(record.Topic.Settings.ToImmutableSortedDictionary(StringComparer.Ordinal), defaults);
                     topics[id] = new Topic(id, record.Topic.Name, settings, topics.GetValueOrDefault(id)?.Partitions ?? []);
                     names[record.Topic.Name] = id;
                     break;
@@ -101,6 +105,14 @@ internal sealed record StreamsMetadata
                     break;
                 case StreamsRecord.RecordOneofCase.Level:
                     level = record.Level;
+                    break;
+                case StreamsRecord.RecordOneofCase.Defaults:
+                    defaults = ClusterDefaults.From(record.Defaults);
+                    foreach (Topic each in topics.Values.ToArray())
+                    {
+                        topics[each.Id] = each with { Settings = new TopicSettings(each.Settings.Given, defaults) };
+                    }
+
                     break;
                 default:
                     // One of users and rights, or a later version's.
@@ -134,6 +146,7 @@ internal sealed record StreamsMetadata
             NextProducerId = nextProducerId,
             HighestRemoved = highestRemoved,
             Level = level,
+            Defaults = defaults,
         };
     }
 
@@ -142,6 +155,11 @@ internal sealed record StreamsMetadata
     {
         yield return new StreamsRecord { NextProducerId = NextProducerId };
         yield return new StreamsRecord { Level = Level };
+        if (!Defaults.Given.IsEmpty)
+        {
+            yield return Defaults.ToRecord();
+        }
+
         foreach (StreamsRecord record in AccessRecords.Of(Access))
         {
             yield return record;

@@ -42,6 +42,9 @@ internal static class StreamsRules
             StreamsCommand.CommandOneofCase.Standing => MoveRules.Change(now, command.Standing, changes),
             StreamsCommand.CommandOneofCase.RemoveBroker => MoveRules.Remove(now, command.RemoveBroker, changes),
             StreamsCommand.CommandOneofCase.SetLevel => SetLevel(now, command.SetLevel, changes),
+            StreamsCommand.CommandOneofCase.Defaults when now.Level >= StreamsLevel.Second => SetDefaults(now, command.Defaults, changes),
+            StreamsCommand.CommandOneofCase.Acls when now.Level >= StreamsLevel.Second =>
+                AccessRecords.Change(now.Access, command.Acls, changes, allowsUnknownUsers: true),
             _ => new Outcome(KafkaError.UnsupportedVersion),
         };
         return (changes, outcome);
@@ -205,6 +208,12 @@ internal static class StreamsRules
             }
         }
 
+        return default;
+    }
+
+    private static Outcome SetDefaults(StreamsMetadata now, ChangeSettings command, StreamsRecords changes)
+    {
+        changes.Records.Add(now.Defaults.With(command).ToRecord());
         return default;
     }
 

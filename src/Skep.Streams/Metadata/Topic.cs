@@ -12,6 +12,9 @@ namespace Skep.Streams.Metadata;
 /// <param name="Partitions">The state of each partition.</param>
 internal sealed record Topic(Guid Id, string Name, TopicSettings Settings, ImmutableArray<PartitionState> Partitions)
 {
+    /// <summary>More would make one entry of the managers' log too long.</summary>
+    public const int MaxPartitions = 10_000;
+
     public StreamsRecord ToRecord()
     {
         var info = new TopicInfo { Id = Wire.Bytes(Id), Name = Name };

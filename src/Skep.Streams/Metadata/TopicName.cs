@@ -20,5 +20,16 @@ internal static class TopicName
                 $"'{name}' and the topic '{similar}' differ in '.' and '_' only, which metrics cannot tell apart")
         : null;
 
+    /// <summary>
+    /// The same for a client's request, which also cannot take the names of Kafka's internal topics: tools would read an empty topic and
+    /// report that there are no groups. The managers' rules do not check this, as released managers do not.
+    /// </summary>
+    public static Outcome? RefusalForClients(StreamsMetadata now, string name) => Refusal(now, name)
+        ?? (name is "__consumer_offsets" or "__transaction_state" or "__share_group_state" or "__cluster_metadata"
+            ? new Outcome(
+                KafkaError.InvalidTopic,
+                $"'{name}' is an internal topic of Kafka, which Skep does not have; swarmctl streams groups and lag show committed offsets")
+            : null);
+
     private static string Plain(string name) => name.Replace('.', '_');
 }

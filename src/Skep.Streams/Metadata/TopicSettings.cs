@@ -6,46 +6,49 @@ namespace Skep.Streams.Metadata;
 
 /// <summary>The settings of a topic.</summary>
 /// <param name="given">Those that differ from their defaults.</param>
-internal sealed class TopicSettings(ImmutableSortedDictionary<string, string> given)
+/// <param name="defaults">The cluster's defaults for the others; null for the built-in ones.</param>
+internal sealed class TopicSettings(ImmutableSortedDictionary<string, string> given, ClusterDefaults? defaults = null)
 {
     public static readonly TopicSettings Default = new(ImmutableSortedDictionary<string, string>.Empty);
 
     public ImmutableSortedDictionary<string, string> Given => given;
 
     /// <summary>The largest batch that is taken.</summary>
-    public int MaxBatchBytes { get; } = (int)Number(given, "max.message.bytes");
+    public int MaxBatchBytes { get; } = (int)Number(given, defaults, "max.message.bytes");
 
     /// <summary>The age after which records are deleted; null for never.</summary>
-    public TimeSpan? Retention { get; } = Number(given, "retention.ms") is >= 0 and var ms ? Time(ms) : null;
+    public TimeSpan? Retention { get; } = Number(given, defaults, "retention.ms") is >= 0 and var ms ? Time(ms) : null;
 
     /// <summary>The size above which the oldest segments are deleted; null for none.</summary>
-    public long? RetentionBytes { get; } = Number(given, "retention.bytes") is >= 0 and var bytes ? bytes : null;
+    public long? RetentionBytes { get; } = Number(given, defaults, "retention.bytes") is >= 0 and var bytes ? bytes : null;
 
     /// <summary>Whether records have the time at which the broker takes them.</summary>
     public bool HasBrokerTimes { get; } = given.GetValueOrDefault("message.timestamp.type") == "LogAppendTime";
 
     /// <summary>How far ahead of the clock a record's time may be.</summary>
-    public TimeSpan MostAhead { get; } = Time(Number(given, "message.timestamp.after.max.ms"));
+    public TimeSpan MostAhead { get; } = Time(Number(given, defaults, "message.timestamp.after.max.ms"));
 
     /// <summary>How far behind the clock a record's time may be.</summary>
-    public TimeSpan MostBehind { get; } = Time(Number(given, "message.timestamp.before.max.ms"));
+    public TimeSpan MostBehind { get; } = Time(Number(given, defaults, "message.timestamp.before.max.ms"));
 
     /// <summary>How often files are synced where records need not be on disk to count.</summary>
-    public TimeSpan FlushTime { get; } = Time(Number(given, "flush.ms"));
+    public TimeSpan FlushTime { get; } = Time(Number(given, defaults, "flush.ms"));
 
     public LogSettings Log { get; } = new(
-        Number(given, "segment.bytes"), Time(Number(given, "segment.ms")), IsLazy: Number(given, "flush.messages") > 1);
+        Number(given, defaults, "segment.bytes"),
+        Time(Number(given, defaults, "segment.ms")),
+        IsLazy: Number(given, defaults, "flush.messages") > 1);
 
     /// <summary>The in-sync replicas without which no record is committed, for a partition with so many replicas.</summary>
     public int MinInSync(int replicas) =>
-        given.ContainsKey("min.insync.replicas") ? (int)Number(given, "min.insync.replicas") : DefaultMinInSync(replicas);
+        given.ContainsKey("min.insync.replicas") ? (int)Number(given, null, "min.insync.replicas") : DefaultMinInSync(replicas);
 
     /// <summary>What holds where the topic does not say it.</summary>
     public static int DefaultMinInSync(int replicas) => replicas >= 3 ? 2 : 1;
 
-    private static long Number(ImmutableSortedDictionary<string, string> given, string name)
+    private static long Number(ImmutableSortedDictionary<string, string> given, ClusterDefaults? defaults, string name)
     {
-        string text = given.GetValueOrDefault(name) ?? KnownSetting.Find(name)!.Default;
+        string text = given.GetValueOrDefault(name) ?? defaults?.ForTopic(name)?.Value ?? KnownSetting.Find(name)!.Default;
         return long.Parse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
     }
 

@@ -106,7 +106,8 @@ internal sealed class BrokerConnection : IDisposable
         byte[] length = new byte[sizeof(int)];
         if (await _stream.ReadAtLeastAsync(length, length.Length, throwOnEndOfStream: false, ct) < length.Length)
         {
-            throw new IOException("the broker has closed the connection; its log says why. It may want a login: see --user");
+            throw new IOException(
+                "the broker has closed the connection; its log says why. It may be waiting for the managers, or want a login: see --user");
         }
         int bytes = BinaryPrimitives.ReadInt32BigEndian(length);
         if (bytes is < sizeof(int) or > MostAnswerBytes)

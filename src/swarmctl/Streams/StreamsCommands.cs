@@ -17,6 +17,7 @@ internal static class StreamsCommands
         TopicCommands.Config(),
         ConsumeCommand.Make(),
         TopicCommands.Create(),
+        DefaultsCommand.Make(),
         TopicCommands.Delete(),
         DescribeCommand.Make(),
         AnswerCommands.Distinct(),

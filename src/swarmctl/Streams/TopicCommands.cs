@@ -12,10 +12,10 @@ internal static class TopicCommands
     private static readonly Argument<string[]> Topics = CommandFactory.Words("TOPIC");
     private static readonly Argument<string[]> TopicAndSettings = CommandFactory.Words("TOPIC [KEY=VALUE...]");
     private static readonly Option<int?> Partitions =
-        new("--partitions") { Description = "Number of partitions (default 1)", HelpName = "int" };
+        new("--partitions") { Description = "Number of partitions (default: num.partitions of streams defaults)", HelpName = "int" };
     private static readonly Option<int?> Replicas = new("--replicas")
     {
-        Description = "Copies of each partition (default 3, or as many as there are brokers)",
+        Description = "Replicas of each partition (default: default.replication.factor of streams defaults)",
         HelpName = "int",
     };
     private static readonly Option<string[]> Settings = CommonFlags.List("--config", "Setting of the topic (key=value)");

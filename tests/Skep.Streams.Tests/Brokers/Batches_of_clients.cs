@@ -11,6 +11,8 @@ public sealed class Batches_of_clients
 {
     private const short Transactional = 16, Control = 32, BrokerTimes = 8;
 
+    public static TheoryData<KafkaCompression> Codecs => [.. Enum.GetValues<KafkaCompression>()];
+
     [Fact]
     public void Are_taken_when_nothing_is_wrong()
     {
@@ -45,7 +47,7 @@ public sealed class Batches_of_clients
     [Fact]
     public void Use_zstd_only_if_the_client_is_new_enough()
     {
-        byte[] batch = Batches.Of(["a"], Batches.NowMs, attributes: 4);
+        byte[] batch = WithTimes(KafkaCompression.Zstd, Batches.NowMs);
 
         Assert.Equal(KafkaError.UnsupportedCompression, Check(batch, version: 6));
         Assert.Equal(0, Check(batch, version: 7));
@@ -114,6 +116,84 @@ public sealed class Batches_of_clients
         Assert.Equal(KafkaError.InvalidTimestamp, Check(Batches.Of(["a"], long.MaxValue)));
     }
 
+    [Theory]
+    [MemberData(nameof(Codecs))]
+    public void Get_the_latest_time_of_their_records_whatever_the_header_says(KafkaCompression codec)
+    {
+        const long OfSarama = -1;
+        foreach (long stated in (long[])[OfSarama, 0, Batches.NowMs - 5, long.MaxValue])
+        {
+            byte[] bytes = WithTimes(codec, Batches.NowMs - 5, Batches.NowMs, Batches.NowMs - 9);
+            RecordBatch.SetMaxTimestamp(bytes, stated);
+
+            Assert.Equal(0, Check(bytes));
+
+            Assert.Equal(WithTimes(codec, Batches.NowMs - 5, Batches.NowMs, Batches.NowMs - 9), bytes);
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Codecs))]
+    public void Have_the_time_of_each_record_checked(KafkaCompression codec)
+    {
+        TopicSettings minute = Of("message.timestamp.before.max.ms", "60000");
+        byte[] hidden = WithTimes(codec, Batches.NowMs, Batches.NowMs + 3_600_001);
+        RecordBatch.SetMaxTimestamp(hidden, Batches.NowMs);
+
+        Assert.Equal(KafkaError.InvalidTimestamp, Check(hidden));
+        Assert.Equal(KafkaError.InvalidTimestamp, Check(WithTimes(codec, Batches.NowMs, Batches.NowMs - 60_001), minute));
+        Assert.Equal(KafkaError.InvalidTimestamp, Check(WithTimes(codec, long.MinValue), minute));
+    }
+
+    [Theory]
+    [MemberData(nameof(Codecs))]
+    public void May_have_records_without_a_time(KafkaCompression codec)
+    {
+        TopicSettings minute = Of("message.timestamp.before.max.ms", "60000");
+        byte[] without = WithTimes(codec, -1, -1);
+
+        Assert.Equal(0, Check(without, minute));
+        Assert.Equal(WithTimes(codec, -1, -1), without);
+        Assert.Equal(0, Check(WithTimes(codec, -1, Batches.NowMs), minute));
+    }
+
+    [Theory]
+    [MemberData(nameof(Codecs))]
+    public void Are_counted_and_read_also_when_they_are_compressed(KafkaCompression codec)
+    {
+        byte[] Two() => WithTimes(codec, Batches.NowMs, Batches.NowMs);
+
+        Assert.Equal(KafkaError.InvalidRecord, Check(Batches.Changed(Two(), static b => (b[26], b[60]) = (2, 3))));
+        Assert.Equal(KafkaError.InvalidRecord, Check(Batches.Changed(Two(), static b => (b[26], b[60]) = (0, 1))));
+        Assert.Equal(KafkaError.InvalidRecord, Check(Batches.Changed(Two(), static b => b.AsSpan(RecordBatch.HeaderBytes).Fill(0x55))));
+    }
+
+    [Fact]
+    public void Do_not_expand_without_a_limit()
+    {
+        // Zstandard's frames can follow each other.
+        byte[] mebibyte = BatchCodec.Compress(KafkaCompression.Zstd, new byte[1 << 20]);
+        var builder = new RecordBatchBuilder();
+        builder.Add(Batches.NowMs, null, null);
+        byte[] batch = builder.Build(
+            (short)KafkaCompression.Zstd,
+            _ => [.. Enumerable.Repeat(mebibyte, (BatchCheck.MaxDecompressedBytes >> 20) + 1).SelectMany(static frame => frame)]);
+
+        Assert.Equal(KafkaError.MessageTooLarge, Check(batch));
+    }
+
+    [Fact]
+    public void Are_checked_without_allocation_when_they_are_not_compressed()
+    {
+        byte[] batch = Batches.Of("a", "b");
+        Assert.Equal(0, Check(batch));
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        BatchCheck.Check(batch, 11, TopicSettings.Default, Batches.NowMs);
+
+        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+    }
+
     [Fact]
     public void May_have_any_time_where_the_brokers_counts() =>
         Assert.Equal(0, Check(Batches.Of(["a"], long.MaxValue), Of("message.timestamp.type", "LogAppendTime")));
@@ -136,6 +216,13 @@ public sealed class Batches_of_clients
         Assert.Equal(KafkaError.MessageTooLarge, Check(batch, Of("max.message.bytes", "0")));
         batch[7] = 1;
         Assert.Equal(KafkaError.InvalidRecord, Check(batch, Of("max.message.bytes", "0")));
+    }
+
+    private static byte[] WithTimes(KafkaCompression codec, params long[] times)
+    {
+        var builder = new RecordBatchBuilder();
+        Array.ForEach(times, time => builder.Add(time, null, "value"u8.ToArray()));
+        return builder.Build((short)codec, records => BatchCodec.Compress(codec, records));
     }
 
     private static byte[] Changed(Action<byte[]> change) => Batches.Changed(Batches.Of("a", "b"), change);

@@ -1,5 +1,6 @@
 using Skep.Kafka;
 using Skep.Streams.Groups;
+using Skep.Streams.Metadata;
 using Skep.V1;
 
 namespace Skep.Streams.Tests.Groups;
@@ -21,9 +22,11 @@ internal sealed class GroupAtWork
     /// <summary>Whether the test itself says when the state is stored.</summary>
     public bool StoresLater { get; init; }
 
+    public ClusterDefaults Defaults { get; set; } = ClusterDefaults.None;
+
     public Reply<JoinGroupResponse> Join(
         string member = "", string? instance = null, string protocols = "range", int sessionMs = SessionMs, int rebalanceMs = 60_000,
-        short version = 9, string type = "consumer", string name = "orders", string topics = "a")
+        short version = 9, string type = "consumer", string name = "orders", string topics = "a", int generation = -1)
     {
         var reply = new Reply<JoinGroupResponse>();
         var request = new JoinGroupRequest
@@ -35,9 +38,9 @@ internal sealed class GroupAtWork
             RebalanceTimeoutMs = rebalanceMs,
             ProtocolType = type,
             Protocols = [.. protocols.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(
-                p => new JoinProtocol { Name = p, Metadata = System.Text.Encoding.UTF8.GetBytes(topics) })],
+                p => new JoinProtocol { Name = p, Metadata = SubscriptionTo(topics.Split(','), generation) })],
         };
-        Group.Join(request, version, ("client", "host"), $"member-{++_lastId}", Now, reply.Take);
+        Group.Join(request, version, ("client", "host"), $"member-{++_lastId}", Defaults, Now, reply.Take);
         Store();
         return reply;
     }
@@ -117,6 +120,19 @@ internal sealed class GroupAtWork
     {
         Group.Resign();
         Group = ConsumerGroup.From(GroupState.Parser.ParseFrom(Google.Protobuf.MessageExtensions.ToByteArray(Stored)), Now);
+    }
+
+    // Version 2, as Java's consumer sends it: topics, user data, owned partitions, generation.
+    private static byte[] SubscriptionTo(string[] topics, int generation)
+    {
+        var writer = new KafkaWriter();
+        writer.Int16(2);
+        writer.Int32(topics.Length);
+        Array.ForEach(topics, topic => writer.Text(topic, isFlexible: false));
+        writer.Int32(-1);
+        writer.Int32(0);
+        writer.Int32(generation);
+        return writer.Written.ToArray();
     }
 
     private void Store()

@@ -1,5 +1,6 @@
 using Skep.Kafka;
 using Skep.Streams.Groups;
+using Skep.Streams.Metadata;
 using Skep.V1;
 
 namespace Skep.Streams.Tests.Groups;
@@ -59,6 +60,31 @@ public sealed class Members_with_a_fixed_instance
         Assert.Equal(KafkaError.RebalanceInProgress, _group.Heartbeat(leader, "one"));
     }
 
+    [Theory]
+    [InlineData("range", 7)]
+    [InlineData("range,sticky", -1)]
+    public void Cause_no_rebalance_if_only_other_parts_of_their_subscription_differ(string protocols, int generation)
+    {
+        (string leader, _) = Begin();
+
+        JoinGroupResponse back = _group.Join(instance: "two", protocols: protocols, generation: generation).Value;
+
+        Assert.Equal((0, 1), (back.ErrorCode, back.GenerationId));
+        Assert.Equal(0, _group.Heartbeat(leader, "one"));
+    }
+
+    [Fact]
+    public void Cause_a_rebalance_if_the_group_then_chooses_another_protocol()
+    {
+        Reply<JoinGroupResponse> one = _group.Join(instance: "one", protocols: "sticky,range");
+        Reply<JoinGroupResponse> two = _group.Join(instance: "two", protocols: "range");
+        _group.Wait(1);
+        _group.Share(one.Value.MemberId, two.Value.MemberId);
+
+        Assert.True(_group.Join(instance: "two", protocols: "sticky,range").Waits);
+        Assert.Equal(KafkaError.RebalanceInProgress, _group.Heartbeat(one.Value.MemberId, "one"));
+    }
+
     [Fact]
     public void Lock_out_the_client_that_had_their_instance_before()
     {
@@ -116,7 +142,7 @@ public sealed class Members_with_a_fixed_instance
                 ProtocolType = "consumer",
                 Protocols = [new JoinProtocol { Name = "range" }],
             },
-            9, ("client", "host"), "", _group.Now, joined.Take);
+            9, ("client", "host"), "", ClusterDefaults.None, _group.Now, joined.Take);
         group.Tick(_group.Now + TimeSpan.FromSeconds(2));
 
         var assignment = new SyncAssignment { MemberId = member, Assignment = new byte[] { 9 } };

@@ -1,5 +1,6 @@
 using Skep.Kafka;
 using Skep.Streams.Groups;
+using Skep.Streams.Metadata;
 
 namespace Skep.Streams.Tests.Groups;
 
@@ -186,7 +187,8 @@ internal sealed class StormOfClients
                 Protocols = [new JoinProtocol { Name = "range" }],
             };
             Ask(TimeSpan.FromSeconds(25), answer => storm._group.Join(
-                request, 9, ("client", "host"), $"member-{++storm._lastId}", storm._now, r => answer(() => Take(r))));
+                request, 9, ("client", "host"), $"member-{++storm._lastId}", ClusterDefaults.None, storm._now,
+                r => answer(() => Take(r))));
         }
 
         private void Take(JoinGroupResponse joined)

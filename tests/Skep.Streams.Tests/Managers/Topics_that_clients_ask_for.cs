@@ -69,6 +69,12 @@ public sealed class Topics_that_clients_ask_for
         Assert.Equal([("a", KafkaError.InvalidRequest), ("b", (short)0)], answer.Topics.Select(static t => (t.Name, t.ErrorCode)));
     }
 
+    [Theory]
+    [InlineData("__consumer_offsets")]
+    [InlineData("__transaction_state")]
+    public async Task Cannot_have_the_names_of_Kafkas_internal_topics(string name) =>
+        Assert.Equal(KafkaError.InvalidTopic, (await Create(Sized(name, 1))).ErrorCode);
+
     [Fact]
     public async Task Are_where_the_client_wants_them()
     {
@@ -153,7 +159,7 @@ public sealed class Topics_that_clients_ask_for
 
         Assert.Null(Given("retention.ms"));
         Assert.Equal(KafkaError.InvalidConfig, await AlterOne("cleanup.policy", Append, "compact"));
-        Assert.Equal(KafkaError.InvalidRequest, await AlterOne("retention.ms", Set, "1", BrokerResource));
+        Assert.Equal(KafkaError.InvalidConfig, await AlterOne("retention.ms", Set, "1", BrokerResource));
     }
 
     private static CreateConfig Setting(string name, string value) => new() { Name = name, Value = value };

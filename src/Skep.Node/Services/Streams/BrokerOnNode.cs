@@ -33,12 +33,14 @@ internal sealed partial class BrokerOnNode : IAsyncDisposable
         string folder = options.ServiceFlags.GetValue(StreamsFlags.Folder) is { } given
             ? Path.GetFullPath(given)
             : Path.Combine(options.StateDirectory, "streams");
+        (string? advertisedHost, int? advertisedPort) = StreamsFlags.Advertised(options.ServiceFlags);
         var how = new StreamsBrokerOptions
         {
             Folder = folder,
             Listen = listen,
-            AdvertisedHost = options.ServiceFlags.GetValue(StreamsFlags.Advertise)
-                ?? (IPAddress.IsLoopback(listen.Address) ? null : HostOf(listen)),
+            AdvertisedHost = advertisedHost ?? (IPAddress.IsLoopback(listen.Address) ? null : HostOf(listen)),
+            AdvertisedPort = advertisedPort,
+            IsAdvertisedExplicitly = advertisedHost is not null,
             ListenPeers = peers,
             PeersHost = HostOf(peers),
             Rack = options.ServiceFlags.GetValue(StreamsFlags.Rack) ?? "",
@@ -59,7 +61,7 @@ internal sealed partial class BrokerOnNode : IAsyncDisposable
             var broker = new StreamsBroker(how, time, logs);
             ILogger logger = logs.CreateLogger<BrokerOnNode>();
             string advertised = how.AdvertisedHost is { } host
-                ? $"clients on other machines are told {host}:{broker.Endpoint.Port}"
+                ? $"clients on other machines are told {host}:{advertisedPort ?? broker.Endpoint.Port}"
                 : "only this machine's clients reach it";
             LogServes(logger, broker.Endpoint, advertised);
             return new BrokerOnNode(broker);

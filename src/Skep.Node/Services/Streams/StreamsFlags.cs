@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Net;
 using Skep.Api;
 using Skep.Node.Addresses;
@@ -31,7 +32,8 @@ internal static class StreamsFlags
 
     /// <summary>What clients are told.</summary>
     public static readonly Option<string> Advertise = Flag.Text(
-        "--streams-advertise", "Host by which Kafka clients on other machines reach this node; this machine's address if not given");
+        "--streams-advertise",
+        "Host, or host:port, that Kafka clients are told for this node; this machine's address and the port of --streams if not given");
 
     /// <summary>The place of the machine.</summary>
     public static readonly Option<string> Rack = Flag.Text(
@@ -78,6 +80,27 @@ internal static class StreamsFlags
         : listen.Address.Equals(IPAddress.IPv6Any) ? $"[{IPAddress.IPv6Loopback}]:{listen.Port}"
         : listen.ToString();
 
+    /// <summary>The host and port that clients are told; null for each that is not given.</summary>
+    /// <exception cref="NodeStartException">It is wrong.</exception>
+    public static (string? Host, int? Port) Advertised(ParseResult flags)
+    {
+        if (flags.GetValue(Advertise) is not { Length: > 0 } text)
+        {
+            return default;
+        }
+
+        // An IPv6 address needs brackets to have a port.
+        int colon = text.LastIndexOf(':');
+        bool hasPort = colon >= 0 && (colon == text.IndexOf(':', StringComparison.Ordinal) || text[..colon].EndsWith(']'));
+        string host = hasPort ? text[..colon] : text;
+        ushort port = 0;
+        return Uri.CheckHostName(host) != UriHostNameType.Unknown
+            && (!hasPort || (ushort.TryParse(text.AsSpan(colon + 1), CultureInfo.InvariantCulture, out port) && port > 0))
+            ? (host, hasPort ? port : null)
+            : throw new NodeStartException(
+                $"--streams-advertise {text}: expected a host or host:port, for instance kafka.example.com:9092");
+    }
+
     /// <summary>TLS with the user's own certificate; null where none is given.</summary>
     /// <exception cref="NodeStartException">A file is wrong.</exception>
     public static Func<IPAddress, System.Net.Security.SslServerAuthenticationOptions>? OwnTls(ParseResult flags) =>
@@ -116,6 +139,7 @@ internal static class StreamsFlags
     {
         _ = TimeToReplace(flags);
         _ = MoveBytesPerSecond(flags);
+        _ = Advertised(flags);
         Option? lone = All.Except([Address, Peers, ReplaceAfter]).FirstOrDefault(f => flags.GetResult(f) is { Implicit: false });
         IPEndPoint? listen = Listen(flags);
         if (listen is null)

@@ -230,6 +230,11 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         // Nobody speaks with an expired certificate, so what is needed to renew it must be here.
         ulong committed = store.Members.View.CommitIndex;
         await store.Members.WaitForAsync(v => v.AppliedIndex >= committed, ct).ConfigureAwait(false);
+        if (store.Store.Read(ClusterObject.Find) is null && store.Members.View.Voters.Count() == 1)
+        {
+            // The stored commit index may lag. A lone manager learns the true one by electing itself, which needs no certificate.
+            await store.Members.TryCatchUpAsync(ct).ConfigureAwait(false);
+        }
         OwnCertificate.RenewIfOver(store.Store, keys, identity, time);
     }
 

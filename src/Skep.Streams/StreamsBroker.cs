@@ -85,16 +85,7 @@ public sealed class StreamsBroker : IAsyncDisposable
     {
         SilentPeers.Fail(socket);
         using Stream stream = await _options.AcceptPeer(new NetworkStream(socket, ownsSocket: true), ct);
-        using var frames = new FrameReader(stream, PeerMessages.MostFrameBytes);
-        if (await frames.NextAsync(ct) is not { } hello)
-        {
-            return;
-        }
-
-        (int broker, long epoch, ClientPeer? client) = PeerMessages.ReadHello(hello, _broker.Self?.ClusterId ?? "");
-        await (client is null
-            ? new FollowerLink(stream, frames, _broker.Find, broker, epoch).RunAsync(ct)
-            : ServeAsync(stream, client, frames, ct));
+        await _broker.ServePeerAsync(stream, (client, frames) => ServeAsync(stream, client, frames, ct), ct);
     }
 
     private async Task ServeClientAsync(Socket socket, CancellationToken ct)
@@ -128,7 +119,10 @@ public sealed class StreamsBroker : IAsyncDisposable
     private async Task ServeAsync(Stream stream, ClientPeer peer, FrameReader frames, CancellationToken ct)
     {
         var login = new LoginCalls(_authenticator, peer, _options.MustLogIn, _logger);
-        var connection = new ClientConnection(stream, peer, _router, login);
+        var connection = new ClientConnection(stream, peer, _router, login)
+        {
+            OnUnexpected = e => _broker.Faults.Unexpected($"the connection from {peer.Host}", e),
+        };
         _connected[connection] = login;
         try
         {

@@ -27,6 +27,7 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
     private readonly Dictionary<FaultKey, Entry> _faults = [];
     private readonly Dictionary<Kind, long> _totals = [];
     private int _version;
+    private long _lastLogged;
 
     /// <summary>Rises with each change.</summary>
     public int Version => Volatile.Read(ref _version);
@@ -72,7 +73,13 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
     public void Unexpected(string part, Exception error)
     {
         Add(new FaultKey(Kind.InternalError), $"{part} failed and was restarted: {error.Message}", isResolved: true);
-        LogUnexpected(logger, part, error);
+        long now = time.GetTimestamp(), last = Volatile.Read(ref _lastLogged);
+        if (last == 0 || time.GetElapsedTime(last, now) >= TimeSpan.FromSeconds(1))
+        {
+            // An error that repeats for each of 10,000 replicas must not flood the log.
+            Volatile.Write(ref _lastLogged, now);
+            LogUnexpected(logger, part, error);
+        }
     }
 
     /// <summary>How many faults of a kind were found since the broker started.</summary>

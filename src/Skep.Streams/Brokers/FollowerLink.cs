@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Skep.Kafka;
 using Skep.Streams.Replication;
@@ -32,13 +31,13 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
 
     /// <summary>Serves until the follower goes away.</summary>
     /// <exception cref="KafkaFormatException">It does not speak as is expected.</exception>
-    public async Task RunAsync(CancellationToken ct)
+    public async Task RunAsync(bool isVersion1, CancellationToken ct)
     {
         try
         {
             while (await _frames.NextAsync(ct) is { } frame)
             {
-                Take(frame);
+                Take(frame, isVersion1);
                 Outgoing.Send();
             }
         }
@@ -73,17 +72,20 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
         }
 
         writer.EndFrame(frame);
+
+        // A read may have found corrupt records, which others wait for.
+        Outgoing.Send();
     }
 
     /// <inheritdoc/>
     protected override void OnBroken() => _stream.Dispose();
 
-    private void Take(ReadOnlyMemory<byte> frame)
+    private void Take(ReadOnlyMemory<byte> frame, bool isVersion1)
     {
         var reader = new KafkaReader(frame);
         while (reader.Left > 0)
         {
-            (PartitionId partition, ReplicaRequest request) = PeerMessages.ReadRequest(ref reader, _broker, _epoch);
+            (PartitionId partition, ReplicaRequest request) = PeerMessages.ReadRequest(ref reader, _broker, _epoch, isVersion1);
             if (_find(partition) is { } replica)
             {
                 _asked.Add(replica);

@@ -17,6 +17,9 @@ internal abstract class FrameSender(Stream stream) : ISender
     private KafkaWriter _writer = new();
     private int _state;
 
+    /// <summary>Told of an exception that is not the connection's. The connection is closed after it, as after any.</summary>
+    public Action<Exception> OnUnexpected { get; init; } = static _ => { };
+
     /// <inheritdoc/>
     public void Send()
     {
@@ -57,8 +60,13 @@ internal abstract class FrameSender(Stream stream) : ISender
             }
             while (Interlocked.CompareExchange(ref _state, AtRest, Sending) != Sending);
         }
-        catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException or InvalidOperationException)
+        catch (Exception e)
         {
+            if (e is not (IOException or SocketException or ObjectDisposedException or OperationCanceledException))
+            {
+                OnUnexpected(e);
+            }
+
             // The state stays, so that nothing more is sent.
             OnBroken();
         }

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Skep.Kafka;
 using Skep.Linux;
-using Skep.Streams.Replication;
+using Skep.Streams.Metadata;
 using Skep.Streams.Storage;
+using Skep.V1;
 
 namespace Skep.Streams.Brokers;
 
@@ -12,14 +14,15 @@ namespace Skep.Streams.Brokers;
 /// </summary>
 internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 {
-    private static readonly TimeSpan AgainPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
-    private readonly Func<BrokerIdentity> _self;
+    // By then the managers have elected another leader, if this one is dead.
+    private static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(6);
+
+    private readonly LocalBroker _broker;
+    private readonly BrokerIdentity _self;
     private readonly int _leader;
-    private readonly Func<int, CancellationToken, Task<Stream>> _dial;
-    private readonly Action<int, bool> _suspect;
     private readonly MoveThrottle _throttle;
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<PartitionId, Replica> _replicas = [];
@@ -27,21 +30,18 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
     private readonly Task _running;
     private volatile Asker? _asker;
 
-    /// <param name="self">Tells who this broker is.</param>
+    /// <param name="broker">This broker.</param>
+    /// <param name="self">Who it is.</param>
     /// <param name="leader">The other broker.</param>
-    /// <param name="dial">Connects to a broker.</param>
-    /// <param name="suspect">Told whether the other broker seems to be gone.</param>
     /// <param name="throttle">Bounds what moves bring.</param>
     /// <param name="logger">Where messages go.</param>
-    public LeaderLink(Func<BrokerIdentity> self, int leader, Func<int, CancellationToken, Task<Stream>> dial, Action<int, bool> suspect,
-        MoveThrottle throttle, ILogger logger)
+    public LeaderLink(LocalBroker broker, BrokerIdentity self, int leader, MoveThrottle throttle, ILogger logger)
     {
-        (_self, _leader, _dial, _suspect, _throttle, _logger) = (self, leader, dial, suspect, throttle, logger);
-        _running = Task.Run(RunAsync);
+        (_broker, _self, _leader, _throttle, _logger) = (broker, self, leader, throttle, logger);
+        _running = RunAsync(_ending.Token);
     }
 
-    /// <summary>Whether there is no partition to follow.</summary>
-    public bool IsEmpty => _replicas.IsEmpty;
+    private FaultKey Unreachable => new(BrokerFault.Types.Kind.UnreachableLeader, Peer: _leader);
 
     public void Add(Replica replica)
     {
@@ -66,59 +66,83 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync();
-        await _running.Quietly();
+        _ending.Cancel();
+        await _running;
         _ending.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken ct)
     {
-        for (int failures = 1; !_ending.IsCancellationRequested; failures++)
+        await Task.Yield();
+        TimeSpan lastGood = _broker.Now;
+        for (int failures = 1; !ct.IsCancellationRequested; failures++)
         {
+            string reason = "it closed the connection";
             try
             {
-                using Stream stream = await _dial(_leader, _ending.Token);
-                failures = 0;
-                _suspect(_leader, false);
-                await FollowAsync(stream);
-                _suspect(_leader, true);
+                using Stream stream = await _broker.DialAsync(_leader, ct);
+                _broker.Suspect(_leader, false);
+                await FollowAsync(stream, () => failures = 0, ct);
             }
-            catch (Exception e) when (e is not OperationCanceledException)
+            catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
             {
-                _suspect(_leader, true);
-                LogBroken(_logger, _leader, e.Message);
+                reason = e.Message;
+                LogBroken(_logger, _leader, reason);
+            }
+            catch (Exception e)
+            {
+                (reason, failures) = (e.Message, Math.Max(failures, 10));
+                _broker.Faults.Unexpected($"the connection to broker {_leader}", e);
             }
 
             _asker = null;
-            await Task.Delay(Backoff.After(Math.Max(failures, 1), FirstPause, LongestPause), _ending.Token);
+            if (failures == 0 || _replicas.IsEmpty || !_broker.Metadata.IsAlive(_leader))
+            {
+                lastGood = _broker.Now;
+                _broker.Faults.Resolve(Unreachable, null);
+            }
+            else if (_broker.Now - lastGood > ReportAfter)
+            {
+                _broker.Faults.Raise(Unreachable, reason);
+            }
+
+            _broker.Suspect(_leader, !ct.IsCancellationRequested);
+            await Task.Delay(Backoff.After(Math.Max(failures, 1), FirstPause, LongestPause), _broker.Time, ct).Quietly();
         }
+
+        _broker.Faults.Resolve(Unreachable, null);
     }
 
-    private async Task FollowAsync(Stream stream)
+    private async Task FollowAsync(Stream stream, Action onResponse, CancellationToken ct)
     {
         using var frames = new FrameReader(stream, PeerMessages.MostFrameBytes);
-        BrokerIdentity self = _self();
-        var asker = new Asker(stream, self);
+        bool isVersion1 = !(_broker.Metadata.Brokers.GetValueOrDefault(_leader)?.Start.Level >= StreamsLevel.Second);
+        var asker = new Asker(stream, _self, isVersion1)
+        {
+            OnUnexpected = e => _broker.Faults.Unexpected($"the connection to broker {_leader}", e),
+        };
         _asker = asker;
+        _broker.Faults.Resolve(Unreachable, "it is connected again");
         foreach (Replica replica in _replicas.Values)
         {
             asker.Ask(replica);
         }
 
         Outgoing.Send();
-        while (await frames.NextAsync(_ending.Token) is { } frame)
+        while (await frames.NextAsync(ct) is { } frame)
         {
-            Take(frame, self);
+            onResponse();
+            Take(frame, isVersion1);
             Outgoing.Send();
         }
     }
 
-    private void Take(ReadOnlyMemory<byte> frame, BrokerIdentity self)
+    private void Take(ReadOnlyMemory<byte> frame, bool isVersion1)
     {
         var reader = new KafkaReader(frame);
         while (reader.Left > 0)
         {
-            (PartitionId partition, LeaderAnswer answer) = PeerMessages.ReadAnswer(ref reader, self.Id, self.Epoch);
+            (PartitionId partition, LeaderAnswer answer) = PeerMessages.ReadAnswer(ref reader, _self.Id, _self.Epoch);
             ReadOnlyMemory<byte> records = reader.Bytes(isFlexible: false);
             if (!_replicas.TryGetValue(partition, out Replica? replica))
             {
@@ -130,16 +154,28 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
                 _throttle.Take(records.Length);
             }
 
-            if (replica.Take(answer, records.Span))
+            TimeSpan? pause = LongestPause;
+            try
             {
-                _ = AskLaterAsync(replica, AgainPause);
+                pause = replica.Take(answer with { IsUnchecked = isVersion1 }, records.Span);
+            }
+            catch (Exception e)
+            {
+                // The other partitions of the connection continue.
+                _broker.NoteError($"the replication of {partition}", e);
+            }
+
+            if (pause is { } time)
+            {
+                _ = AskLaterAsync(replica, time);
             }
         }
     }
 
     private async Task AskLaterAsync(Replica replica, TimeSpan pause)
     {
-        await Task.Delay(pause);
+        // A delay of less than a millisecond would end at once, and this method would call itself.
+        await Task.Delay(pause + TimeSpan.FromMilliseconds(1), _broker.Time);
         Ask(replica);
         Outgoing.Send();
     }
@@ -148,7 +184,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
     private static partial void LogBroken(ILogger logger, int leader, string reason);
 
     // Sends what the replicas ask; of several requests of a replica the last one counts.
-    private sealed class Asker(Stream stream, BrokerIdentity self) : FrameSender(stream)
+    private sealed class Asker(Stream stream, BrokerIdentity self, bool isVersion1) : FrameSender(stream)
     {
         private readonly Stream _stream = stream;
         private readonly ConcurrentQueue<Replica> _asking = [];
@@ -166,7 +202,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             if (!_hasSaidHello)
             {
                 _hasSaidHello = true;
-                PeerMessages.WriteHello(writer, self);
+                PeerMessages.WriteHello(writer, self, isVersion1 ? PeerPurpose.Version1 : PeerPurpose.Follow);
                 writer.EndFrame(frame);
                 return;
             }
@@ -176,7 +212,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             {
                 if (replica != last && replica.NextRequest() is { } request)
                 {
-                    PeerMessages.Write(writer, replica.Id, request);
+                    PeerMessages.Write(writer, replica.Id, request, isVersion1);
                 }
 
                 last = replica;

@@ -51,31 +51,8 @@ internal sealed partial class LocalBroker
 
     private static PartitionKey Key(PartitionId id) => new() { Topic = Wire.Bytes(id.Topic), Index = id.Index };
 
-    // The managers send copies where there is room, and show the sizes of topics. The largest partitions matter most for both.
-    private void TellDisk()
-    {
-        const int MostPartitions = 1000;
-        try
-        {
-            var room = DiskRoom.Of(_options.Folder);
-            var disk = new BrokerDisk { TotalBytes = room.TotalBytes, FreeBytes = room.FreeBytes };
-            disk.Partitions.AddRange(_replicas.Values
-                .Select(static r => new PartitionSize { Partition = Key(r.Id), SizeBytes = r.SizeBytes })
-                .Where(static s => s.SizeBytes > 0).OrderByDescending(static s => s.SizeBytes).Take(MostPartitions));
-            disk.Faults.AddRange(Faults.List());
-            Managers.Send(new BrokerMessage { Disk = disk });
-        }
-        catch (IOException e)
-        {
-            LogNotMeasured(_logger, _options.Folder, e.Message);
-        }
-    }
-
     [LoggerMessage(
         EventId = 2641, Level = LogLevel.Information,
         Message = "Other brokers have {Count} partitions instead of this one, {Partition} among them: their records are deleted here")]
     private static partial void LogGivenAway(ILogger logger, int count, string partition);
-
-    [LoggerMessage(EventId = 2642, Level = LogLevel.Warning, Message = "The room in {Folder} cannot be measured: {Reason}")]
-    private static partial void LogNotMeasured(ILogger logger, string folder, string reason);
 }

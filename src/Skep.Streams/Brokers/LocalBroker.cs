@@ -12,11 +12,8 @@ namespace Skep.Streams.Brokers;
 /// <summary>This node's broker: its partitions, what the managers say of them, and the connections to the brokers that lead them.</summary>
 internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
 {
-    private static readonly TimeSpan TickPeriod = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan DecisionPatience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ServingPatience = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan TidyPeriod = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan DiskPeriod = TimeSpan.FromSeconds(5);
 
     private readonly StreamsBrokerOptions _options;
     private readonly ILogger _logger;
@@ -24,9 +21,6 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     private readonly ConcurrentDictionary<PartitionId, Replica> _replicas = [];
     private readonly Dictionary<int, LeaderLink> _leaders = [];
     private readonly Dictionary<PartitionId, int> _followed = [];
-    private readonly ITimer _ticker;
-    private readonly ITimer _tidier;
-    private readonly ITimer _measurer;
     private readonly MoveThrottle _throttle;
     private readonly long _started;
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -47,14 +41,15 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     {
         (_options, Time, _logger, _started) = (options, time, logger, time.GetTimestamp());
         Faults = new BrokerFaults(time, NameOf, logger);
-        _folder = DataFolder.Open(new PosixDisk(options.Folder), Fail);
+        _folder = DataFolder.Open(
+            options.Disk ?? new PosixDisk(options.Folder), Fail, options.Storage ?? new(() => DiskRoom.Of(options.Folder), time));
         _folder.Journal.AfterRound = Outgoing.Send;
-        Managers = new ManagersLink(options.ConnectManagers, this, logger);
+        Managers = new ManagersLink(options.ConnectManagers, this, Faults, time, logger);
         Guard = new AccessGuard(() => Metadata.Access, time, logger);
-        _ticker = time.CreateTimer(static me => ((LocalBroker)me!).Tick(), this, TickPeriod, TickPeriod);
-        _tidier = time.CreateTimer(static me => ((LocalBroker)me!).Tidy(), this, TidyPeriod, TidyPeriod);
-        _measurer = time.CreateTimer(static me => ((LocalBroker)me!).TellDisk(), this, DiskPeriod, DiskPeriod);
-        _throttle = new MoveThrottle(options.MoveBytesPerSecond, () => Now, () => DiskRoom.Of(options.Folder));
+        _throttle = new MoveThrottle(options.MoveBytesPerSecond, () => Now, () => Disk);
+        _repair = new RangeRepair(this, _stopping.Token);
+        NoteDamage();
+        _timers = StartTimers();
     }
 
     public TimeProvider Time { get; }
@@ -80,6 +75,12 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
 
     public string Folder => _options.Folder;
 
+    /// <summary>The size and the free space of the disk, as measured within the last second.</summary>
+    public DiskRoom Disk => _folder.Space.Room;
+
+    /// <summary>The data directory, for the simulation, which runs its journal and checkpoints.</summary>
+    public DataFolder Data => _folder;
+
     /// <summary>Whether the disk has failed.</summary>
     public bool HasFailed => _failed.Task.IsCompleted;
 
@@ -101,8 +102,15 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         Rack = _options.Rack,
         Loopback = Loopback.Id,
         Level = StreamsLevel.Supported,
-        GivenAway = { _folder.GivenAway.All.Select(Key) },
+        HasFailed = HasFailed,
+        AllSuspect = _folder.Damage != DataDamage.None,
+
+        // Below the second feature level, the managers know only of logs that are lost.
+        GivenAway = { _folder.GivenAway.All.Union(Damaged).Select(Key) },
+        Suspect = { Damaged.Except(_folder.GivenAway.All).Select(Key) },
     };
+
+    private IEnumerable<PartitionId> Damaged => _folder.Damage == DataDamage.Certain ? _folder.Logs.Select(static l => l.Id) : [];
 
     /// <summary>Registers with the managers, with the ports that are listened on.</summary>
     public void Start(int clientsPort, int peersPort)
@@ -163,6 +171,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     /// <inheritdoc/>
     bool IManagersListener.OnStarted(BrokerIdentity self)
     {
+        _isReportDue = true;
         if (Self?.Epoch == self.Epoch)
         {
             return false;
@@ -194,6 +203,47 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     /// <inheritdoc/>
     void IManagersListener.OnMetadata(StreamsMetadata metadata)
     {
+        if (!HasFailed)
+        {
+            Apply(metadata);
+        }
+
+        OnBrokers(metadata);
+        Volatile.Write(ref _metadata, metadata);
+        foreach ((int suspect, long epoch) in _suspects)
+        {
+            if (!metadata.IsAlive(suspect) || metadata.Brokers[suspect].Record.Epoch != epoch)
+            {
+                _suspects.TryRemove(suspect, out _);
+            }
+        }
+
+        Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    }
+
+    /// <summary>Serves a connection from another broker until it ends.</summary>
+    /// <param name="stream">The connection.</param>
+    /// <param name="serveClient">Serves a client that the other broker passes on.</param>
+    /// <param name="ct">Ends it.</param>
+    public async Task ServePeerAsync(Stream stream, Func<ClientPeer, FrameReader, Task> serveClient, CancellationToken ct)
+    {
+        using var frames = new FrameReader(stream, PeerMessages.MostFrameBytes);
+        if (await frames.NextAsync(ct) is not { } hello || Self is not { } self)
+        {
+            return;
+        }
+
+        (int broker, long epoch, PeerPurpose purpose, ClientPeer? client) = PeerMessages.ReadHello(hello, self.ClusterId);
+        await (client is not null ? serveClient(client, frames)
+            : purpose == PeerPurpose.Repair ? RepairLink.ServeAsync(stream, frames, Find, ct)
+            : new FollowerLink(stream, frames, Find, broker, epoch)
+            {
+                OnUnexpected = e => Faults.Unexpected($"the connection from broker {broker}", e),
+            }.RunAsync(isVersion1: purpose == PeerPurpose.Version1, ct));
+    }
+
+    private void Apply(StreamsMetadata metadata)
+    {
         StreamsMetadata before = _hasLeftovers ? StreamsMetadata.Empty : Metadata;
         TakeBack(before, metadata);
         foreach (Topic topic in metadata.Topics.Values)
@@ -219,18 +269,6 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             _hasLooked = true;
             TellUnknown(metadata);
         }
-
-        OnBrokers(metadata);
-        Volatile.Write(ref _metadata, metadata);
-        foreach ((int suspect, long epoch) in _suspects)
-        {
-            if (!metadata.IsAlive(suspect) || metadata.Brokers[suspect].Record.Epoch != epoch)
-            {
-                _suspects.TryRemove(suspect, out _);
-            }
-        }
-
-        Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
     }
 
     public async ValueTask DisposeAsync()
@@ -241,9 +279,14 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         }
 
         await Managers.DisposeAsync();
-        await _ticker.DisposeAsync();
-        await _tidier.DisposeAsync();
-        await _measurer.DisposeAsync();
+        foreach (ITimer timer in _timers)
+        {
+            await timer.DisposeAsync();
+        }
+
+        _stopping.Cancel();
+        await _repair.Idle;
+        _stopping.Dispose();
         foreach (LeaderLink leader in _leaders.Values)
         {
             await leader.DisposeAsync();
@@ -276,8 +319,17 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             {
                 var id = new PartitionId(topic.Id, i);
                 Replica replica = _replicas.GetOrAdd(id, static (id, me) => new Replica(me._folder.Get(id), () => me.Now), this);
-                replica.Learn(Self, topic);
-                Follow(replica);
+                try
+                {
+                    replica.Learn(Self, topic);
+                    Follow(replica);
+                }
+                catch (Exception e)
+                {
+                    NoteError($"the replica of {topic.Name}-{i}", e);
+                }
+
+                _isReportDue |= topic.Partitions[i].Leader == PartitionState.NoLeader;
             }
         }
     }
@@ -303,7 +355,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         {
             if (!_leaders.TryGetValue(next, out LeaderLink? link))
             {
-                _leaders[next] = link = new LeaderLink(() => Self!, next, DialAsync, Suspect, _throttle, _logger);
+                _leaders[next] = link = new LeaderLink(this, Self!, next, _throttle, _logger);
             }
 
             _followed[replica.Id] = next;
@@ -336,60 +388,17 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         }
     }
 
-    private void Tick()
-    {
-        TimeSpan now = Now;
-        foreach (Replica replica in _replicas.Values)
-        {
-            if (replica.Tick(now) is { } change)
-            {
-                var asked = new InSyncChange
-                {
-                    Topic = Wire.Bytes(replica.Id.Topic),
-                    Index = replica.Id.Index,
-                    Leader = change.Leader,
-                    LeaderEpoch = change.LeaderEpoch,
-                    Version = change.Version,
-                };
-                asked.InSync.AddRange(change.InSync.Select(static m => new BrokerEpoch { Broker = m.Broker, Epoch = m.BrokerEpoch }));
-                Managers.Send(new BrokerMessage { InSync = asked });
-            }
-        }
-
-        Outgoing.Send();
-    }
-
-    private void Tidy()
-    {
-        try
-        {
-            long nowMs = Time.GetUtcNow().ToUnixTimeMilliseconds();
-            foreach (Replica replica in _replicas.Values)
-            {
-                replica.Tidy(nowMs);
-            }
-
-            _folder.Journal.EndFile();
-        }
-        catch (IOException e)
-        {
-            LogNotTidied(_logger, e.Message);
-        }
-    }
-
     private string NameOf(PartitionId id) => Metadata.Find(id.Topic) is { } topic ? $"{topic.Name}-{id.Index}" : id.ToString();
 
+    // Called on any thread, perhaps with a gate taken: the next tick stops the replicas.
     private void Fail(Exception error)
     {
-        LogFailed(_logger, _options.Folder, error.Message);
+        Faults.Raise(new FaultKey(BrokerFault.Types.Kind.DiskFailed), $"{error.Message}; repair or replace {Folder}, and restart swarmd");
         _failed.TrySetException(error);
     }
 
     [LoggerMessage(EventId = 2613, Level = LogLevel.Information, Message = "This node is broker {Broker} (epoch {Epoch})")]
     private static partial void LogStarted(ILogger logger, int broker, long epoch);
-
-    [LoggerMessage(EventId = 2614, Level = LogLevel.Error, Message = "The disk of {Folder} has failed, and this broker stops: {Reason}")]
-    private static partial void LogFailed(ILogger logger, string folder, string reason);
 
     [LoggerMessage(
         EventId = 2616,
@@ -398,7 +407,4 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             "{Folder} has {Count} partitions of topics that the cluster does not know, the first one {Partition}. Their files are kept; "
             + "delete those that begin with its name if nobody needs them")]
     private static partial void LogUnknown(ILogger logger, string folder, int count, PartitionId partition);
-
-    [LoggerMessage(EventId = 2615, Level = LogLevel.Warning, Message = "Old records could not be deleted: {Reason}")]
-    private static partial void LogNotTidied(ILogger logger, string reason);
 }

@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Threading.Channels;
-using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Kafka;
@@ -15,6 +13,9 @@ internal interface IManagersListener
 {
     /// <summary>What the broker says at its start, with the epoch in which it serves; 0 at its first one.</summary>
     BrokerStart Start { get; }
+
+    /// <summary>Whether the broker's disk has failed, so that it only reports its faults.</summary>
+    bool HasFailed { get; }
 
     /// <summary>The managers have registered the broker. It forgets what they said before that.</summary>
     /// <returns>Whether this is a new start, so that the managers are to be told when it is stored.</returns>
@@ -31,9 +32,12 @@ internal interface IManagersListener
 internal sealed partial class ManagersLink : IAsyncDisposable
 {
     private const int MostWaiting = 10_000;
-    private static readonly TimeSpan AlivePeriod = TimeSpan.FromMilliseconds(500);
+
+    // The managers send a heartbeat every 400 ms, and give a broker up after 4 s. By then it has reached them through another manager.
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan MaxStartTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongestRebalance = TimeSpan.FromMinutes(30);
 
@@ -48,25 +52,41 @@ internal sealed partial class ManagersLink : IAsyncDisposable
 
     private readonly Func<bool, (CallInvoker Invoker, IDisposable Channel)> _connect;
     private readonly IManagersListener _listener;
+    private readonly BrokerFaults _faults;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<long, PendingCall> _calls = [];
     private readonly CancellationTokenSource _ending = new();
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Channel<BrokerMessage>? _out;
+    private volatile ManagersConnection? _connection;
+    private volatile ManagersConnection? _out;
+
+    // A connection that fell silent stays open until the next one works: the managers take a closed one for a sign of death.
+    private ManagersConnection? _silent;
     private Task _running = Task.CompletedTask;
     private StreamsMetadata _metadata = StreamsMetadata.Empty;
     private long _lastCall;
 
     /// <param name="connect">Connects to a manager, another one after each failure.</param>
     /// <param name="listener">The broker.</param>
+    /// <param name="faults">Takes unexpected errors.</param>
+    /// <param name="time">The clock.</param>
     /// <param name="logger">Where messages go.</param>
-    public ManagersLink(Func<bool, (CallInvoker Invoker, IDisposable Channel)> connect, IManagersListener listener, ILogger logger) =>
-        (_connect, _listener, _logger) = (connect, listener, logger);
+    public ManagersLink(
+        Func<bool, (CallInvoker Invoker, IDisposable Channel)> connect, IManagersListener listener, BrokerFaults faults, TimeProvider time,
+        ILogger logger) => (_connect, _listener, _faults, _time, _logger) = (connect, listener, faults, time, logger);
 
-    public void Start() => _running = Task.Run(RunAsync);
+    /// <summary>Whether the broker has a session with the managers' leader.</summary>
+    public bool IsConnected => _out is not null;
+
+    public void Start() => _running = RunAsync(_ending.Token);
 
     /// <summary>Sends a message, if there is a connection.</summary>
-    public void Send(BrokerMessage message) => _out?.Writer.TryWrite(message);
+    /// <returns>Whether there is one.</returns>
+    public bool Send(BrokerMessage message) => _out?.Send(message) ?? false;
+
+    /// <summary>Connects again, so that the managers hear the broker's start as it is now.</summary>
+    public void Reconnect() => _connection?.Abort();
 
     /// <summary>Has the managers answer a client's request.</summary>
     /// <returns>The answer's body; empty if there is none.</returns>
@@ -85,7 +105,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         {
             // A client that joins a group waits for the others; it says itself when it gives up.
             TimeSpan patience = call.ApiKey is ApiKeys.JoinGroup or ApiKeys.SyncGroup ? LongestRebalance : Patience;
-            return await pending.Answer.Task.WaitAsync(patience, _ending.Token);
+            return await pending.Answer.Task.WaitAsync(patience, _time, _ending.Token);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
@@ -100,91 +120,102 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     /// <summary>Gives the leaderships away; returns when others have them, or after some seconds.</summary>
     public async Task StopAsync()
     {
-        Send(new BrokerMessage { Stopping = true });
-        if (_out is not null)
+        if (Send(new BrokerMessage { Stopping = true }))
         {
-            await _stopped.Task.WaitAsync(StartPatience).Quietly();
+            await _stopped.Task.WaitAsync(StopTimeout, _time).Quietly();
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync();
-        await _running.Quietly();
+        _ending.Cancel();
+        await _running;
         _ending.Dispose();
     }
 
     // Partitions have no new leader before their brokers are back. All brokers together try some 200 times a second.
     private static TimeSpan LongestPause(int brokers) => TimeSpan.FromMilliseconds(Math.Clamp(5 * brokers, 100, 500));
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken ct)
     {
+        await Task.Yield();
+        using CancellationTokenRegistration ending = ct.Register(Reconnect);
         string told = "";
-        for (int failures = 1; !_ending.IsCancellationRequested; failures++)
+        int timeouts = 0;
+        for (int failures = 1; !ct.IsCancellationRequested; failures++)
         {
             try
             {
-                await ServeAsync(wasGood: failures == 1, () => (failures, told) = (0, ""));
+                // One frozen manager and its forwarders cost two short timeouts. More of them mean that the managers are slow.
+                TimeSpan timeout = Backoff.After(timeouts, MaxSilence, MaxStartTimeout);
+                await ServeAsync(wasGood: failures == 1 && timeouts == 0, timeout, () => (failures, timeouts, told) = (0, 0, ""), ct);
             }
-            catch (Exception e) when (e is RpcException or IOException or TimeoutException or InvalidOperationException
-                or OperationCanceledException)
+            catch (Exception e) when (e is RpcException or IOException or TimeoutException or OperationCanceledException)
             {
-                if (_ending.IsCancellationRequested)
+                string reason = e is RpcException rpc ? rpc.Status.Detail : e.Message;
+                if (reason != told && !ct.IsCancellationRequested)
                 {
-                    return;
+                    LogBroken(_logger, told = reason);
                 }
 
-                string reason = e is RpcException rpc ? rpc.Status.Detail : e.Message;
-                if (reason != told)
+                timeouts += e is TimeoutException ? 1 : 0;
+                if (e is TimeoutException && _out is { } silent)
                 {
-                    told = reason;
-                    LogBroken(_logger, reason);
+                    silent.StopHeartbeats();
+                    (_silent, _connection) = (silent, null);
                 }
             }
+            catch (Exception e)
+            {
+                failures = Math.Max(failures, 10);
+                _faults.Unexpected("the connection to the managers", e);
+            }
 
-            _out = null;
+            _connection?.Dispose();
+            (_connection, _out) = (null, null);
             TimeSpan pause = Backoff.After(Math.Max(failures, 1), FirstPause, LongestPause(_metadata.Brokers.Count));
-            await Task.Delay(pause, _ending.Token);
+            await Task.Delay(pause, _time, ct).Quietly();
+        }
+
+        _silent?.Dispose();
+    }
+
+    private async Task ServeAsync(bool wasGood, TimeSpan startTimeout, Action onStarted, CancellationToken ct)
+    {
+        BrokerStart start = _listener.Start;
+        ManagersConnection connection = _connection = new ManagersConnection(_connect(wasGood), start, NoteSending, _time);
+        ct.ThrowIfCancellationRequested();
+        BrokerStarted started = (await connection.ReceiveAsync(startTimeout)).Started
+            ?? throw new IOException("the managers did not register this broker");
+        _silent?.Dispose();
+        _silent = null;
+        if (start.HasFailed && !started.SendsHeartbeats)
+        {
+            // Managers of Skep 0.2.0 take no reports from a broker that does not serve.
+            await Task.Delay(Patience, _time, ct);
+            return;
+        }
+
+        onStarted();
+        if (!start.HasFailed && _listener.OnStarted(new BrokerIdentity(started.Broker, started.Epoch, started.ClusterId)))
+        {
+            connection.Send(new BrokerMessage { Serving = started.Epoch });
+        }
+
+        connection.StartHeartbeats();
+        _out = connection;
+        SendAgain();
+        while (start.HasFailed == _listener.HasFailed)
+        {
+            Take(await connection.ReceiveAsync(started.SendsHeartbeats ? MaxSilence : Timeout.InfiniteTimeSpan));
         }
     }
 
-    private async Task ServeAsync(bool wasGood, Action onStarted)
+    private void NoteSending(BrokerMessage message)
     {
-        (CallInvoker invoker, IDisposable channel) = _connect(wasGood);
-        using IDisposable closing = channel;
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
-        ending.CancelAfter(StartPatience);
-        using AsyncDuplexStreamingCall<BrokerMessage, ManagersMessage> call =
-            new StreamsManagers.StreamsManagersClient(invoker).Serve(cancellationToken: ending.Token);
-        await call.RequestStream.WriteAsync(new BrokerMessage { Start = _listener.Start }, ending.Token);
-        if (!await call.ResponseStream.MoveNext(ending.Token) || call.ResponseStream.Current.Started
-            is not { } started)
+        if (message.Call is { } call && _calls.TryGetValue(call.Id, out PendingCall? pending))
         {
-            throw new IOException("the managers did not register this broker");
-        }
-
-        ending.CancelAfter(Timeout.InfiniteTimeSpan);
-        onStarted();
-        var output = Channel.CreateUnbounded<BrokerMessage>(new UnboundedChannelOptions { SingleReader = true });
-        if (_listener.OnStarted(new BrokerIdentity(started.Broker, started.Epoch, started.ClusterId)))
-        {
-            output.Writer.TryWrite(new BrokerMessage { Serving = started.Epoch });
-        }
-
-        _out = output;
-        SendAgain();
-        Task sending = SendAsync(output.Reader, call.RequestStream, ending.Token);
-        try
-        {
-            while (await call.ResponseStream.MoveNext(ending.Token))
-            {
-                Take(call.ResponseStream.Current);
-            }
-        }
-        finally
-        {
-            await ending.CancelAsync();
-            await sending.Quietly();
+            pending.IsSent = true;
         }
     }
 
@@ -199,39 +230,6 @@ internal sealed partial class ManagersLink : IAsyncDisposable
             else
             {
                 pending.Answer.TrySetResult(default);
-            }
-        }
-    }
-
-    private async Task SendAsync(ChannelReader<BrokerMessage> from, IClientStreamWriter<BrokerMessage> to, CancellationToken ct)
-    {
-        while (true)
-        {
-            using var pause = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            pause.CancelAfter(AlivePeriod);
-            bool hasMessage = true;
-            try
-            {
-                await from.WaitToReadAsync(pause.Token);
-            }
-            catch (OperationCanceledException) when (!ct.IsCancellationRequested)
-            {
-                hasMessage = false;
-            }
-
-            if (!hasMessage)
-            {
-                await to.WriteAsync(new BrokerMessage { Alive = true }, ct);
-            }
-
-            while (from.TryRead(out BrokerMessage? message))
-            {
-                if (message.Call is { } call && _calls.TryGetValue(call.Id, out PendingCall? pending))
-                {
-                    pending.IsSent = true;
-                }
-
-                await to.WriteAsync(message, ct);
             }
         }
     }

@@ -16,6 +16,9 @@ internal static class Outgoing
     [ThreadStatic]
     private static List<ISender>? _senders;
 
+    /// <summary>Whether this thread has nothing left to send. The simulation checks that after each step.</summary>
+    public static bool IsEmpty => _senders is not { Count: > 0 };
+
     /// <summary>Notes a connection.</summary>
     public static void Add(ISender sender)
     {

@@ -5,9 +5,20 @@ using Skep.Streams.Storage;
 
 namespace Skep.Streams.Brokers;
 
+/// <summary>What a broker connects to another one for.</summary>
+internal enum PeerPurpose : sbyte
+{
+    /// <summary>To follow, or to pass a client on, in version 1. That is all that Skep 0.2.0 knows.</summary>
+    Version1,
+
+    Follow,
+
+    Repair,
+}
+
 /// <summary>
-/// What brokers tell each other, version 1. The first frame says who connects, and for what. Then each frame of a follower has requests,
-/// and each frame of the leader has answers with records.
+/// What brokers tell each other. The first frame says who connects, and for what. Then each frame of a follower has requests, and each
+/// frame of the leader has answers with records. Version 2 is used with brokers that have registered with the second feature level.
 /// </summary>
 internal static class PeerMessages
 {
@@ -15,15 +26,19 @@ internal static class PeerMessages
 
     /// <summary>The length of an answer without its records.</summary>
     public const int AnswerBytes = 74;
-    private const short Version = 1;
+    /// <summary>Begins a connection that passes on a client, whose requests follow as Kafka's protocol has them.</summary>
+    public static void WriteHello(KafkaWriter writer, BrokerIdentity self, ClientPeer client) =>
+        WriteHello(writer, self, PeerPurpose.Version1, client);
 
     /// <summary>Begins a connection.</summary>
-    /// <param name="writer">Takes the message.</param>
-    /// <param name="self">This broker.</param>
-    /// <param name="client">The client whose requests follow, as Kafka's protocol has them; null for a follower.</param>
-    public static void WriteHello(KafkaWriter writer, BrokerIdentity self, ClientPeer? client = null)
+    public static void WriteHello(KafkaWriter writer, BrokerIdentity self, PeerPurpose purpose, ClientPeer? client = null)
     {
-        writer.Int16(Version);
+        writer.Int16(purpose == PeerPurpose.Version1 ? (short)1 : (short)2);
+        if (purpose != PeerPurpose.Version1)
+        {
+            writer.Byte((sbyte)purpose);
+        }
+
         writer.Int32(self.Id);
         writer.Int64(self.Epoch);
         writer.Text(self.ClusterId, isFlexible: false);
@@ -34,25 +49,26 @@ internal static class PeerMessages
     }
 
     /// <exception cref="KafkaFormatException">It is no follower of this version and cluster.</exception>
-    public static (int Broker, long Epoch, ClientPeer? Client) ReadHello(ReadOnlyMemory<byte> frame, string clusterId)
+    public static (int Broker, long Epoch, PeerPurpose Purpose, ClientPeer? Client) ReadHello(ReadOnlyMemory<byte> frame, string clusterId)
     {
         var reader = new KafkaReader(frame);
         short version = reader.Int16();
+        PeerPurpose purpose = version == 2 ? (PeerPurpose)reader.Byte() : PeerPurpose.Version1;
         (int broker, long epoch) = (reader.Int32(), reader.Int64());
         string cluster = reader.Text(isFlexible: false);
-        if (version != Version || cluster != clusterId)
+        if (version is not (1 or 2) || cluster != clusterId)
         {
             throw new KafkaFormatException(
-                $"broker {broker} speaks version {version} in cluster {cluster}; expected {Version} and {clusterId}");
+                $"broker {broker} speaks version {version} in cluster {cluster}; expected 1 or 2, and {clusterId}");
         }
 
         string host = reader.Text(isFlexible: false);
-        return (broker, epoch, IPEndPoint.TryParse(reader.Text(isFlexible: false), out IPEndPoint? cameTo)
+        return (broker, epoch, purpose, IPEndPoint.TryParse(reader.Text(isFlexible: false), out IPEndPoint? cameTo)
             ? new ClientPeer(host, cameTo, reader.Boolean(), reader.Text(isFlexible: false), broker)
             : null);
     }
 
-    public static void Write(KafkaWriter writer, PartitionId partition, ReplicaRequest request)
+    public static void Write(KafkaWriter writer, PartitionId partition, ReplicaRequest request, bool isVersion1)
     {
         writer.Uuid(partition.Topic);
         writer.Int32(partition.Index);
@@ -60,16 +76,28 @@ internal static class PeerMessages
         writer.Int64(request.End);
         writer.Int64(request.Synced);
         writer.Int32(request.LastEpoch);
+        if (!isVersion1)
+        {
+            writer.Int64(request.LogStart);
+            writer.Int64(request.HighWatermark);
+            writer.Boolean(request.WantsVerification);
+        }
     }
 
-    public static (PartitionId Partition, ReplicaRequest Request) ReadRequest(ref KafkaReader reader, int broker, long epoch) => (
+    public static (PartitionId Partition, ReplicaRequest Request) ReadRequest(
+        ref KafkaReader reader, int broker, long epoch, bool isVersion1) => (
         new PartitionId(reader.Uuid(), reader.Int32()),
-        new ReplicaRequest(broker, epoch, reader.Int32(), reader.Int64(), reader.Int64(), reader.Int32()));
+        new ReplicaRequest(broker, epoch, reader.Int32(), reader.Int64(), reader.Int64(), reader.Int32())
+        {
+            LogStart = isVersion1 ? long.MaxValue : reader.Int64(),
+            HighWatermark = isVersion1 ? long.MaxValue : reader.Int64(),
+            WantsVerification = isVersion1 || reader.Boolean(),
+        });
 
     /// <summary>Writes an answer without its records, which follow.</summary>
     public static void Write(KafkaWriter writer, PartitionId partition, in LeaderAnswer answer)
     {
-        Write(writer, partition, answer.Answer.To);
+        Write(writer, partition, answer.Answer.To, isVersion1: true);
         writer.Byte((sbyte)answer.Answer.Result);
         writer.Int64(answer.Answer.HighWatermark);
         writer.Int32(answer.Answer.Epoch);
@@ -80,7 +108,7 @@ internal static class PeerMessages
 
     public static (PartitionId Partition, LeaderAnswer Answer) ReadAnswer(ref KafkaReader reader, int broker, long epoch)
     {
-        (PartitionId partition, ReplicaRequest request) = ReadRequest(ref reader, broker, epoch);
+        (PartitionId partition, ReplicaRequest request) = ReadRequest(ref reader, broker, epoch, isVersion1: true);
         var answer = new ReplicaAnswer(request, (ReplicaResult)reader.Byte(), reader.Int64(), reader.Int32(), reader.Int64());
         return (partition, new LeaderAnswer(answer, reader.Int64(), reader.Boolean()));
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Skep.Kafka;
+using Skep.Streams.Replication;
 using Skep.Streams.Storage;
 
 namespace Skep.Streams.Brokers;
@@ -23,8 +24,8 @@ internal sealed partial class Replica
     /// <param name="isFirst">Whether the reader gets nothing else with this answer.</param>
     public Records ReadCommitted(long offset, int mostBytes, int epoch, bool isFirst)
     {
-        LogView? view;
-        long watermark, start;
+        Reading reading;
+        Records none;
         lock (_log.Gate)
         {
             if (CheckEpoch(epoch) is var error and not 0)
@@ -32,39 +33,40 @@ internal sealed partial class Replica
                 return new Records(error);
             }
 
-            (watermark, start) = (HighWatermark, Start);
-            if (offset < start || offset > End)
+            if (offset < Start || offset > End)
             {
                 return new Records(KafkaError.OffsetOutOfRange);
             }
 
-            _isUsed = true;
-            view = offset < watermark && mostBytes > 0 ? _log.Find(offset) : null;
-        }
-
-        if (view is not { } found)
-        {
-            return new Records(0, watermark, start);
-        }
-
-        int size = (int)Math.Min(Math.Min(mostBytes, MostReadBytes), found.Length);
-        while (true)
-        {
-            byte[] buffer = ArrayPool<byte>.Shared.Rent(Math.Max(size, RecordBatch.HeaderBytes));
-            int length = Read(found, buffer.AsSpan(0, Math.Max(size, Math.Min(buffer.Length, RecordBatch.HeaderBytes))), watermark, out _);
-            if (length > 0)
+            (_isUsed, none) = (true, new Records(0, HighWatermark, Start));
+            if (offset >= HighWatermark || mostBytes <= 0)
             {
-                return new Records(0, watermark, start, buffer, length);
+                return none;
             }
 
-            ArrayPool<byte>.Shared.Return(buffer);
-            if (length == 0 || !isFirst)
+            while (_log.MissingAt(offset) is { State: MissingState.Lost } lost)
             {
-                return new Records(0, watermark, start);
+                if (lost.To >= HighWatermark)
+                {
+                    // No record follows, so only an empty batch can take the consumer to the end.
+                    byte[] placeholder = ArrayPool<byte>.Shared.Rent(Placeholder.Bytes);
+                    WritePlaceholder(placeholder, offset, HighWatermark);
+                    return none with { Buffer = placeholder, Length = Placeholder.Bytes };
+                }
+
+                offset = lost.To;
             }
 
-            size = -length;
+            if (_log.MissingAt(offset) is { State: MissingState.Unavailable })
+            {
+                return new Records(KafkaError.StorageError);
+            }
+
+            reading = Begin(offset, HighWatermark);
         }
+
+        (byte[]? buffer, int length, _) = Read(reading, Math.Min(mostBytes, MostReadBytes), isFirst);
+        return none with { Buffer = buffer, Length = length };
     }
 
     /// <summary>Finds an offset by a time, or by one of the protocol's special times.</summary>
@@ -87,25 +89,25 @@ internal sealed partial class Replica
                 return (KafkaError.OffsetNotAvailable, -1, -1, -1);
             }
 
-            long wanted = timestamp;
             switch (timestamp)
             {
                 case End:
                     return (0, HighWatermark, -1, _log.Epochs.Before(HighWatermark));
                 case FirstOfAll or FirstHere:
                     return (0, Start, -1, _log.Epochs.Before(Start + 1));
-                case Latest when _log.MaxTimestamp is { } latest:
-                    wanted = latest;
-                    break;
-                case < 0:
+                case < 0 and not Latest:
                     return (0, -1, -1, -1);
                 default:
                     break;
             }
 
-            return _log.FindTime(wanted) is { } batch && FirstAt(batch, wanted, Start) is { } record && record.Offset < HighWatermark
-                ? ((short)0, record.Offset, record.Timestamp, _log.Epochs.Before(record.Offset + 1))
-                : (0, -1, -1, -1);
+            _isUsed = true;
+            (long Offset, long Timestamp)? found =
+                timestamp == Latest ? _log.FindLatest(HighWatermark) : _log.FindTime(timestamp, HighWatermark);
+            long searched = timestamp == Latest ? HighWatermark : found?.Offset ?? HighWatermark;
+            return _log.Missing.Any(m => m.State != MissingState.Lost && m.From < searched) ? (KafkaError.OffsetNotAvailable, -1, -1, -1)
+                : found is var (offset, time) ? ((short)0, offset, time, _log.Epochs.Before(offset + 1))
+                : ((short)0, -1, -1, -1);
         }
     }
 
@@ -119,8 +121,11 @@ internal sealed partial class Replica
                 return (error, -1, -1);
             }
 
+            // An epoch from before all that are known ends where they begin. Without an epoch, clients would reset their offset.
             (int found, long end) = _log.Epochs.EndOf(epoch, End);
-            return epoch > State!.LeaderEpoch ? ((short)0, -1, -1) : ((short)0, found, end);
+            return epoch < 0 || epoch > State!.LeaderEpoch ? ((short)0, -1, -1)
+                : found == EpochHistory.None ? ((short)0, epoch, Math.Max(end, Start))
+                : ((short)0, found, end);
         }
     }
 
@@ -129,26 +134,79 @@ internal sealed partial class Replica
         : epoch == -1 || epoch == State!.LeaderEpoch ? (short)0
         : epoch < State.LeaderEpoch ? KafkaError.FencedLeaderEpoch : KafkaError.UnknownLeaderEpoch;
 
-    // Within a compressed batch nobody looks here: its first record is at most a batch too early.
-    private static (long Offset, long Timestamp)? FirstAt(byte[] bytes, long timestamp, long start)
+    private Reading Begin(long offset, long limit) => new(_log.Find(offset), offset, limit, _log.Cuts);
+
+    // Returns the offset after the placeholder, which ends with its leader epoch at the latest.
+    private long WritePlaceholder(Span<byte> buffer, long from, long to)
     {
-        RecordBatch.TryRead(bytes, out RecordBatch batch);
-        if (batch.Compression == KafkaCompression.None)
+        (int epoch, long epochEnd) = _log.Epochs.At(from, End);
+        to = Math.Min(Math.Min(to, epochEnd), from + int.MaxValue);
+        Placeholder.Write(buffer, from, to, epoch);
+        return to;
+    }
+
+    // Reads verified batches into a buffer of the shared pool, without the gate.
+    private (byte[]? Buffer, int Length, long Next) Read(in Reading reading, int mostBytes, bool takesLongBatch)
+    {
+        int size = (int)Math.Max(Math.Min(mostBytes, reading.View?.Length ?? 0), RecordBatch.HeaderBytes);
+        while (true)
         {
-            var records = new RecordReader(batch.Payload);
-            while (records.MoveNext())
+            byte[] buffer = ArrayPool<byte>.Shared.Rent(size);
+            int length = Read(reading, buffer.AsSpan(0, size), verifies: true, out long next);
+            if (length > 0)
             {
-                long time = batch.HasBrokerTimes ? batch.MaxTimestamp : batch.BaseTimestamp + records.Current.TimestampDelta;
-                long offset = batch.BaseOffset + records.Current.OffsetDelta;
-                if (time >= timestamp && offset >= start)
-                {
-                    return (offset, time);
-                }
+                return (buffer, length, next);
             }
 
-            return null;
+            ArrayPool<byte>.Shared.Return(buffer);
+            if (length == 0 || !takesLongBatch)
+            {
+                return (null, 0, next);
+            }
+
+            size = -length;
+        }
+    }
+
+    // Reads whole batches, without the gate. If the first one does not fit, it returns minus its length.
+    private int Read(in Reading reading, Span<byte> buffer, bool verifies, out long next)
+    {
+        LogView? view = reading.View;
+        for (bool isVerified = false; view is { } found; isVerified = true)
+        {
+            int length = 0;
+            next = reading.Offset;
+            try
+            {
+                length = found.Read(buffer, reading.Limit, verifies, out next);
+            }
+            catch (ObjectDisposedException)
+            {
+                // The file was closed meanwhile, and is opened again below.
+            }
+
+            lock (_log.Gate)
+            {
+                if (_log.Cuts != reading.Cuts || reading.Offset < Start || (length == 0 && isVerified))
+                {
+                    break;
+                }
+
+                if (length != 0)
+                {
+                    _log.Remember(found, length, next);
+                    return length;
+                }
+
+                // Either the batch is corrupt, or it is not where it was expected.
+                view = _log.Find(reading.Offset, verifies: true);
+            }
         }
 
-        return (Math.Max(batch.BaseOffset, start), batch.BaseTimestamp);
+        next = reading.Offset;
+        return 0;
     }
+
+    // A read that has been prepared with the gate taken.
+    private readonly record struct Reading(LogView? View, long Offset, long Limit, int Cuts);
 }

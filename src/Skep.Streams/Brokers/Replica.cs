@@ -13,16 +13,27 @@ namespace Skep.Streams.Brokers;
 internal sealed partial class Replica
 {
     /// <summary>How long a follower may be behind before it leaves the in-sync replicas.</summary>
-    private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(8);
+
+    // A proposal that has changed nothing may have been lost.
+    private static readonly TimeSpan ProposalTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly PartitionLog _log;
     private readonly Func<TimeSpan> _clock;
     private readonly Queue<Waiting> _waitingForAll = [];
     private readonly Queue<Waiting> _waitingForDisk = [];
+    private readonly Queue<Waiting> _waitingForDeletion = [];
     private BrokerIdentity? _self;
     private PartitionLeader? _leader;
     private PartitionFollower? _follower;
     private TimeSpan _flushed;
+    private (SetChange Change, TimeSpan Time)? _proposed;
+
+    // An end that the log had at a time, until it is synced.
+    private (long End, TimeSpan Since) _syncing;
+
+    // Whether anything has happened since a tick found nothing left to do.
+    private volatile bool _needsTick = true;
 
     // Where this broker began to lead.
     private long _epochStart;
@@ -32,7 +43,7 @@ internal sealed partial class Replica
     public Replica(PartitionLog log, Func<TimeSpan> clock)
     {
         (_log, _clock) = (log, clock);
-        log.OnSynced = OnSynced;
+        (log.OnSynced, log.OnMissing) = (OnSynced, OnMissing);
     }
 
     public PartitionId Id => _log.Id;
@@ -64,7 +75,7 @@ internal sealed partial class Replica
     /// <summary>
     /// Up to where readers get records. A follower knows what its leader has told it, and goes on with that when it leads itself.
     /// </summary>
-    public long HighWatermark { get; private set; }
+    public long HighWatermark => _log.Committed;
 
     /// <summary>Called when there is more to read, with the gate taken.</summary>
     public event Action? MoreToRead;
@@ -77,6 +88,7 @@ internal sealed partial class Replica
         lock (_log.Gate)
         {
             PartitionState state = topic.Partitions[Id.Index];
+            _needsTick = true;
 
             // A copy that comes in replaces others, so it is on the disk before it counts, also where later records need not be.
             bool isLazy = topic.Settings.Log.IsLazy && state.InSync.Contains(self.Id);
@@ -94,12 +106,18 @@ internal sealed partial class Replica
             }
 
             bool isOtherEpoch = !ReferenceEquals(self, _self) || State?.LeaderEpoch != state.LeaderEpoch;
+            bool wasUnfit = IsUnfit;
             (_self, State) = (self, state);
             if (!isOtherEpoch)
             {
                 _leader?.Learn(state, _clock());
                 AskForLife(state);
                 Commit();
+                if (wasUnfit != IsUnfit)
+                {
+                    AskLeader();
+                }
+
                 return;
             }
 
@@ -107,6 +125,7 @@ internal sealed partial class Replica
             {
                 // It goes on in a new epoch, and those who wait for their records to be committed notice nothing.
                 _followers.Clear();
+                _followerStarts.Clear();
             }
             else
             {
@@ -153,6 +172,12 @@ internal sealed partial class Replica
                 return;
             }
 
+            if (!_log.Space.TryTake(batch.Length))
+            {
+                result.End(KafkaError.StorageError, "the broker's disk is full: lower the retention, delete a topic or add space");
+                return;
+            }
+
             if (acks == -1 && !leader.HasEnoughInSync)
             {
                 result.End(KafkaError.NotEnoughReplicas, WhyTooFew(leader));
@@ -163,6 +188,9 @@ internal sealed partial class Replica
             result.LogStart = Start;
             switch (_log.Producers.Check(read, out long known))
             {
+                case SequenceResult.Repeated when _log.MissingAt(known) is not null:
+                    result.End(KafkaError.StorageError, CorruptBatch);
+                    return;
                 case SequenceResult.Repeated:
                     result.BaseOffset = known;
                     Wait(known + read.Count, acks, expires, result);
@@ -194,7 +222,7 @@ internal sealed partial class Replica
             }
 
             leader.Append(End);
-            if (_log.Synced == _log.End)
+            if (_log.Synced.Offset == End)
             {
                 leader.Sync(End, _clock());
             }
@@ -205,28 +233,59 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>Ends waits that are over, and looks after followers and files.</summary>
+    /// <summary>Ends waits that have timed out, and looks after followers and files.</summary>
+    /// <param name="now">The time.</param>
+    /// <param name="mayResign">Whether the managers let a leader resign.</param>
     /// <returns>What to ask the managers for; null for nothing.</returns>
-    public SetChange? Tick(TimeSpan now)
+    public SetChange? Tick(TimeSpan now, bool mayResign = false)
     {
-        if (IsAtRest)
+        if (!_needsTick)
         {
             return null;
         }
 
         lock (_log.Gate)
         {
-            EndLate(now);
+            EndLate(_waitingForAll, now, "the in-sync replicas have not stored it in time; it may still be committed");
+            EndLate(_waitingForDisk, now, "the leader has not synced it in time; it may still be committed");
+            EndLate(_waitingForDeletion, now, "the in-sync replicas have not deleted the records in time");
             if (now - _flushed > Settings.FlushTime)
             {
                 _flushed = now;
                 _log.Flush();
             }
 
-            HearFollowers();
-            SetChange? change = _leader?.Propose(now);
-            Commit();
+            SetChange? change = null;
+            _syncing = _log.Synced.Offset >= Math.Min(_syncing.End, End) ? (End, now) : _syncing;
+            if (_leader is { } leader)
+            {
+                (leader.MayResign, leader.WantsToResign) = (mayResign, IsUnfit || now - _syncing.Since > MaxLag);
+                HearFollowers();
+                change = leader.Propose(now);
+                Commit();
+                TellFollowers();
+            }
+
+            _log.StoreCommitted();
+            _needsTick = change is not null || !IsAtRest;
+            if (change is null || (_proposed is var (last, time) && now - time < ProposalTimeout && last.Version == change.Version
+                && last.InSync.SequenceEqual(change.InSync)))
+            {
+                return null;
+            }
+
+            _proposed = (change, now);
             return change;
+        }
+    }
+
+    /// <summary>The disk has become full, or has space again.</summary>
+    public void OnSpaceChanged()
+    {
+        lock (_log.Gate)
+        {
+            _needsTick = true;
+            AskLeader();
         }
     }
 
@@ -238,11 +297,11 @@ internal sealed partial class Replica
             if (_leader is not null)
             {
                 long? oldest = Settings.Retention is { } age && age < TimeSpan.MaxValue ? nowMs - (long)age.TotalMilliseconds : null;
-                _log.Delete(_log.FindExpired(oldest, Settings.RetentionBytes, HighWatermark));
+                DeleteBefore(_log.FindExpired(oldest, Settings.RetentionBytes, HighWatermark));
             }
 
             _log.Producers.Expire(nowMs - (long)TimeSpan.FromDays(1).TotalMilliseconds);
-            if (!_isUsed && _log.IsAwake && _log.Synced == _log.End)
+            if (!_isUsed && _log.IsAwake && _log.IsSynced)
             {
                 _log.Rest();
             }
@@ -269,15 +328,43 @@ internal sealed partial class Replica
                 return (-1, KafkaError.OffsetOutOfRange);
             }
 
-            _log.Delete(offset);
+            DeleteBefore(offset);
             return (Start, 0);
+        }
+    }
+
+    /// <summary>
+    /// Waits until the disks of all in-sync replicas have a start of the log, so that no leader brings deleted records back.
+    /// </summary>
+    public void WaitForDeletion(long start, TimeSpan expires, Acknowledgement result)
+    {
+        lock (_log.Gate)
+        {
+            if (_leader is null)
+            {
+                result.End(KafkaError.NotLeader);
+                return;
+            }
+
+            _waitingForDeletion.Enqueue(new Waiting(start, expires, result));
+            Commit();
+        }
+    }
+
+    private void DeleteBefore(long offset)
+    {
+        if (offset > Start)
+        {
+            _log.Delete(offset);
+            _needsTick = true;
+            SendToFollowers();
         }
     }
 
     // All replicas have everything, and the followers wait for more.
     private bool IsAtRest => Settings.FlushTime == TimeSpan.MaxValue && (_leader is null
-        || (_waitingForAll.Count == 0 && _leader.HighWatermark == End && _followers.Count == _leader.State.Replicas.Length - 1
-            && _leader.State.InSync.Length == _leader.State.Replicas.Length));
+        || (_waitingForAll.Count + _waitingForDeletion.Count == 0 && _leader.HighWatermark == End && !_leader.WantsToResign
+            && _followers.Count == _leader.State.Replicas.Length - 1 && _leader.State.InSync.Length == _leader.State.Replicas.Length));
 
     private static string WhyTooFew(PartitionLeader leader) =>
         $"{leader.State.InSync.Length} of {leader.State.Replicas.Length} replicas are in sync, and min.insync.replicas asks for more";
@@ -317,11 +404,17 @@ internal sealed partial class Replica
             return;
         }
 
+        _needsTick = true;
         EndUpTo(_waitingForDisk, leader.Synced);
         EndUpTo(_waitingForAll, leader.HighWatermark);
+        if (_waitingForDeletion.Count > 0)
+        {
+            EndUpTo(_waitingForDeletion, LowWatermark(leader.State));
+        }
+
         if (leader.HighWatermark > HighWatermark)
         {
-            HighWatermark = leader.HighWatermark;
+            _log.Commit(leader.HighWatermark);
             MoreToRead?.Invoke();
         }
     }
@@ -334,35 +427,36 @@ internal sealed partial class Replica
         }
     }
 
-    // Each producer has its own patience, so any of them may be over first.
-    private void EndLate(TimeSpan now)
+    // Timeouts differ, so the queue is not sorted by deadline.
+    private static void EndLate(Queue<Waiting> queue, TimeSpan now, string message) =>
+        EndWhere(queue, now, static (w, time) => w.Expires < time, KafkaError.RequestTimedOut, message);
+
+    private static void EndWhere<T>(Queue<Waiting> queue, T argument, Func<Waiting, T, bool> isOver, short error, string? message)
     {
-        for (int left = _waitingForAll.Count; left > 0; left--)
+        for (int left = queue.Count; left > 0; left--)
         {
-            Waiting waiting = _waitingForAll.Dequeue();
-            if (waiting.Expires < now)
+            Waiting waiting = queue.Dequeue();
+            if (isOver(waiting, argument))
             {
-                waiting.Result.End(
-                    KafkaError.RequestTimedOut, "the in-sync replicas have not stored it in time; it may still be committed");
+                waiting.Result.End(error, message);
             }
             else
             {
-                _waitingForAll.Enqueue(waiting);
+                queue.Enqueue(waiting);
             }
         }
     }
 
     private void StopRole(short error)
     {
-        (_leader, _follower) = (null, null);
+        (_leader, _follower, _isMatched, _proposed, Refusal) = (null, null, false, null, null);
         _followers.Clear();
-        foreach (Waiting waiting in _waitingForAll.Concat(_waitingForDisk).ToArray())
+        _followerStarts.Clear();
+        foreach (Queue<Waiting> queue in (Queue<Waiting>[])[_waitingForAll, _waitingForDisk, _waitingForDeletion])
         {
-            waiting.Result.End(error);
+            EndWhere(queue, 0, static (_, _) => true, error, null);
         }
 
-        _waitingForAll.Clear();
-        _waitingForDisk.Clear();
         MoreToRead?.Invoke();
     }
 

@@ -34,6 +34,15 @@ public sealed record StreamsBrokerOptions
     /// <summary>How fast partitions that move to this broker are copied, all together.</summary>
     public long MoveBytesPerSecond { get; init; } = 50 * 1024 * 1024;
 
+    /// <summary>How fast the logs are read in the background to find corruption; 0 for not at all.</summary>
+    public long ScrubBytesPerSecond { get; init; } = 16 * 1024 * 1024;
+
+    /// <summary>A simulated disk in place of <see cref="Folder"/>.</summary>
+    internal Linux.IDisk? Disk { get; init; }
+
+    /// <summary>How the simulated disk is measured and written.</summary>
+    internal Storage.StorageOptions? Storage { get; init; }
+
     /// <summary>How clients' connections are secured, by this machine's address that they came to; null for not at all.</summary>
     public Func<IPAddress, SslServerAuthenticationOptions>? Tls { get; init; }
 

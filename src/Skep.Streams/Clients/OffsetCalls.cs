@@ -33,19 +33,20 @@ internal sealed class OffsetCalls(LocalBroker broker)
         })],
     });
 
-    public void Handle(Answer answer, DeleteRecordsRequest request) => answer.End(new DeleteRecordsResponse
+    /// <summary>Deletes records, and responds when all in-sync replicas have.</summary>
+    public async Task HandleAsync(Answer answer, DeleteRecordsRequest request)
     {
-        Topics = [.. request.Topics.Select(t => new DeletedRecordsTopic
+        TimeSpan expires = broker.Now + TimeSpan.FromMilliseconds(Math.Clamp(request.TimeoutMs, 1_000, 300_000));
+        Task<DeletedRecordsPartition[]>[] topics = [.. request.Topics.Select(
+            t => Task.WhenAll(t.Partitions.Select(p => DeleteAsync(answer, t.Name, p.Index, p.Offset, expires))))];
+        Outgoing.Send();
+        DeletedRecordsPartition[][] deleted = await Task.WhenAll(topics);
+        answer.End(new DeleteRecordsResponse
         {
-            Name = t.Name,
-            Partitions = [.. t.Partitions.Select(p =>
-            {
-                (Replica? replica, short error) = Find(answer, StreamsOperation.Delete, t.Name, p.Index);
-                (long start, error) = error != 0 ? (-1, error) : replica!.Delete(p.Offset);
-                return new DeletedRecordsPartition { Index = p.Index, ErrorCode = error, LowWatermark = start };
-            })],
-        })],
-    });
+            Topics = [.. request.Topics.Zip(deleted, static (t, d) => new DeletedRecordsTopic { Name = t.Name, Partitions = d })],
+        });
+        Outgoing.Send();
+    }
 
     public void Handle(Answer answer, OffsetForLeaderEpochRequest request) => answer.End(new OffsetForLeaderEpochResponse
     {
@@ -60,6 +61,20 @@ internal sealed class OffsetCalls(LocalBroker broker)
             })],
         })],
     });
+
+    private async Task<DeletedRecordsPartition> DeleteAsync(Answer answer, string topic, int index, long offset, TimeSpan expires)
+    {
+        (Replica? replica, short error) = Find(answer, StreamsOperation.Delete, topic, index);
+        (long start, error) = error != 0 ? (-1, error) : replica!.Delete(offset);
+        if (error == 0)
+        {
+            var deletion = new Deletion();
+            replica!.WaitForDeletion(start, expires, deletion);
+            error = await deletion.Done;
+        }
+
+        return new DeletedRecordsPartition { Index = index, ErrorCode = error, LowWatermark = error == 0 ? start : -1 };
+    }
 
     private (Replica? Replica, short Error) Find(Answer answer, StreamsOperation operation, string name, int index) =>
         !broker.Guard.May(answer.Connection.Caller, operation, StreamsResource.Topic, name) ? (null, KafkaError.TopicAuthorizationFailed)
@@ -77,4 +92,13 @@ internal sealed class OffsetCalls(LocalBroker broker)
         >= 7 => -3,
         _ => -2,
     };
+
+    private sealed class Deletion : Acknowledgement
+    {
+        private readonly TaskCompletionSource<short> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<short> Done => _done.Task;
+
+        protected override void OnEnd() => _done.SetResult(Error);
+    }
 }

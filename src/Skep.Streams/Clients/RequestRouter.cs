@@ -60,7 +60,7 @@ internal sealed class RequestRouter(LocalBroker broker)
                 MetadataCalls.Handle(answer, isKnown ? ApiVersionsRequest.Read(ref reader, version) : null);
                 break;
             case ApiKeys.DeleteRecords:
-                _offsets.Handle(answer, DeleteRecordsRequest.Read(ref reader, version));
+                _ = CloseIfFailedAsync(answer, _offsets.HandleAsync(answer, DeleteRecordsRequest.Read(ref reader, version)));
                 break;
             case ApiKeys.InitProducerId:
                 _ = CloseIfFailedAsync(answer, _producerIds.HandleAsync(answer, InitProducerIdRequest.Read(ref reader, version)));

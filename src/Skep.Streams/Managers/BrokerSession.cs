@@ -20,6 +20,7 @@ internal sealed class BrokerSession : IDisposable
     private int _broker;
     private long _epoch;
     private bool _isStopping;
+    private volatile bool _hasStarted;
     private long _sent;
     private long _seen;
     private TaskCompletionSource _hasSeen = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -45,7 +46,11 @@ internal sealed class BrokerSession : IDisposable
         {
             while (await from.MoveNext(_ending.Token))
             {
-                _managers.Hear(_broker, _epoch, this);
+                if (!_isStopping)
+                {
+                    _managers.Hear(_broker, _epoch, this);
+                }
+
                 await TakeAsync(from.Current);
                 if (!_isStopping && !IsAlive)
                 {
@@ -57,7 +62,7 @@ internal sealed class BrokerSession : IDisposable
         finally
         {
             _managers.Lose(_broker, _epoch, this);
-            await _ending.CancelAsync();
+            _ending.Cancel();
             await sending.Quietly();
         }
     }
@@ -65,6 +70,15 @@ internal sealed class BrokerSession : IDisposable
     // Whether the managers count on the broker. One that was frozen learns here that they have given it up.
     private bool IsAlive =>
         _managers.Metadata.Brokers.TryGetValue(_broker, out Broker? broker) && broker.Record.IsAlive && broker.Record.Epoch == _epoch;
+
+    /// <summary>Tells the broker that this manager still leads.</summary>
+    public void SendHeartbeat()
+    {
+        if (_hasStarted)
+        {
+            Send(new ManagersMessage { Alive = true });
+        }
+    }
 
     public void End()
     {
@@ -109,7 +123,17 @@ internal sealed class BrokerSession : IDisposable
     private async Task BeginAsync(string nodeId, BrokerStart start)
     {
         Broker? known = _managers.Metadata.Brokers.Values.FirstOrDefault(b => b.NodeId == nodeId);
-        if (known is { Record.IsAlive: true } && start.Epoch > 0 && known.Record.Epoch == start.Epoch)
+        if (start.HasFailed)
+        {
+            // It stays connected, so that the status can say what has happened to it.
+            (_broker, _epoch, _isStopping) = known is not null ? (known.Id, known.Record.Epoch, true)
+                : throw new RpcException(new Status(StatusCode.FailedPrecondition, "the broker's disk failed before it was registered"));
+            if (known.Record.IsAlive)
+            {
+                await ProposeAsync(new StreamsCommand { Miss = new BrokerEpoch { Broker = _broker, Epoch = _epoch } });
+            }
+        }
+        else if (known is { Record.IsAlive: true } && start.Epoch > 0 && known.Record.Epoch == start.Epoch)
         {
             (_broker, _epoch) = (known.Id, start.Epoch);
         }
@@ -123,8 +147,9 @@ internal sealed class BrokerSession : IDisposable
         _managers.Connect(_broker, _epoch, this);
         Send(new ManagersMessage
         {
-            Started = new BrokerStarted { Broker = _broker, Epoch = _epoch, ClusterId = _managers.ClusterId() },
+            Started = new BrokerStarted { Broker = _broker, Epoch = _epoch, ClusterId = _managers.ClusterId(), SendsHeartbeats = true },
         });
+        _hasStarted = true;
         _unfollow = _managers.Follow(
             changes => Send(new StreamsRecords { IsWhole = changes.IsWhole, Records = { changes.Records } }), SendAll);
     }
@@ -212,9 +237,12 @@ internal sealed class BrokerSession : IDisposable
 
     private async Task SendAsync(IServerStreamWriter<ManagersMessage> to)
     {
-        await foreach (ManagersMessage message in _out.Reader.ReadAllAsync(_ending.Token))
+        while (await _out.Reader.WaitToReadAsync(_ending.Token))
         {
-            await to.WriteAsync(message, _ending.Token);
+            while (_out.Reader.TryRead(out ManagersMessage? message))
+            {
+                await to.WriteAsync(message, _ending.Token);
+            }
         }
     }
 }

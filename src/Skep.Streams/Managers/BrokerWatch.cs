@@ -43,6 +43,15 @@ internal sealed class BrokerWatch
         }
     }
 
+    /// <summary>Gives every broker its full time again, because this manager could not listen.</summary>
+    public void Pardon(TimeSpan now)
+    {
+        foreach ((int broker, Contact contact) in _contacts.ToArray())
+        {
+            _contacts[broker] = contact with { Since = now };
+        }
+    }
+
     /// <summary>Begins anew, as another manager leads.</summary>
     public void Clear() => _contacts.Clear();
 

@@ -16,6 +16,9 @@ internal sealed class MoveCalls(
     Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, Func<int, DiskRoom?> roomOf,
     AccessGuard guard)
 {
+    /// <summary>Makes the command that elects a partition's longest log; null if a live replica does not report its own.</summary>
+    public Func<Guid, int, Task<StreamsCommand?>>? ElectLongest { get; init; }
+
     /// <summary>Answers a call; null if it is none of these.</summary>
     public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
     {
@@ -51,10 +54,7 @@ internal sealed class MoveCalls(
         {
             ElectedPartition[] partitions = await Task.WhenAll(topic.Partitions.Select(async p =>
             {
-                Outcome outcome = await AskAsync(topic.Topic, p, key => new StreamsCommand
-                {
-                    Elect = new ElectLeader { Partition = key, IsUnclean = request.ElectionType == Unclean },
-                });
+                Outcome outcome = await ElectAsync(topic.Topic, p, request.ElectionType == Unclean);
                 return new ElectedPartition { PartitionId = p, ErrorCode = outcome.Error, ErrorMessage = outcome.Message };
             }));
 
@@ -67,6 +67,21 @@ internal sealed class MoveCalls(
         }
 
         return new ElectLeadersResponse { ReplicaElectionResults = [.. results.Where(static r => r.PartitionResult.Length > 0)] };
+    }
+
+    private async Task<Outcome> ElectAsync(string name, int index, bool isUnclean)
+    {
+        StreamsMetadata now = metadata();
+        if (!isUnclean || ElectLongest is null || now.Level < StreamsLevel.Second || now.Find(name) is not { } topic
+            || topic.Partitions.ElementAtOrDefault(index) is not { Leader: PartitionState.NoLeader } state
+            || !state.Replicas.Any(now.IsAlive))
+        {
+            return await AskAsync(name, index, key => new StreamsCommand { Elect = new() { Partition = key, IsUnclean = isUnclean } });
+        }
+
+        return await ElectLongest(topic.Id, index) is { } command
+            ? await propose(command, default)
+            : new Outcome(KafkaError.EligibleLeadersNotAvailable, "a live replica has not reported where its log ends; try again");
     }
 
     private async Task<AlterPartitionReassignmentsResponse> MoveAsync(AlterPartitionReassignmentsRequest request)

@@ -22,6 +22,8 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     public const ulong CoordinatorGroupId = 4;
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan HeartbeatPeriod = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan MaxTickGap = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SpreadPatience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ExpiryPeriod = TimeSpan.FromMinutes(10);
 
@@ -40,7 +42,10 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private readonly ILogger _logger;
     private readonly ITimer _ticker;
     private readonly long _start;
-    private ReplicaGroup? _log;
+    private MetadataLog? _log;
+    private TimeSpan _lastTick;
+    private TimeSpan _lastHeartbeat;
+    private int _isTicking;
     private ulong _term;
     private TimeSpan _ledSince;
     private bool _isMissing;
@@ -69,7 +74,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         _access = new AccessCalls(() => _machine.Current, ProposeAndSpreadAsync, guard);
         Mover = new PartitionMover(
             new BrokerStandings(standingOf, replaceAfter), Reports, () => LevelOfManagers(), c => ProposeAsync(c, default), _logger);
-        _moves = new MoveCalls(() => _machine.Current, ProposeAndSpreadAsync, Mover.RoomOf, guard);
+        _moves = new MoveCalls(() => _machine.Current, ProposeAndSpreadAsync, Mover.RoomOf, guard) { ElectLongest = ElectLongestAsync };
         _ticker = time.CreateTimer(static me => ((StreamsService)me!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -100,15 +105,22 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     /// <summary>Begins, with the opened groups.</summary>
     public void Start(ReplicaGroup metadata, ReplicaGroup coordinator)
     {
-        _log = metadata;
         Groups.Begin(coordinator);
+        Start(new MetadataLog(
+            () => metadata.Status is var status ? (status.IsReady, status.Term, status.AppliedIndex) : default,
+            async (command, ct) => await metadata.ProposeAsync(command, ct)));
+    }
+
+    internal void Start(MetadataLog log)
+    {
+        _log = log;
         _ticker.Change(Period, Period);
     }
 
     /// <summary>What the managers have agreed on, for a backup of the cluster.</summary>
     public StreamsBackup BackUp()
     {
-        var backup = new StreamsBackup { Index = _log?.Status.AppliedIndex ?? 0 };
+        var backup = new StreamsBackup { Index = _log?.Status().AppliedIndex ?? 0 };
         backup.Records.AddRange(_machine.Current.ToRecords());
         backup.Groups.AddRange(GroupTable.ToCommands(_groupTable.Groups));
         return backup;
@@ -119,7 +131,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         IAsyncStreamReader<BrokerMessage> requestStream, IServerStreamWriter<ManagersMessage> responseStream, ServerCallContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        if (_log?.Status is not { IsReady: true })
+        if (_log?.Status() is not { IsReady: true })
         {
             throw new RpcException(new Status(StatusCode.Unavailable, "this manager does not lead the streams' group; ask again"));
         }
@@ -187,19 +199,13 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
     internal Action Follow(Action<StreamsRecords> follower, Action<StreamsMetadata> begin) => _machine.Follow(follower, begin);
 
-    internal Task<Outcome> ProposeAsync(StreamsCommand command, CancellationToken ct) => _machine.ProposeAsync(_log!, command, ct);
+    internal Task<Outcome> ProposeAsync(StreamsCommand command, CancellationToken ct) => _machine.ProposeAsync(_log!.Append, command, ct);
 
     // A client that creates a topic uses it at once, by whichever broker: all know of it when the answer comes.
     internal async Task<Outcome> ProposeAndSpreadAsync(StreamsCommand command, CancellationToken ct)
     {
         Outcome outcome = await ProposeAsync(command, ct);
-        BrokerSession[] sessions;
-        lock (_gate)
-        {
-            sessions = [.. _sessions];
-        }
-
-        await Task.WhenAll(sessions.Select(static s => s.WaitAsync())).WaitAsync(SpreadPatience, _time, ct)
+        await Task.WhenAll(Sessions().Select(static s => s.WaitAsync())).WaitAsync(SpreadPatience, _time, ct)
             .Quietly();
         return outcome;
     }
@@ -226,8 +232,36 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
     private void Tick()
     {
+        // Heartbeats do not wait for a tick that takes long.
+        if (Now - _lastHeartbeat >= HeartbeatPeriod && _log!.Status().IsReady)
+        {
+            _lastHeartbeat = Now;
+            Array.ForEach(Sessions(), static s => s.SendHeartbeat());
+        }
+
+        if (Interlocked.Exchange(ref _isTicking, 1) != 0)
+        {
+            return;
+        }
+
+        try
+        {
+            Lead();
+        }
+        catch (Exception e)
+        {
+            LogTickFailed(_logger, e);
+        }
+        finally
+        {
+            Volatile.Write(ref _isTicking, 0);
+        }
+    }
+
+    private void Lead()
+    {
         Groups.Tick();
-        if (_log!.Status is not { IsReady: true } status)
+        if (_log!.Status() is not { IsReady: true } status)
         {
             EndSessions();
             return;
@@ -244,6 +278,13 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
                 Reports.Clear();
             }
 
+            if (Now - _lastTick > MaxTickGap)
+            {
+                // This manager was paused or starved, so it cannot tell who else was silent.
+                _watch.Pardon(Now);
+            }
+
+            _lastTick = Now;
             missing = _isMissing ? [] : [.. _watch.Missing(_machine.Current, SeemsGone, Now)];
             _isMissing |= missing.Length > 0;
         }
@@ -288,16 +329,34 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         }
     }
 
-    private void EndSessions()
+    private void EndSessions() => Array.ForEach(Sessions(), static s => s.End());
+
+    private BrokerSession[] Sessions()
     {
-        BrokerSession[] sessions;
         lock (_gate)
         {
-            sessions = [.. _sessions];
+            return [.. _sessions];
+        }
+    }
+
+    // The brokers report their logs as soon as they hear that a partition has no leader.
+    private async Task<StreamsCommand?> ElectLongestAsync(Guid topic, int index)
+    {
+        for (TimeSpan end = Now + BrokerWatch.LongestSilence; Now < end && Metadata.Find(topic) is { } known;)
+        {
+            if (Reports.ElectLongest(Metadata, known, index) is { } command)
+            {
+                return command;
+            }
+
+            await Task.Delay(Period, _time);
         }
 
-        Array.ForEach(sessions, static s => s.End());
+        return null;
     }
+
+    [LoggerMessage(EventId = 2603, Level = LogLevel.Error, Message = "Unexpected error in the loop that leads streams, which continues")]
+    private static partial void LogTickFailed(ILogger logger, Exception error);
 
     [LoggerMessage(
         EventId = 2601,

@@ -18,7 +18,8 @@ internal sealed class StreamsMachine : IStateMachine
 
     /// <summary>Proposes a command, and returns its outcome.</summary>
     /// <exception cref="Exception">As of <see cref="ReplicaGroup.ProposeAsync(ReadOnlyMemory{byte}, CancellationToken)"/>.</exception>
-    public async Task<Outcome> ProposeAsync(ReplicaGroup group, StreamsCommand command, CancellationToken ct)
+    public async Task<Outcome> ProposeAsync(
+        Func<ReadOnlyMemory<byte>, CancellationToken, Task> append, StreamsCommand command, CancellationToken ct)
     {
         ulong token = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
         command.Token = token;
@@ -26,7 +27,7 @@ internal sealed class StreamsMachine : IStateMachine
         _awaited[token] = outcome;
         try
         {
-            await group.ProposeAsync(command.ToByteArray(), ct);
+            await append(command.ToByteArray(), ct);
             return await outcome.Task;
         }
         finally

@@ -62,6 +62,33 @@ public sealed class EpochHistory
         return (None, end);
     }
 
+    /// <summary>The epoch of the record at an offset, and where the records of that epoch end.</summary>
+    internal (int Epoch, long End) At(long offset, long logEnd)
+    {
+        int epoch = Before(offset + 1);
+        return (epoch, EndOf(epoch, logEnd).End);
+    }
+
+    /// <summary>
+    /// Notes the epoch of a repaired batch. If the log never had the batch, its epoch may begin earlier than was known, or be unknown.
+    /// </summary>
+    /// <param name="epoch">The batch's epoch.</param>
+    /// <param name="offset">Its first offset.</param>
+    /// <param name="gapEnd">The offset of the next record that the log has.</param>
+    /// <returns>Whether the batch fits between the records around it.</returns>
+    internal bool TryBackdate(int epoch, long offset, long gapEnd)
+    {
+        int known = Before(offset + 1);
+        if (epoch <= known || epoch > Before(gapEnd + 1))
+        {
+            return epoch == known;
+        }
+
+        _entries.RemoveAll(e => e.Start >= offset && e.Epoch <= epoch);
+        _entries.Insert(_entries.FindLastIndex(e => e.Epoch < epoch) + 1, (epoch, offset));
+        return true;
+    }
+
     /// <summary>Forgets the epochs above one.</summary>
     public void ForgetAbove(int epoch) => _entries.RemoveAll(e => e.Epoch > epoch);
 

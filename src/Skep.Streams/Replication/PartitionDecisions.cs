@@ -26,12 +26,15 @@ public static class PartitionDecisions
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(change);
         ArgumentNullException.ThrowIfNull(epochOf);
+
+        // A leader that is cut off from its followers has not heard their broker epochs.
+        bool Stays(int broker) => mayResign && state.InSync.Contains(broker) && epochOf(broker) is not null;
         SetChangeResult result =
             change.Leader != state.Leader || change.LeaderEpoch != state.LeaderEpoch ? SetChangeResult.NotLeader
             : change.Version != state.Version ? SetChangeResult.OldVersion
             : !change.InSync.Any(m => mayResign || m.Broker == state.Leader) || change.InSync.Any(m => !state.Replicas.Contains(m.Broker))
                 ? SetChangeResult.Invalid
-            : change.InSync.Any(m => epochOf(m.Broker) != m.BrokerEpoch) ? SetChangeResult.MemberNotReady
+            : change.InSync.Any(m => epochOf(m.Broker) != m.BrokerEpoch && !Stays(m.Broker)) ? SetChangeResult.MemberNotReady
             : SetChangeResult.Done;
         return result == SetChangeResult.Done
             ? (result, Elect(

@@ -58,6 +58,12 @@ public sealed class PartitionLeader
     /// <summary>Whether a write that wants every in-sync replica may begin.</summary>
     public bool HasEnoughInSync => State.HasEnoughInSync(MinInSync);
 
+    /// <summary>Whether the managers accept in-sync replicas without the leader, and then elect one of them.</summary>
+    internal bool MayResign { get; set; }
+
+    /// <summary>Whether another replica should lead, because this one cannot write or lacks records.</summary>
+    internal bool WantsToResign { get; set; }
+
     /// <summary>Records have been written to the log.</summary>
     public void Append(long end) => End = end;
 
@@ -112,6 +118,11 @@ public sealed class PartitionLeader
     {
         Commit(now); // a follower that has stopped asking must not hold back the high watermark
         ImmutableArray<int> wanted = [.. State.Replicas.Where(r => r == _broker || ShouldBeInSync(r, now))];
+        if (MayResign && Successors(wanted) is { IsEmpty: false } successors)
+        {
+            wanted = successors;
+        }
+
         if (wanted.Length == State.InSync.Length && wanted.All(State.InSync.Contains) && _asked.All(State.InSync.Contains))
         {
             return null;
@@ -150,6 +161,20 @@ public sealed class PartitionLeader
         State = state;
         _asked.Clear();
         Commit(now);
+    }
+
+    // The in-sync replicas to hand the partition to; none if this broker is to keep it.
+    private ImmutableArray<int> Successors(ImmutableArray<int> wanted)
+    {
+        if (WantsToResign)
+        {
+            return [.. wanted.Where(r => r != _broker && State.InSync.Contains(r))];
+        }
+
+        // If enough followers to continue all fall behind at once, it is more likely that this broker is cut off from them.
+        int minimum = Math.Min(MinInSync, State.Copies);
+        return wanted.Length < minimum && State.InSync.Where(r => r != _broker && !_followers[r].IsUnfit).ToImmutableArray() is var others
+            && others.Length >= minimum ? others : [];
     }
 
     private bool ShouldBeInSync(int replica, TimeSpan now)
@@ -209,12 +234,22 @@ public sealed class PartitionLeader
         /// <summary>Begins to measure anew: the follower may be dead, and shows that it is not by catching up.</summary>
         public void Forget() => (CaughtUp, _mark, _round, IsNear) = (null, null, TimeSpan.MaxValue, false);
 
+        /// <summary>Whether the follower has asked to be left out, because it cannot write or lacks records.</summary>
+        public bool IsUnfit { get; private set; }
+
         // A follower under steady load is never quite at the end. It keeps up if it soon has what was there.
         public void Hear(ReplicaRequest request, long end, TimeSpan now)
         {
             if (request.BrokerEpoch > BrokerEpoch)
             {
                 (BrokerEpoch, Synced, _mark, _round, IsNear) = (request.BrokerEpoch, 0, null, TimeSpan.MaxValue, false);
+            }
+
+            IsUnfit = request.Synced < 0;
+            if (IsUnfit)
+            {
+                Forget();
+                return;
             }
 
             Synced = Math.Max(Synced, request.Synced);

@@ -5,9 +5,19 @@ namespace Skep.Streams.Replication;
 /// <param name="BrokerEpoch">Its broker epoch.</param>
 /// <param name="LeaderEpoch">The epoch of the leader that it follows.</param>
 /// <param name="End">The end of its log, where the next record goes.</param>
-/// <param name="Synced">Up to where its log is on disk.</param>
+/// <param name="Synced">Up to where its log is on disk; -1 if it asks to be left out of the in-sync replicas.</param>
 /// <param name="LastEpoch">The epoch of its last record.</param>
-public sealed record ReplicaRequest(int Broker, long BrokerEpoch, int LeaderEpoch, long End, long Synced, int LastEpoch);
+public sealed record ReplicaRequest(int Broker, long BrokerEpoch, int LeaderEpoch, long End, long Synced, int LastEpoch)
+{
+    /// <summary>The start of its log on disk. A follower of Skep 0.2.0 does not say it, and is not waited for.</summary>
+    internal long LogStart { get; init; } = long.MaxValue;
+
+    /// <summary>The high watermark that it knows; -1 until it has had a response in this epoch.</summary>
+    internal long HighWatermark { get; init; } = long.MaxValue;
+
+    /// <summary>Whether the leader must verify checksums. A follower that does so itself asks for that only after a wrong one.</summary>
+    internal bool WantsVerification { get; init; } = true;
+}
 
 /// <summary>What a leader answers.</summary>
 public enum ReplicaResult

@@ -1,61 +1,77 @@
 using System.Collections.Concurrent;
-using System.Runtime.InteropServices;
 using Skep.Kafka;
 using Skep.Linux;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>
-/// The data of a broker: the logs of its partitions, the journal that makes them durable, and who the folder is. A start reads the list of
-/// partitions and what the journal has since that was written, and none of the segments besides.
-/// </summary>
+/// <summary>A broker's data directory: the logs of its partitions, the journal that makes them durable, and its identity.</summary>
 internal sealed class DataFolder : IDisposable
 {
     private const string IdentityFile = "folder";
-    private const string PartitionsFile = "partitions";
-    private const short Version = 1;
 
-    private static readonly TimeSpan RoomPause = TimeSpan.FromSeconds(1);
-
-    private readonly IDisk _disk;
+    private readonly LogContext _context;
     private readonly ConcurrentDictionary<PartitionId, PartitionLog> _logs;
     private readonly JournalFiles _files;
-    private readonly Action<Exception> _onFailure;
     private readonly Lock _checkpointing = new();
-    private Task _checkpoints = Task.CompletedTask;
 
-    private DataFolder(
-        IDisk disk, (Guid Id, long Epoch) identity, ConcurrentDictionary<PartitionId, PartitionLog> logs, long journal,
-        Action<Exception> onFailure, bool hasThread, JournalSizes sizes)
+    // The last journal file that is full, and the last one that a checkpoint has covered.
+    private long _full;
+    private long _checkpointed;
+
+    private DataFolder(LogContext context, StorageOptions options)
     {
-        (_disk, _logs, _onFailure, (Id, Epoch)) = (disk, logs, onFailure, identity);
-        GivenAway = new GivenAway(disk);
-        _files = new JournalFiles(disk, journal, sizes.FileBytes);
+        _context = context;
+        ReadIdentity(out bool isIdentityCorrupt);
+        GivenAway = new GivenAway(Disk, Space, out bool isGivenAwayCorrupt);
+        var recovery = new DataRecovery(context, hasServed: Epoch > 0);
+        (DataDamage damage, string finding) = isIdentityCorrupt || isGivenAwayCorrupt
+            ? (DataDamage.Certain, $"the file {(isIdentityCorrupt ? IdentityFile : "given-away")} was corrupt")
+            : (recovery.Damage, recovery.Finding);
+        if (damage > Damage || Id == default)
+        {
+            // The damage is stored before the files that show it are replaced.
+            (Id, Damage, Finding) = (Id == default ? Guid.NewGuid() : Id, damage, finding);
+            WriteIdentity(Epoch, Damage);
+        }
+
+        _logs = new ConcurrentDictionary<PartitionId, PartitionLog>(recovery.Logs);
+        recovery.DeleteStrayFiles();
+        Disk.SyncFolder();
+        WritePartitions(recovery.NextJournal, hasJournal: false);
+        JournalSizes sizes = options.Sizes ?? JournalSizes.For(Space.Room);
+        _files = new JournalFiles(Disk, Space, recovery.NextJournal, sizes);
+        WritePartitions(recovery.NextJournal, hasJournal: true);
+        Space.Refresh();
         _files.OnFull = full =>
         {
-            if (hasThread)
+            Volatile.Write(ref _full, full);
+            if (options.HasThreads)
             {
-                _checkpoints = _checkpoints.ContinueWith(_ => CheckpointOrFail(full), TaskScheduler.Default);
-            }
-            else
-            {
-                Checkpoint(full);
+                ThreadPool.QueueUserWorkItem(_ => CheckpointIfDue());
             }
         };
-        Journal = new Journal(disk, _files, sizes.LargeBytes, onFailure, hasThread);
-        foreach (PartitionLog log in logs.Values)
+        Journal = new Journal(Disk, _files, sizes, options.HasThreads);
+        foreach (PartitionLog log in _logs.Values)
         {
             log.Begin(Journal);
         }
     }
 
     /// <summary>Tells this folder from an empty or exchanged one.</summary>
-    public Guid Id { get; }
+    public Guid Id { get; private set; }
 
     /// <summary>The last epoch in which a broker has served with this folder; 0 for none.</summary>
     public long Epoch { get; private set; }
 
+    /// <summary>Whether logs have lost records since the managers last registered the broker.</summary>
+    public DataDamage Damage { get; private set; }
+
+    /// <summary>What shows the damage.</summary>
+    public string Finding { get; private set; } = "";
+
     public Journal Journal { get; }
+
+    public DiskSpace Space => _context.Space;
 
     /// <summary>The partitions that other brokers have instead.</summary>
     public GivenAway GivenAway { get; }
@@ -63,50 +79,25 @@ internal sealed class DataFolder : IDisposable
     /// <summary>The partitions of which there is a log.</summary>
     public ICollection<PartitionLog> Logs => _logs.Values;
 
-    /// <summary>Opens the folder, and creates what is missing.</summary>
-    /// <param name="disk">The folder.</param>
-    /// <param name="onFailure">Told when the disk has failed.</param>
-    /// <param name="hasThread">Whether the journal has its own thread.</param>
-    /// <param name="sizes">The journal's sizes, if not the usual ones.</param>
-    /// <exception cref="InvalidDataException">The folder was written by a later version, or its files are damaged.</exception>
-    public static DataFolder Open(IDisk disk, Action<Exception> onFailure, bool hasThread = true, JournalSizes? sizes = null)
+    private WatchedDisk Disk => _context.Disk;
+
+    /// <summary>Opens the directory, and creates what is missing.</summary>
+    /// <param name="disk">The directory.</param>
+    /// <param name="onFailure">Told once when the disk has failed. It must not block.</param>
+    /// <param name="options">The rest.</param>
+    /// <exception cref="InvalidDataException">The directory was written in a later format.</exception>
+    public static DataFolder Open(IDisk disk, Action<Exception> onFailure, StorageOptions options)
     {
-        (Guid Id, long Epoch) identity = ReadIdentity(disk);
-        if (identity.Id == default)
-        {
-            identity = (Guid.NewGuid(), 0);
-            WriteIdentity(disk, identity);
-        }
-
-        (ConcurrentDictionary<PartitionId, PartitionLog> logs, long journal) = ReadPartitions(disk);
-        var gone = new HashSet<PartitionId>();
-        long next = JournalFiles.Read(disk, journal, (entry, data) =>
-        {
-            if (entry.Kind == JournalKind.Gone)
-            {
-                logs.TryRemove(entry.Partition, out _);
-                gone.Add(entry.Partition);
-                return;
-            }
-
-            PartitionLog log = logs.GetOrAdd(entry.Partition, static (id, d) => new PartitionLog(d, id), disk);
-            log.Replay(entry, data.Span);
-        });
-        foreach (PartitionLog log in logs.Values)
-        {
-            log.EndReplay();
-        }
-
-        DeleteStrayFiles(disk, logs, gone);
-        disk.SyncFolder();
-        WritePartitions(disk, logs.Values, next);
-        return new DataFolder(disk, identity, logs, next, onFailure, hasThread, sizes ?? new JournalSizes());
+        DiskSpace? space = null;
+        var watched = new WatchedDisk(disk, () => space?.NoteFull(), onFailure);
+        space = new DiskSpace(watched, options.Measure);
+        return new DataFolder(new LogContext(watched, space, options.Time), options);
     }
 
     /// <summary>The log of a partition; a new one if there is none.</summary>
     public PartitionLog Get(PartitionId id) => _logs.GetOrAdd(id, static (id, me) =>
     {
-        var log = new PartitionLog(me._disk, id);
+        var log = new PartitionLog(me._context, id);
         log.Begin(me.Journal);
         return log;
     }, this);
@@ -152,198 +143,140 @@ internal sealed class DataFolder : IDisposable
         return true;
     }
 
-    /// <summary>Stores the epoch in which the broker serves with this folder.</summary>
+    /// <summary>Stores the epoch in which the broker serves with this directory. The managers know of any damage by then.</summary>
     public void SaveEpoch(long epoch)
     {
-        WriteIdentity(_disk, (Id, epoch));
-        Epoch = epoch;
+        WriteIdentity(epoch, DataDamage.None);
+        (Epoch, Damage) = (epoch, DataDamage.None);
     }
 
-    /// <summary>Ends the journal, so that the next start has nothing to repeat.</summary>
-    public void Dispose()
-    {
-        Journal.Dispose();
-        _checkpoints.Wait();
-        try
-        {
-            foreach (PartitionLog log in _logs.Values)
-            {
-                log.Rest();
-            }
-
-            Journal.WriteRound();
-            Checkpoint(_files.Number);
-        }
-        catch (IOException)
-        {
-            // The next start reads the journal.
-        }
-
-        _files.Dispose();
-    }
-
-    private void CheckpointOrFail(long full)
-    {
-        while (true)
-        {
-            try
-            {
-                Checkpoint(full);
-                return;
-            }
-            catch (DiskException e) when (e.IsFull)
-            {
-                Thread.Sleep(RoomPause);
-            }
-            catch (Exception e)
-            {
-                _onFailure(e);
-                return;
-            }
-        }
-    }
-
-    // What the journal has up to a number is brought to the logs' own files, and their ends are written down.
-    private void Checkpoint(long full)
+    /// <summary>Makes the journal's full files reusable, and deletes segments. On a full disk, call it again later.</summary>
+    public void CheckpointIfDue()
     {
         lock (_checkpointing)
         {
-            IReadOnlyList<string> doomed = Journal.TakeDoomed();
-            foreach (string name in Journal.TakeUnsynced())
+            long full = Volatile.Read(ref _full);
+            try
             {
-                try
+                if (full > _checkpointed)
                 {
-                    using IDiskFile file = _disk.Open(name);
-                    file.Sync();
-                }
-                catch (FileNotFoundException)
-                {
-                    // It has been deleted meanwhile.
+                    CheckpointWithAnySpace(full);
                 }
             }
-
-            WritePartitions(_disk, _logs.Values, full + 1);
-            _files.Free(full);
-            foreach (string segment in doomed)
+            catch (IOException)
             {
-                LogSegment.DeleteFiles(_disk, segment);
+                // The disk has noted whether it is full or has failed.
+            }
+            catch (Exception e)
+            {
+                Disk.Fail(e);
             }
         }
     }
 
-    private static (Guid Id, long Epoch) ReadIdentity(IDisk disk)
+    /// <summary>Ends the journal, so that the next start has nothing to replay.</summary>
+    public void Dispose()
     {
-        ReadOnlyMemory<byte>? content = ReadWhole(disk, IdentityFile);
-        if (content is null)
+        Journal.Dispose();
+        lock (_checkpointing)
         {
-            return default;
-        }
-
-        var reader = new KafkaReader(content.Value);
-        return (reader.Uuid(), reader.Int64());
-    }
-
-    private static void WriteIdentity(IDisk disk, (Guid Id, long Epoch) identity)
-    {
-        var writer = new KafkaWriter();
-        writer.Uuid(identity.Id);
-        writer.Int64(identity.Epoch);
-        WriteWhole(disk, IdentityFile, writer);
-    }
-
-    private static (ConcurrentDictionary<PartitionId, PartitionLog> Logs, long Journal) ReadPartitions(IDisk disk)
-    {
-        var logs = new ConcurrentDictionary<PartitionId, PartitionLog>();
-        if (ReadWhole(disk, PartitionsFile) is not { } content)
-        {
-            return (logs, 1);
-        }
-
-        var reader = new KafkaReader(content);
-        long journal = reader.Int64();
-        for (int left = reader.Int32(); left > 0; left--)
-        {
-            var log = PartitionLog.Read(disk, ref reader);
-            logs[log.Id] = log;
-        }
-
-        return (logs, journal);
-    }
-
-    private static void WritePartitions(IDisk disk, ICollection<PartitionLog> logs, long journal)
-    {
-        var writer = new KafkaWriter();
-        PartitionLog[] all = [.. logs];
-        writer.Int64(journal);
-        writer.Int32(all.Length);
-        foreach (PartitionLog log in all)
-        {
-            lock (log.Gate)
+            try
             {
-                log.Write(writer);
+                foreach (PartitionLog log in _logs.Values)
+                {
+                    lock (log.Gate)
+                    {
+                        log.Flush();
+                        log.Rest();
+                    }
+                }
+
+                while (Journal.WriteRound())
+                {
+                }
+
+                if (!Journal.IsStalled)
+                {
+                    Checkpoint(_files.Number, hasJournal: false);
+                }
             }
-        }
-
-        WriteWhole(disk, PartitionsFile, writer);
-    }
-
-    // Segments that were cut off or deleted when the broker died. Files of partitions that are not known are kept.
-    private static void DeleteStrayFiles(
-        IDisk disk, ConcurrentDictionary<PartitionId, PartitionLog> logs, HashSet<PartitionId> gone)
-    {
-        foreach (string name in disk.List())
-        {
-            string[] parts = name.Split('.', 2);
-            if (parts.Length == 2 && parts[0].Length > 33 && Guid.TryParseExact(parts[0][..32], "n", out Guid topic)
-                && int.TryParse(parts[0].AsSpan(33), out int index) && new PartitionId(topic, index) is var id
-                && (logs.TryGetValue(id, out PartitionLog? log) ? !log.Has(name) : gone.Contains(id)))
+            catch (IOException)
             {
-                disk.Delete(name);
+                // The next start reads the journal.
             }
+
+            _checkpointed = long.MaxValue;
+            _files.Dispose();
         }
     }
 
-    // Files have their format's version, and a checksum at their end.
-    internal static ReadOnlyMemory<byte>? ReadWhole(IDisk disk, string name)
+    private void CheckpointWithAnySpace(long full)
     {
-        byte[] content;
         try
         {
-            using IDiskFile file = disk.Open(name);
-            content = new byte[file.LengthBytes];
-            file.Read(0, content);
+            Checkpoint(full, hasJournal: true);
         }
-        catch (FileNotFoundException)
+        catch (DiskException e) when (e.IsFull)
         {
-            return null;
+            // Something else has used the reserve. After a crash at this point, a start finds files missing, and salvages the logs.
+            DeleteSegments(long.MaxValue);
         }
-
-        const int Ends = sizeof(short) + sizeof(uint);
-        if (content.Length < Ends || Crc32C.Compute(content.AsSpan(..^4)) != MemoryMarshal.Read<uint>(content.AsSpan(^4..)))
-        {
-            throw new InvalidDataException($"the file {name} in {disk.Folder} is damaged");
-        }
-
-        short version = MemoryMarshal.Read<short>(content);
-        return version == Version
-            ? content.AsMemory(2..^4)
-            : throw new InvalidDataException($"the file {name} in {disk.Folder} has format {version}, and this build reads {Version}");
     }
 
-    internal static void WriteWhole(IDisk disk, string name, KafkaWriter content)
+    // Syncs what the journal has up to a file into the logs' own files, and stores where they end.
+    private void Checkpoint(long full, bool hasJournal)
     {
-        byte[] whole = new byte[sizeof(short) + content.Length + sizeof(uint)];
-        MemoryMarshal.Write(whole, Version);
-        content.Written.CopyTo(whole.AsMemory(sizeof(short)));
-        MemoryMarshal.Write(whole.AsSpan(^4..), Crc32C.Compute(whole.AsSpan(..^4)));
-        string beside = name + ".new";
-        using (IDiskFile file = disk.Create(beside, 0))
+        foreach (string name in Journal.TakeUnsynced())
         {
-            file.Write(0, whole);
-            file.Sync();
+            IDiskFile? file;
+            try
+            {
+                file = Disk.OpenIfExists(name);
+            }
+            catch (IOException e)
+            {
+                // The journal is the only durable copy of what this file has, and nothing else remembers that.
+                Disk.Fail(e);
+                throw;
+            }
+
+            using (file)
+            {
+                file?.Sync();
+            }
         }
 
-        disk.Rename(beside, name);
-        disk.SyncFolder();
+        WritePartitions(full + 1, hasJournal);
+        _checkpointed = full;
+        _files.Free(full);
+        DeleteSegments(full);
+    }
+
+    private void DeleteSegments(long full) => Array.ForEach(Journal.TakeDoomed(full), segment => LogSegment.DeleteFiles(Disk, segment));
+
+    private void WritePartitions(long journal, bool hasJournal) => Disk.WriteMetadata(
+        DataRecovery.PartitionsFile, DataRecovery.WriteList([.. _logs.Values], journal, hasJournal), Space);
+
+    private void ReadIdentity(out bool isCorrupt)
+    {
+        if (Disk.ReadMetadata(IdentityFile, out isCorrupt) is { } content)
+        {
+            var reader = new KafkaReader(content);
+            (Id, Epoch) = (reader.Uuid(), reader.Int64());
+            if (reader.Left > 0)
+            {
+                (Damage, Finding) = ((DataDamage)reader.Byte(), reader.Text(isFlexible: false));
+            }
+        }
+    }
+
+    private void WriteIdentity(long epoch, DataDamage damage)
+    {
+        var writer = new KafkaWriter();
+        writer.Uuid(Id);
+        writer.Int64(epoch);
+        writer.Byte((sbyte)damage);
+        writer.Text(damage == DataDamage.None ? "" : Finding, isFlexible: false);
+        Disk.WriteMetadata(IdentityFile, writer, Space);
     }
 }

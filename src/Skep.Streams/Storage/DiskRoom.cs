@@ -5,11 +5,17 @@ namespace Skep.Streams.Storage;
 /// <param name="FreeBytes">What is free.</param>
 internal readonly record struct DiskRoom(long TotalBytes, long FreeBytes)
 {
+    /// <summary>
+    /// The free space that records must leave to the broker's own files and to the rest of the node: 5 % of the disk, at least 128 MiB and
+    /// at most 1 GiB, and never more than a quarter.
+    /// </summary>
+    public long MarginBytes => Math.Min(TotalBytes / 4, Math.Clamp(TotalBytes / 20, 128L << 20, 1L << 30));
+
     /// <summary>Whether copies that a move brings must stop here.</summary>
-    public bool IsLow => FreeBytes < TotalBytes / 20;
+    public bool IsLow => FreeBytes < Math.Max(TotalBytes / 20, MarginBytes + (MarginBytes / 8));
 
     /// <summary>Whether there is ample room behind a new copy.</summary>
-    public bool HasRoomFor(long bytes) => FreeBytes - bytes >= TotalBytes / 10;
+    public bool HasRoomFor(long bytes) => FreeBytes - bytes >= Math.Max(TotalBytes / 10, MarginBytes + (MarginBytes / 4));
 
     /// <exception cref="IOException">The disk does not answer.</exception>
     public static DiskRoom Of(string folder)

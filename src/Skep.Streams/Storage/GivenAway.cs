@@ -12,21 +12,26 @@ internal sealed class GivenAway
     private const string Name = "given-away";
 
     private readonly IDisk _disk;
+    private readonly DiskSpace _space;
     private readonly HashSet<PartitionId> _partitions = [];
     private readonly Lock _gate = new();
     private bool _isNoted = true;
 
-    /// <exception cref="InvalidDataException">The file is damaged, or of a later version.</exception>
-    public GivenAway(IDisk disk)
+    /// <exception cref="InvalidDataException">The file is of a later version.</exception>
+    public GivenAway(IDisk disk, DiskSpace space, out bool isCorrupt)
     {
-        _disk = disk;
-        if (DataFolder.ReadWhole(disk, Name) is { } content)
+        (_disk, _space) = (disk, space);
+        if (disk.ReadMetadata(Name, out isCorrupt) is { } content)
         {
             var reader = new KafkaReader(content);
             for (int left = reader.Int32(); left > 0; left--)
             {
                 _partitions.Add(new PartitionId(reader.Uuid(), reader.Int32()));
             }
+        }
+        else if (isCorrupt)
+        {
+            disk.Delete(Name);
         }
     }
 
@@ -77,7 +82,7 @@ internal sealed class GivenAway
 
             try
             {
-                DataFolder.WriteWhole(_disk, Name, writer);
+                _disk.WriteMetadata(Name, writer, _space);
                 _isNoted = true;
             }
             catch (DiskException e) when (e.IsFull)

@@ -8,30 +8,29 @@ namespace Skep.Streams.Storage;
 /// </summary>
 internal sealed class Journal : IDisposable
 {
-    private const int MostRoundBytes = 8 * 1024 * 1024;
+    private static readonly TimeSpan StalledPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly IDisk _disk;
+    private readonly WatchedDisk _disk;
     private readonly JournalFiles _files;
-    private readonly int _largeBytes;
-    private readonly Action<Exception> _onFailure;
+    private readonly JournalSizes _sizes;
     private readonly Lock _gate = new();
     private readonly WakeSignal? _wake;
     private readonly Thread? _thread;
+
+    // The segments to delete, each with the last journal file that may name it.
+    private readonly Dictionary<string, long> _doomed = [];
     private JournalRound _filling = new();
-    private JournalRound _spare = new();
-    private readonly List<string> _doomed = [];
+    private JournalRound _writing = new();
     private HashSet<string> _unsynced = [];
-    private Exception? _failure;
     private volatile bool _isEnding;
 
-    /// <param name="disk">The data folder.</param>
+    /// <param name="disk">The data directory.</param>
     /// <param name="files">The journal's files.</param>
-    /// <param name="largeBytes">A log that gets more at once syncs its own file.</param>
-    /// <param name="onFailure">Told of a failed disk, after which nothing more is written.</param>
+    /// <param name="sizes">The journal's sizes.</param>
     /// <param name="hasThread">Whether a thread of its own writes; otherwise <see cref="WriteRound"/> is to be called.</param>
-    public Journal(IDisk disk, JournalFiles files, int largeBytes, Action<Exception> onFailure, bool hasThread)
+    public Journal(WatchedDisk disk, JournalFiles files, JournalSizes sizes, bool hasThread)
     {
-        (_disk, _files, _largeBytes, _onFailure) = (disk, files, largeBytes, onFailure);
+        (_disk, _files, _sizes) = (disk, files, sizes);
         if (hasThread)
         {
             _wake = new WakeSignal();
@@ -39,6 +38,9 @@ internal sealed class Journal : IDisposable
             _thread.Start();
         }
     }
+
+    /// <summary>Whether a round waits for a free journal file, because the disk is full.</summary>
+    public bool IsStalled { get; private set; }
 
     /// <summary>Called when the logs have heard what is on disk.</summary>
     public Action AfterRound { get; set; } = static () => { };
@@ -53,16 +55,17 @@ internal sealed class Journal : IDisposable
     {
         lock (_gate)
         {
-            ThrowIfFailed();
+            _disk.ThrowIfFailed();
             JournalRound round = _filling;
             bool hasSynced = log.SyncedItselfIn == round.Number;
-            if (syncsFile || hasSynced || data.Length > _largeBytes || round.Length + data.Length > MostRoundBytes)
+            if (syncsFile || hasSynced || data.Length > _sizes.LargeBytes || round.Length + data.Length > _sizes.MaxRoundBytes)
             {
                 if (round.Files.Add(file) || !hasSynced)
                 {
                     round.Add(new JournalEntry(JournalKind.InFile, log.Id, place));
                 }
 
+                round.Add(new JournalEntry(JournalKind.Synced, log.Id, log.End with { Position = log.LastEpoch }));
                 log.SyncedItselfIn = round.Number;
                 round.InFilesBytes += data.Length;
             }
@@ -91,7 +94,7 @@ internal sealed class Journal : IDisposable
     {
         lock (_gate)
         {
-            ThrowIfFailed();
+            _disk.ThrowIfFailed();
             _filling.Add(new JournalEntry(kind, log.Id, place));
             log.SyncedItselfIn = 0;
             if (then is not null)
@@ -104,10 +107,11 @@ internal sealed class Journal : IDisposable
     }
 
     /// <summary>Notes that a log has a new file.</summary>
-    public void NoteNewFile()
+    public void NoteNewFile(string name)
     {
         lock (_gate)
         {
+            _doomed.Remove(name);
             _filling.HasNewFiles = true;
         }
     }
@@ -128,7 +132,7 @@ internal sealed class Journal : IDisposable
     {
         lock (_gate)
         {
-            _doomed.AddRange(segments);
+            Array.ForEach(segments, segment => _doomed[segment] = _files.Number);
         }
     }
 
@@ -143,13 +147,13 @@ internal sealed class Journal : IDisposable
         _wake?.Signal();
     }
 
-    /// <summary>The segments to delete, when the journal can use its files again.</summary>
-    public IReadOnlyList<string> TakeDoomed()
+    /// <summary>The segments to delete, once the journal's files up to a number are free.</summary>
+    public string[] TakeDoomed(long number)
     {
         lock (_gate)
         {
-            string[] doomed = [.. _doomed];
-            _doomed.Clear();
+            string[] doomed = [.. _doomed.Where(d => d.Value <= number).Select(static d => d.Key)];
+            Array.ForEach(doomed, segment => _doomed.Remove(segment));
             return doomed;
         }
     }
@@ -168,31 +172,47 @@ internal sealed class Journal : IDisposable
     }
 
     /// <summary>Writes what waits. For callers without the journal's own thread.</summary>
-    /// <returns>Whether there was anything.</returns>
+    /// <returns>Whether anything was written.</returns>
     public bool WriteRound()
     {
-        JournalRound round;
         lock (_gate)
         {
-            if (_filling.IsEmpty)
+            if (_disk.HasFailed || (!IsStalled && _filling.IsEmpty))
             {
                 return false;
             }
 
-            (round, _filling) = (_filling, _spare);
+            if (!IsStalled)
+            {
+                (_writing, _filling) = (_filling, _writing);
+            }
         }
 
-        Write(round);
-        foreach ((PartitionLog log, LogPlace end, int cuts) in round.Written)
+        try
         {
-            log.NoteSynced(end, cuts);
-        }
+            JournalRound round = _writing;
+            IsStalled = !TryWrite(round);
+            if (IsStalled)
+            {
+                return false;
+            }
 
-        round.Then.ForEach(static then => then());
-        round.Clear();
-        _spare = round;
-        AfterRound();
-        return true;
+            foreach ((PartitionLog log, LogPlace end, int cuts) in round.Written)
+            {
+                log.NoteSynced(end, cuts);
+            }
+
+            round.Then.ForEach(static then => then());
+            round.Clear();
+            AfterRound();
+            return true;
+        }
+        catch (Exception e)
+        {
+            // A failed sync is never tried again: the kernel may have dropped what it could not write.
+            _disk.Fail(e);
+            return false;
+        }
     }
 
     /// <summary>Writes what waits, and ends.</summary>
@@ -206,26 +226,21 @@ internal sealed class Journal : IDisposable
 
     private void Run()
     {
-        try
+        Func<bool> hasWork = () => _isEnding || !_filling.IsEmpty;
+        while (!_disk.HasFailed && (WriteRound() || !_isEnding))
         {
-            while (WriteRound() || !_isEnding)
+            if (IsStalled)
             {
-                _wake!.WaitUnless(() => _isEnding || !_filling.IsEmpty);
+                Thread.Sleep(StalledPause);
             }
-        }
-        catch (Exception e)
-        {
-            // A failed sync is never tried again: the kernel may have dropped what it could not write.
-            lock (_gate)
+            else
             {
-                _failure = e;
+                _wake!.WaitUnless(hasWork);
             }
-
-            _onFailure(e);
         }
     }
 
-    private void Write(JournalRound round)
+    private bool TryWrite(JournalRound round)
     {
         foreach (IDiskFile file in round.Files)
         {
@@ -237,23 +252,16 @@ internal sealed class Journal : IDisposable
             _disk.SyncFolder();
         }
 
-        if (round.EndsFile)
+        if (!_files.TryMakeRoom(round.Length, round.InFilesBytes, round.EndsFile))
         {
-            _files.GoOn();
+            return false;
         }
 
         if (round.Length > JournalBlock.HeaderBytes)
         {
-            _files.MakeRoom(round.Length, round.InFilesBytes);
             _files.Append(round.Seal(_files.Number));
         }
-    }
 
-    private void ThrowIfFailed()
-    {
-        if (_failure is { } failure)
-        {
-            throw new IOException($"the disk has failed: {failure.Message}", failure);
-        }
+        return true;
     }
 }

@@ -23,13 +23,26 @@ internal enum JournalKind
 
     /// <summary>The partition is deleted.</summary>
     Gone = 6,
+
+    /// <summary>The high watermark has reached this offset.</summary>
+    Committed = 7,
+
+    /// <summary>The segment's own file is synced up to this offset. In place of a position, the entry has the last leader epoch.</summary>
+    Synced = 8,
 }
 
 /// <summary>An entry of the journal.</summary>
 /// <param name="Kind">What it says.</param>
 /// <param name="Partition">Of which log.</param>
 /// <param name="Place">Where in that log.</param>
-internal readonly record struct JournalEntry(JournalKind Kind, PartitionId Partition, LogPlace Place);
+internal readonly record struct JournalEntry(JournalKind Kind, PartitionId Partition, LogPlace Place)
+{
+    /// <summary>Begins a journal file. Markers look like the deletion of no partition, so that Skep 0.2.0 passes over them.</summary>
+    public static readonly JournalEntry Opening = new(JournalKind.Gone, default, default);
+
+    /// <summary>Ends a journal file once the next one exists, so that a start notices if that is missing.</summary>
+    public static readonly JournalEntry Closing = new(JournalKind.Gone, default, new LogPlace(1, 0, 0));
+}
 
 /// <summary>
 /// The format of the journal (version 1): blocks, each with a checksum, written and synced at once. A block has entries of
@@ -57,6 +70,13 @@ internal static class JournalBlock
 
     /// <summary>The length that a header says.</summary>
     public static int LengthOf(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadInt32LittleEndian(header[4..]);
+
+    /// <summary>The journal's number that a header says.</summary>
+    public static long NumberOf(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadInt64LittleEndian(header[16..]);
+
+    /// <summary>Where in some bytes the first header may begin; -1 if nowhere.</summary>
+    public static int FindHeader(ReadOnlySpan<byte> bytes) => bytes.Length < HeaderBytes ? -1
+        : bytes[8..^8].IndexOf((ReadOnlySpan<byte>)[(byte)Version, 0, 0, 0, 0, 0, 0, 0]);
 
     /// <summary>Checks a block.</summary>
     /// <returns>Its entries; empty if it is damaged.</returns>

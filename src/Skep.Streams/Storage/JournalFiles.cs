@@ -4,136 +4,126 @@ using Skep.Linux;
 namespace Skep.Streams.Storage;
 
 /// <summary>The sizes by which a journal decides.</summary>
-/// <param name="FileBytes">The size of its files.</param>
+/// <param name="FileBytes">The size of its files under load.</param>
 /// <param name="LargeBytes">A log that gets more at once syncs its own file: to write so much twice costs as much as that sync.</param>
-internal sealed record JournalSizes(int FileBytes = 64 * 1024 * 1024, int LargeBytes = 256 * 1024);
+internal sealed record JournalSizes(int FileBytes, int LargeBytes = 256 * 1024)
+{
+    /// <summary>The size of the first two files.</summary>
+    public int FirstFileBytes => FileBytes / 4;
+
+    /// <summary>The most data in one block.</summary>
+    public int MaxRoundBytes => FileBytes / 8;
+
+    /// <summary>Files of 64 MiB, or smaller ones on a small disk.</summary>
+    public static JournalSizes For(DiskRoom disk) => new((int)Math.Clamp((disk.TotalBytes / 32) >> 20, 1, 64) << 20);
+}
 
 /// <summary>
-/// The files of the journal. They are filled one after the other, and used again when all logs have on disk what is in them. So the journal
-/// needs no more room after its first minutes, and its syncs change no metadata.
+/// The files of the journal. They are filled one after the other, and reused when all logs have synced what is in them. There are always
+/// two, so the journal continues on a full disk, and its syncs change no metadata.
 /// </summary>
 internal sealed class JournalFiles : IDisposable
 {
     private const string Prefix = "journal-";
-    private const int FirstFileBytes = 16 * 1024 * 1024;
     private const long MostInFilesBytes = 256 * 1024 * 1024;
     private const int MostFree = 2;
-    private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(100);
+    private const int MarkerBytes = JournalBlock.HeaderBytes + JournalBlock.EntryBytes;
 
     private readonly IDisk _disk;
-    private readonly int _fileBytes;
+    private readonly DiskSpace _space;
+    private readonly JournalSizes _sizes;
     private readonly Lock _gate = new();
     private readonly List<JournalFile> _free;
     private readonly List<JournalFile> _used = [];
     private JournalFile _current;
     private long _position;
     private long _inFilesBytes;
+    private long _number;
     private int _names;
 
-    /// <param name="disk">The data folder. What its journal has must be in the logs already.</param>
+    /// <param name="disk">The data directory. What its journal has must be in the logs already.</param>
+    /// <param name="space">Its free space.</param>
     /// <param name="number">The number of the first file; higher than all before.</param>
-    /// <param name="fileBytes">The size of new files.</param>
-    public JournalFiles(IDisk disk, long number, int fileBytes)
+    /// <param name="sizes">The sizes of new files.</param>
+    public JournalFiles(IDisk disk, DiskSpace space, long number, JournalSizes sizes)
     {
-        (_disk, _fileBytes, Number) = (disk, fileBytes, number);
+        (_disk, _space, _sizes, _number) = (disk, space, sizes, number);
         _free = [.. Names(disk).Select(n => new JournalFile(n, disk.Open(n)))];
         _names = _free.Select(static f => int.TryParse(f.Name.AsSpan(Prefix.Length), NumberStyles.None, null, out int i) ? i + 1 : 0)
             .DefaultIfEmpty().Max();
-        _current = TakeFree() ?? Create(Math.Min(FirstFileBytes, fileBytes));
-        _disk.SyncFolder();
+        JournalFile? first = TakeFree(2 * MarkerBytes);
+        if (first is null)
+        {
+            space.WithReserve(() => first = Create(space.IsFull ? sizes.FirstFileBytes / 4 : sizes.FirstFileBytes));
+        }
+
+        _current = first!;
+        if (_free.Count == 0 && TryCreate(sizes.FirstFileBytes) is { } spare)
+        {
+            _free.Add(spare);
+        }
+
+        _position = Mark(_current, 0, JournalEntry.Opening, number);
     }
 
     /// <summary>The number of the file that is written to.</summary>
-    public long Number { get; private set; }
+    public long Number => Volatile.Read(ref _number);
 
     /// <summary>Called with the number of a file that is full.</summary>
     public Action<long> OnFull { get; set; } = static _ => { };
 
-    /// <summary>Reads what the journal has.</summary>
-    /// <param name="disk">The data folder.</param>
-    /// <param name="from">The number of the first file that counts.</param>
-    /// <param name="replay">Gets each entry, in its order.</param>
-    /// <returns>The number for the next file.</returns>
-    public static long Read(IDisk disk, long from, Action<JournalEntry, ReadOnlyMemory<byte>> replay)
-    {
-        List<JournalFile> files = [.. Names(disk).Select(n => new JournalFile(n, disk.Open(n)))];
-        byte[] buffer = new byte[JournalBlock.HeaderBytes];
-        foreach (JournalFile file in files)
-        {
-            file.Number = ReadBlock(file.File, 0, ref buffer, out long number).IsEmpty ? 0 : number;
-        }
+    public static IEnumerable<string> Names(IDisk disk) => disk.List().Where(static n => n.StartsWith(Prefix, StringComparison.Ordinal));
 
-        long last = from - 1;
-        foreach (JournalFile file in files.Where(f => f.Number >= from).OrderBy(static f => f.Number))
-        {
-            last = file.Number;
-            long position = 0;
-            while (ReadBlock(file.File, position, ref buffer, out long number) is { IsEmpty: false } entries && number == last)
-            {
-                position += entries.Length + JournalBlock.HeaderBytes;
-                while (!entries.IsEmpty)
-                {
-                    replay(JournalBlock.TakeEntry(ref entries, out ReadOnlyMemory<byte> data), data);
-                }
-            }
-        }
-
-        files.ForEach(static f => f.File.Dispose());
-        return last + 1;
-    }
-
-    /// <summary>Goes on in another file if the next block does not fit, or a start would have to read very much.</summary>
-    public void MakeRoom(int blockBytes, long inFilesBytes)
+    /// <summary>Continues in another file if the next block does not fit, a start would have to read too much, or that is wanted.</summary>
+    /// <returns>Whether the block fits. If not, the disk is full, and a checkpoint must free a file first.</returns>
+    public bool TryMakeRoom(int blockBytes, long inFilesBytes, bool endsFile)
     {
         _inFilesBytes += inFilesBytes;
-        if (_position + blockBytes > _current.LengthBytes || _inFilesBytes > MostInFilesBytes)
+        bool fits = _position + blockBytes + MarkerBytes <= _current.LengthBytes;
+        if (fits && !endsFile && _inFilesBytes <= MostInFilesBytes)
         {
-            GoOn();
+            return true;
         }
-    }
 
-    /// <summary>Goes on in another file.</summary>
-    public void GoOn()
-    {
-        JournalFile next = Next();
+        // Only a journal that fills its files gets large ones.
+        int needed = blockBytes + (2 * MarkerBytes);
+        int wanted = Math.Max(needed, fits ? _sizes.FirstFileBytes : _sizes.FileBytes);
+        if ((TakeFree(wanted) ?? (_space.Room.HasRoomFor(wanted) ? TryCreate(wanted) : null) ?? TakeFree(needed)
+            ?? TryCreate(Math.Max(needed, _sizes.FirstFileBytes))) is not { } next)
+        {
+            return fits;
+        }
+
+        long full = Number;
+        long position = Mark(next, 0, JournalEntry.Opening, full + 1);
+        Mark(_current, _position, JournalEntry.Closing, full);
         lock (_gate)
         {
-            _current.Number = Number;
+            _current.Number = full;
             _used.Add(_current);
         }
 
-        (_current, _position, _inFilesBytes) = (next, 0, 0);
-        OnFull(Number++);
+        (_current, _position, _inFilesBytes) = (next, position, 0);
+        Volatile.Write(ref _number, full + 1);
+        OnFull(full);
+        return true;
     }
 
     /// <summary>Writes a block, which is on disk on return.</summary>
-    public void Append(ReadOnlySpan<byte> block)
-    {
-        if (!_current.File.Append(_position, block))
-        {
-            _current.File.Sync();
-        }
-
-        _position += block.Length;
-    }
+    public void Append(ReadOnlySpan<byte> block) => _position = Write(_current, _position, block);
 
     /// <summary>All logs have on disk what is in the files up to a number.</summary>
     public void Free(long number)
     {
         lock (_gate)
         {
-            foreach (JournalFile file in _used.Where(f => f.Number <= number).ToArray())
+            _free.AddRange(_used.Where(f => f.Number <= number));
+            _used.RemoveAll(f => f.Number <= number);
+            foreach (JournalFile file in _free.OrderByDescending(static f => f.LengthBytes).Skip(MostFree).ToArray())
             {
-                _used.Remove(file);
-                if (_free.Count < MostFree && file.LengthBytes >= _fileBytes)
-                {
-                    _free.Add(file);
-                }
-                else
-                {
-                    file.File.Dispose();
-                    _disk.Delete(file.Name);
-                }
+                _free.Remove(file);
+                file.File.Dispose();
+                _disk.DeleteIfExists(file.Name);
             }
         }
     }
@@ -146,51 +136,29 @@ internal sealed class JournalFiles : IDisposable
         }
     }
 
-    private static IEnumerable<string> Names(IDisk disk) => disk.List().Where(static n => n.StartsWith(Prefix, StringComparison.Ordinal));
-
-    private static ReadOnlyMemory<byte> ReadBlock(IDiskFile file, long position, ref byte[] buffer, out long number)
+    private static long Mark(JournalFile file, long position, JournalEntry marker, long number)
     {
-        file.Read(position, buffer.AsSpan(0, JournalBlock.HeaderBytes));
-        int length = JournalBlock.LengthOf(buffer);
-        number = 0;
-        if (length < JournalBlock.HeaderBytes || length > file.LengthBytes - position)
-        {
-            return default;
-        }
-
-        buffer = buffer.Length < length ? new byte[length] : buffer;
-        file.Read(position, buffer.AsSpan(0, length));
-        return JournalBlock.Open(buffer.AsMemory(0, length), out number);
+        Span<byte> block = stackalloc byte[MarkerBytes];
+        JournalBlock.WriteEntry(block[JournalBlock.HeaderBytes..], marker, default);
+        JournalBlock.Seal(block, number);
+        return Write(file, position, block);
     }
 
-    private JournalFile Next()
+    private static long Write(JournalFile file, long position, ReadOnlySpan<byte> block)
     {
-        while (true)
+        if (!file.File.Append(position, block))
         {
-            if (TakeFree() is { } free)
-            {
-                return free;
-            }
-
-            try
-            {
-                JournalFile made = Create(_fileBytes);
-                _disk.SyncFolder();
-                return made;
-            }
-            catch (DiskException e) when (e.IsFull)
-            {
-                // What waits goes on when there is room, or when the logs have caught up with a file.
-                Thread.Sleep(RoomPause);
-            }
+            file.File.Sync();
         }
+
+        return position + block.Length;
     }
 
-    private JournalFile? TakeFree()
+    private JournalFile? TakeFree(long leastBytes)
     {
         lock (_gate)
         {
-            JournalFile? free = _free.MaxBy(static f => f.LengthBytes);
+            JournalFile? free = _free.Where(f => f.LengthBytes >= leastBytes).MaxBy(static f => f.LengthBytes);
             if (free is not null)
             {
                 _free.Remove(free);
@@ -200,10 +168,24 @@ internal sealed class JournalFiles : IDisposable
         }
     }
 
+    private JournalFile? TryCreate(int sizeBytes)
+    {
+        try
+        {
+            return Create(sizeBytes);
+        }
+        catch (DiskException e) when (e.IsFull)
+        {
+            return null;
+        }
+    }
+
     private JournalFile Create(int sizeBytes)
     {
         string name = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{_names++}");
-        return new JournalFile(name, _disk.Create(name, sizeBytes));
+        var file = new JournalFile(name, _disk.Create(name, sizeBytes));
+        _disk.SyncFolder();
+        return file;
     }
 
     private sealed class JournalFile(string name, IDiskFile file)

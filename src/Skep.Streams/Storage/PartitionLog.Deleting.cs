@@ -16,7 +16,11 @@ internal sealed partial class PartitionLog
         }
         else if (offset < End.Offset)
         {
-            LogPlace place = PlaceOf(offset);
+            // Within corrupt bytes, the offsets before the cut stay missing and are repaired.
+            Located found = Locate(offset, verifies: true);
+            LogPlace place = found.IsSound || found.Place.Offset == offset
+                ? found.Place
+                : found.Place with { Offset = offset, Position = found.Place.Position + found.Length };
             if (place.Offset < Start)
             {
                 Restart(Start);
@@ -34,14 +38,22 @@ internal sealed partial class PartitionLog
     /// <summary>Deletes the records before an offset. The disk has room again when all records of a segment are deleted.</summary>
     public void Delete(long before)
     {
-        if (before <= Start)
+        if (Math.Min(before, End.Offset) <= Start)
         {
             return;
         }
 
         // The journal may still name them.
         _journal!.DeleteLater(DropBefore(before));
-        _journal.Note(this, JournalKind.Start, new LogPlace(Start, 0, 0));
+        long start = Start;
+        _journal.Note(this, JournalKind.Start, new LogPlace(start, 0, 0), () =>
+        {
+            lock (Gate)
+            {
+                SyncedStart = Math.Min(start, Start);
+                OnSynced?.Invoke();
+            }
+        });
     }
 
     /// <summary>Deletes the log.</summary>
@@ -65,9 +77,9 @@ internal sealed partial class PartitionLog
         for (int i = 0; i < _segments.Count; i++)
         {
             LogSegment segment = _segments[i];
-            long end = i + 1 < _segments.Count ? _segments[i + 1].BaseOffset : End.Offset;
+            long end = EndOf(i);
             size -= segment.Length;
-            bool isOver = segment.Length > 0 && (segment.MaxTimestamp < oldest || size >= mostBytes);
+            bool isOver = segment.Length > 0 && (segment.RetentionTimestamp < oldest || size >= mostBytes);
             if (!isOver || end > limit)
             {
                 break;
@@ -82,6 +94,7 @@ internal sealed partial class PartitionLog
     private void NoteCut(JournalKind kind, string[] gone)
     {
         IsBusy = true;
+        _storedCommitted = Committed = Math.Min(Committed, End.Offset);
         (LogPlace end, int cuts) = (End, Cuts);
         _journal!.Note(this, kind, end, () =>
         {
@@ -90,7 +103,8 @@ internal sealed partial class PartitionLog
             {
                 if (cuts == Cuts)
                 {
-                    (IsBusy, Synced) = (false, end);
+                    (IsBusy, Synced) = (false, End);
+                    SyncedStart = kind == JournalKind.Restart ? end.Offset : SyncedStart;
                     OnSynced?.Invoke();
                 }
             }
@@ -103,7 +117,7 @@ internal sealed partial class PartitionLog
 
         if (_segments is [.., var cut] && cut.BaseOffset == place.Segment && cut.Length > place.Position)
         {
-            _indexes.GetValueOrDefault(cut.BaseOffset)?.Cut(place.Position);
+            _indexes.GetValueOrDefault(cut)?.Cut(place.Position);
             (cut.Length, cut.IsTrimmed) = (place.Position, false);
         }
 
@@ -114,7 +128,7 @@ internal sealed partial class PartitionLog
         End = place;
         Synced = Synced.Offset > place.Offset ? place : Synced;
         Cuts++;
-        return gone;
+        return [.. gone, .. DropRepairsOutside(Start, place.Offset)];
     }
 
     private string[] DropAll(long offset)
@@ -125,8 +139,9 @@ internal sealed partial class PartitionLog
         Epochs.Cut(long.MinValue); // it stays the same one, which the replica's leader or follower has, too
         (Producers, Start) = (new ProducerTable(), offset);
         End = Synced = new LogPlace(offset, offset, 0);
+        Committed = offset;
         Cuts++;
-        return gone;
+        return [.. gone, .. DropRepairsOutside(0, 0)];
     }
 
     private string[] DropBehind(long segment)
@@ -144,7 +159,8 @@ internal sealed partial class PartitionLog
     private string[] DropBefore(long offset)
     {
         Start = Math.Min(offset, End.Offset);
-        var gone = new List<string>();
+        Committed = Math.Max(Committed, Start);
+        List<string> gone = [.. DropRepairsOutside(Start, End.Offset)];
         while (_segments.Count > 1 && _segments[1].BaseOffset <= Start)
         {
             gone.Add(LogSegment.FileName(Id, _segments[0].BaseOffset));
@@ -164,14 +180,14 @@ internal sealed partial class PartitionLog
 
     private void Forget(LogSegment segment)
     {
-        if (_files.Remove(segment.BaseOffset, out IDiskFile? file))
+        if (_files.Remove(segment, out IDiskFile? file))
         {
             Close(file);
         }
 
-        _indexes.Remove(segment.BaseOffset);
-        _segments.Remove(segment);
+        _indexes.Remove(segment);
+        (segment.PatchEnd is null ? _segments : _patches).Remove(segment);
     }
 
-    private void DeleteFiles(string[] segments) => Array.ForEach(segments, s => LogSegment.DeleteFiles(_disk, s));
+    private void DeleteFiles(string[] segments) => Array.ForEach(segments, s => LogSegment.DeleteFiles(Disk, s));
 }

@@ -1,17 +1,9 @@
-using Skep.Kafka;
 using Skep.Linux;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>Records of a log that can be read without its gate.</summary>
-/// <param name="File">The segment's file. If it is closed meanwhile, look again.</param>
-/// <param name="Position">Where the batch with the first record begins.</param>
-/// <param name="Length">The bytes up to the segment's end.</param>
-internal readonly record struct LogView(IDiskFile File, long Position, long Length);
-
 internal sealed partial class PartitionLog
 {
-    private const int ScanBytes = 64 * 1024;
     private const int Places = 8;
 
     // Where readers were last, and behind that what was appended last: they go on there.
@@ -20,81 +12,56 @@ internal sealed partial class PartitionLog
     private int _nextAppended;
 
     /// <summary>Finds the batch that holds an offset.</summary>
-    /// <returns>null at the log's end.</returns>
-    public LogView? Find(long offset)
+    /// <param name="offset">The offset, at or after <see cref="Start"/>.</param>
+    /// <param name="verifies">Whether to verify the batch, as after a read that failed. A corrupt one then counts as missing.</param>
+    /// <returns>null at the log's end, and where <see cref="MissingAt"/> has a range.</returns>
+    public LogView? Find(long offset, bool verifies = false)
     {
-        if (offset >= End.Offset || _segments.Count == 0)
+        if (offset >= End.Offset || MissingAt(offset) is not null)
         {
             return null;
         }
 
-        LogPlace place = PlaceOf(offset);
-        LogSegment segment = _segments[SegmentAt(offset)];
-        return new LogView(FileOf(segment), place.Position, segment.Length - place.Position);
+        if (FindInPatch(offset, verifies) is { } repaired)
+        {
+            return repaired;
+        }
+
+        if (verifies)
+        {
+            _places.AsSpan().Clear();
+        }
+        else if (SegmentAt(offset) is >= 0 and var at && RememberedPlace(_segments[at], offset) is { } known)
+        {
+            return View(_segments[at], known, EndOf(at));
+        }
+
+        Located found = Locate(offset, verifies);
+        if (!found.IsSound)
+        {
+            NoteMissing(offset, found);
+            return null;
+        }
+
+        int index = SegmentAt(offset);
+        return View(_segments[index], found.Place, EndOf(index));
     }
 
-    /// <summary>Notes where a reader will go on.</summary>
-    /// <param name="offset">The next offset that it wants.</param>
-    /// <param name="position">Where its batch begins.</param>
-    public void Remember(long offset, long position)
+    /// <summary>Notes where a reader will continue, after it has read some bytes of a view.</summary>
+    public void Remember(in LogView view, int length, long next)
     {
-        if (offset < End.Offset && _segments.Count > 0 && _segments[SegmentAt(offset)] is { } segment && position < segment.Length)
+        // At the end of a segment, the next batch is in another file.
+        if (length > 0 && length < view.Length && view.Place.Segment >= 0)
         {
-            _places[_nextPlace++ % Places] = new LogPlace(offset, segment.BaseOffset, position);
+            _places[_nextPlace++ % Places] = new LogPlace(next, view.Place.Segment, view.Place.Position + length);
         }
     }
 
-    /// <summary>Keeps the whole batches of what was read that begin before an offset.</summary>
-    /// <param name="read">Bytes that begin with a batch.</param>
-    /// <param name="limit">The offset.</param>
-    /// <param name="next">The offset behind them.</param>
-    /// <returns>Their length.</returns>
-    public static int Trim(ReadOnlySpan<byte> read, long limit, out long next)
-    {
-        int length = 0;
-        next = -1;
-        while (RecordBatch.TryRead(read[length..], out RecordBatch batch) && batch.LastOffset < limit)
-        {
-            length += batch.Bytes.Length;
-            next = batch.LastOffset + 1;
-        }
-
-        return length;
-    }
-
-    /// <summary>Finds the first batch that has a record of a time or later.</summary>
-    /// <param name="timestamp">The time, in milliseconds since 1970.</param>
-    /// <returns>The bytes of the batch; null if all records are older.</returns>
-    public byte[]? FindTime(long timestamp)
-    {
-        foreach (LogSegment segment in _segments)
-        {
-            if (segment.MaxTimestamp < timestamp)
-            {
-                continue;
-            }
-
-            foreach ((LogPlace place, int length, long maxTimestamp) in Headers(segment, IndexOf(segment).BeforeTime(timestamp).Position))
-            {
-                if (maxTimestamp >= timestamp)
-                {
-                    byte[] batch = new byte[length];
-                    FileOf(segment).Read(place.Position, batch);
-                    return batch;
-                }
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>The latest time of a record; null if there is none.</summary>
-    public long? MaxTimestamp => _segments.Max(static s => s.Length > 0 ? s.MaxTimestamp : (long?)null);
-
+    // The index of the segment that holds an offset; -1 if none does.
     private int SegmentAt(long offset)
     {
         int i = _segments.Count - 1;
-        while (i > 0 && _segments[i].BaseOffset > offset)
+        while (i >= 0 && _segments[i].BaseOffset > offset)
         {
             i--;
         }
@@ -102,9 +69,11 @@ internal sealed partial class PartitionLog
         return i;
     }
 
-    private LogPlace PlaceOf(long offset)
+    // The offset after the records of the segment with an index.
+    private long EndOf(int index) => index + 1 < _segments.Count ? _segments[index + 1].BaseOffset : End.Offset;
+
+    private LogPlace? RememberedPlace(LogSegment segment, long offset)
     {
-        LogSegment segment = _segments[SegmentAt(offset)];
         foreach (LogPlace known in _places)
         {
             if (known.Offset == offset && known.Segment == segment.BaseOffset && known.Position > 0 && known.Position < segment.Length)
@@ -113,117 +82,130 @@ internal sealed partial class PartitionLog
             }
         }
 
-        LogPlace found = new(segment.BaseOffset, segment.BaseOffset, 0);
-        foreach ((LogPlace place, _, _) in Headers(segment, IndexOf(segment).Before(offset - segment.BaseOffset).Position))
-        {
-            if (place.Offset > offset)
-            {
-                break;
-            }
+        return offset == segment.BaseOffset ? new LogPlace(offset, offset, 0) : null;
+    }
 
-            found = place;
+    private LogView View(LogSegment segment, LogPlace place, long endOffset)
+    {
+        (int epoch, long epochEnd) = Epochs.At(place.Offset, End.Offset);
+        return new LogView(FileOf(segment), place, segment.Length - place.Position, epoch, Math.Min(epochEnd, endOffset));
+    }
+
+    // Finds the sound batch with an offset in the segments, or the bytes and offsets between the sound batches around it.
+    private Located Locate(long offset, bool verifies)
+    {
+        int at = SegmentAt(offset);
+        if (at < 0)
+        {
+            return new Located(new LogPlace(Start, Start, 0), 0, EndOf(-1), IsSound: false);
         }
 
-        return found;
+        LogSegment segment = _segments[at];
+        SegmentIndex index = IndexOf(segment);
+        return Locate(Scan(segment, index, index.Before(offset - segment.BaseOffset), verifies), segment, offset);
+    }
+
+    private static Located Locate(BatchScanner scanner, LogSegment segment, long offset)
+    {
+        using (scanner)
+        {
+            while (true)
+            {
+                var before = new LogPlace(scanner.NextOffset, segment.BaseOffset, scanner.Position);
+                if (!scanner.Next(out StoredBatch batch))
+                {
+                    return new Located(before, segment.Length - before.Position, scanner.EndOffset!.Value, IsSound: false);
+                }
+
+                if (batch.BaseOffset > offset)
+                {
+                    return new Located(before, batch.Position - before.Position, batch.BaseOffset, IsSound: false);
+                }
+
+                if (batch.EndOffset > offset)
+                {
+                    return new Located(
+                        before with { Offset = batch.BaseOffset, Position = batch.Position }, batch.Length, batch.EndOffset, IsSound: true);
+                }
+            }
+        }
+    }
+
+    // A scanner from an index entry on, or from an earlier one if the file does not have there what the entry says.
+    private BatchScanner Scan(LogSegment segment, SegmentIndex index, (int Offset, long Position) entry, bool verifies)
+    {
+        long endOffset = segment.PatchEnd ?? EndOf(SegmentAt(segment.BaseOffset));
+        while (true)
+        {
+            long offset = segment.BaseOffset + (entry.Position == 0 ? 0 : entry.Offset);
+            var scanner = new BatchScanner(FileOf(segment), segment.Length, entry.Position, offset)
+            {
+                EndOffset = endOffset,
+                HasRightEpoch = (batch, _) => batch.Epoch == Epochs.Before(batch.BaseOffset + 1),
+                Verifies = verifies,
+            };
+            if (entry.Position == 0 || scanner.IsAtBatch())
+            {
+                return scanner;
+            }
+
+            scanner.Dispose();
+            entry = index.BeforePosition(entry.Position);
+        }
     }
 
     private SegmentIndex IndexOf(LogSegment segment)
     {
-        if (_indexes.TryGetValue(segment.BaseOffset, out SegmentIndex? known))
+        if (_indexes.TryGetValue(segment, out SegmentIndex? known))
         {
             return known;
         }
 
-        SegmentIndex index = LoadIndex(segment.BaseOffset);
-        index.Cut(segment.Length);
-        (int offset, long position) = index.Latest;
-        if (Headers(segment, position).FirstOrDefault().Place.Offset != segment.BaseOffset + offset)
+        SegmentIndex index = new();
+        if (segment is { Length: > 0, PatchEnd: null } && Disk.OpenIfExists(LogSegment.IndexName(segment.FileName(Id))) is { } file)
         {
-            index = new SegmentIndex();
-            position = 0;
+            using (file)
+            {
+                index = SegmentIndex.Load(file);
+            }
         }
 
-        long maxTimestamp = long.MinValue;
-        foreach ((LogPlace place, _, long timestamp) in Headers(segment, position))
+        index.Cut(segment.Length);
+        using (BatchScanner scanner = Scan(segment, index, index.Latest, verifies: false))
         {
-            index.Add((int)(place.Offset - segment.BaseOffset), place.Position, maxTimestamp);
-            maxTimestamp = Math.Max(maxTimestamp, timestamp);
+            index.Cut(scanner.Position + 1);
+            long maxTimestamp = index.LatestMaxTimestamp;
+            while (scanner.Next(out StoredBatch batch))
+            {
+                index.Add((int)(batch.BaseOffset - segment.BaseOffset), batch.Position, maxTimestamp);
+                maxTimestamp = Math.Max(maxTimestamp, batch.MaxTimestamp);
+            }
         }
 
         while (_indexes.Count >= MostOpenFiles)
         {
-            _indexes.Remove(_indexes.Keys.Min());
+            _indexes.Remove(_indexes.Keys.MinBy(static s => s.BaseOffset)!);
         }
 
-        return _indexes[segment.BaseOffset] = index;
+        return _indexes[segment] = index;
     }
 
-    private bool Exists(string name)
+    private void SaveIndex(LogSegment segment)
     {
-        try
-        {
-            _disk.Open(name).Dispose();
-            return true;
-        }
-        catch (FileNotFoundException)
-        {
-            return false;
-        }
-    }
-
-    private SegmentIndex LoadIndex(long baseOffset)
-    {
-        string name = LogSegment.IndexName(Id, baseOffset);
-        if (!Exists(name))
-        {
-            return new SegmentIndex();
-        }
-
-        using IDiskFile file = _disk.Open(name);
-        return SegmentIndex.Load(file);
-    }
-
-    private void SaveIndex(long baseOffset)
-    {
-        if (_indexes.TryGetValue(baseOffset, out SegmentIndex? index) && index.Latest.Position > 0)
+        if (segment.PatchEnd is null && !Space.IsFull && _indexes.GetValueOrDefault(segment) is { Latest.Position: > 0 } index)
         {
             try
             {
-                using IDiskFile file = _disk.Create(LogSegment.IndexName(Id, baseOffset), 0);
+                using IDiskFile file = Disk.Create(LogSegment.IndexName(segment.FileName(Id)), 0);
                 index.Save(file);
             }
             catch (DiskException e) when (e.IsFull)
             {
-                // It is made again when it is needed.
+                // It is built again when it is needed.
             }
         }
     }
 
-    // The place, length and latest time of each batch from a position on.
-    private IEnumerable<(LogPlace Place, int Length, long MaxTimestamp)> Headers(LogSegment segment, long position)
-    {
-        if (position >= segment.Length)
-        {
-            yield break;
-        }
-
-        IDiskFile file = FileOf(segment);
-        byte[] buffer = new byte[ScanBytes];
-        (long from, int count) = (0, 0);
-        while (position < segment.Length)
-        {
-            if (position < from || position + RecordBatch.HeaderBytes > from + count)
-            {
-                (from, count) = (position, file.Read(position, buffer));
-            }
-
-            if (!RecordBatch.TryReadHeader(buffer.AsSpan((int)(position - from), (int)(from + count - position)), out BatchHeader header))
-            {
-                yield break;
-            }
-
-            yield return (new LogPlace(header.BaseOffset, segment.BaseOffset, position), header.Length, header.MaxTimestamp);
-            position += header.Length;
-        }
-    }
+    // Bytes of a segment, with the offsets that they hold or should hold.
+    private readonly record struct Located(LogPlace Place, long Length, long EndOffset, bool IsSound);
 }

@@ -1,26 +1,45 @@
 using Skep.Kafka;
 using Skep.Linux;
-using Skep.Streams.Replication;
 
 namespace Skep.Streams.Storage;
 
 internal sealed partial class PartitionLog
 {
-    private const int ReadBytes = 1024 * 1024;
-    private const int MostBatchBytes = 128 * 1024 * 1024;
-
     // Data of the journal. It is written when all entries are read: later ones may say that the file has something newer there.
     private readonly List<(long Segment, long Position, byte[] Data)> _replayed = [];
 
     // Whether the last entry for this log was read from the segment's file, with all that is behind it.
     private bool _isReadOn;
 
+    // Data of the journal that follows records which were not found.
+    private readonly List<(long Segment, long Position, byte[] Data)> _stranded = [];
+
+    // Offsets that were missing before the start, and may have been repaired since.
+    private readonly List<(long From, long To)> _toVerify = [];
+
+    // How far the journal says that the log was synced, and the epoch of its last record there if that was in the segment's file only.
+    private (long Offset, int? Epoch) _expected;
+
+    /// <summary>The files that belong to the log.</summary>
+    public IEnumerable<string> FileNames =>
+        _segments.Concat(_patches).Select(s => s.FileName(Id)).SelectMany(static name => (string[])[name, LogSegment.IndexName(name)]);
+
     /// <summary>From here on changes are written to the journal.</summary>
     public void Begin(Journal journal) => _journal = journal;
 
     /// <summary>Writes what a start needs. Only what is on disk counts.</summary>
-    public void Write(KafkaWriter writer)
+    /// <param name="writer">Takes what Skep 0.2.0 reads, too.</param>
+    /// <param name="additions">Takes the rest.</param>
+    public void Write(KafkaWriter writer, KafkaWriter additions)
     {
+        additions.Int64(Committed);
+        additions.Int32(_missing.Count);
+        foreach (MissingRange range in _missing)
+        {
+            additions.Int64(range.From);
+            additions.Int64(range.To);
+        }
+
         writer.Uuid(Id.Topic);
         writer.Int32(Id.Index);
         writer.Int64(Start);
@@ -30,12 +49,14 @@ internal sealed partial class PartitionLog
         writer.Boolean(_isLazy);
         LogSegment[] segments = [.. _segments.Where(s => s.BaseOffset <= Synced.Segment && s.Length > 0)];
         writer.Int32(segments.Length);
+        additions.Int32(segments.Length);
         foreach (LogSegment segment in segments)
         {
             writer.Int64(segment.BaseOffset);
             writer.Int64(segment.BaseOffset == Synced.Segment ? Math.Min(segment.Length, Synced.Position) : segment.Length);
             writer.Int64(segment.FirstTimestamp);
             writer.Int64(segment.MaxTimestamp);
+            additions.Int64(segment.RetentionTimestamp);
         }
 
         writer.Int32(Epochs.Entries.Count);
@@ -49,62 +70,96 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
-    public static PartitionLog Read(IDisk disk, ref KafkaReader reader)
+    public static PartitionLog Read(LogContext context, ref KafkaReader reader)
     {
-        var id = new PartitionId(reader.Uuid(), reader.Int32());
-        long start = reader.Int64();
-        var end = new LogPlace(reader.Int64(), reader.Int64(), reader.Int64());
-        bool isLazy = reader.Boolean();
-        var segments = new List<LogSegment>();
+        var log = new PartitionLog(context, new PartitionId(reader.Uuid(), reader.Int32())) { Start = reader.Int64() };
+        log.End = log.Synced = new LogPlace(reader.Int64(), reader.Int64(), reader.Int64());
+        log._isLazy = reader.Boolean();
         for (int left = reader.Int32(); left > 0; left--)
         {
-            segments.Add(new LogSegment(reader.Int64())
+            var segment = new LogSegment(reader.Int64())
             {
                 Length = reader.Int64(),
                 FirstTimestamp = reader.Int64(),
                 MaxTimestamp = reader.Int64(),
-            });
+            };
+            segment.RetentionTimestamp = segment.MaxTimestamp >= 0 ? segment.MaxTimestamp : log.NowMs;
+            log._segments.Add(segment);
         }
 
-        var epochs = new EpochHistory();
         for (int left = reader.Int32(); left > 0; left--)
         {
-            epochs.Add(reader.Int32(), reader.Int64());
+            log.Epochs.Add(reader.Int32(), reader.Int64());
         }
 
-        var producers = ProducerTable.Read(ref reader);
-        epochs.Cut(end.Offset);
-        producers.Cut(end.Offset);
-        return new PartitionLog(disk, id, start, end, segments, epochs, producers, isLazy);
+        log.Producers = ProducerTable.Read(ref reader);
+        log.Epochs.Cut(log.End.Offset);
+        log.Producers.Cut(log.End.Offset);
+        if (log.Start > log.End.Offset)
+        {
+            // Records were deleted before they were synced.
+            log.DropAll(log.Start);
+        }
+
+        return log;
+    }
+
+    /// <summary>Reads the additions that <see cref="Write"/> wrote.</summary>
+    public void ReadAdditions(ref KafkaReader reader)
+    {
+        Committed = reader.Int64();
+        for (int left = reader.Int32(); left > 0; left--)
+        {
+            _toVerify.Add((reader.Int64(), reader.Int64()));
+        }
+
+        for (int i = 0, count = reader.Int32(); i < count; i++)
+        {
+            long timestamp = reader.Int64();
+            _segments.ElementAtOrDefault(i)?.RetentionTimestamp = timestamp;
+        }
     }
 
     /// <summary>Repeats an entry of the journal, at a start.</summary>
     public void Replay(in JournalEntry entry, ReadOnlySpan<byte> data)
     {
         LogPlace place = entry.Place;
+        if (entry.Kind == JournalKind.InFile && place.Offset > End.Offset && _isLazy && _segments is [.., var unsynced])
+        {
+            ReadOn(unsynced, skipsCorruption: false);
+        }
+
         switch (entry.Kind)
         {
-            // Where something before it is missing, nothing behind that was acknowledged.
-            case JournalKind.Data when place.Offset <= End.Offset && !IsDeleted(place):
+            case JournalKind.Data when place.Offset > End.Offset:
+                _stranded.Add((place.Segment, place.Position, data.ToArray()));
+                _expected = (place.Offset + 1, null);
+                break;
+            case JournalKind.Data when !IsDeleted(place):
                 GoBackTo(place);
                 _replayed.Add((place.Segment, place.Position, data.ToArray()));
                 Take(_segments[^1], data);
-                _isReadOn = false;
+                (_isReadOn, _expected) = (false, default);
+                _stranded.Clear();
                 break;
             case JournalKind.InFile when place.Offset <= End.Offset && !IsDeleted(place) && !(_isReadOn && place.Offset < End.Offset):
                 GoBackTo(place);
-                ReadOn();
+                ReadOn(_segments[^1], skipsCorruption: false);
                 break;
-            case JournalKind.Cut when place.Offset <= End.Offset:
-                CutTo(place);
-                _isReadOn = false;
+            case JournalKind.Synced:
+                _expected = (place.Offset, (int)place.Position);
+                break;
+            case JournalKind.Cut or JournalKind.Restart:
+                _ = entry.Kind == JournalKind.Restart ? DropAll(place.Offset) : place.Offset <= End.Offset ? CutTo(place) : null;
+                (_isReadOn, _expected, Committed) = (false, (place.Offset, null), Math.Min(Committed, place.Offset));
+                (long, long) end = entry.Kind == JournalKind.Restart ? default : (place.Segment, place.Position);
+                _stranded.RemoveAll(s => (s.Segment, s.Position).CompareTo(end) >= 0);
                 break;
             case JournalKind.Start:
                 DropBefore(Math.Max(Start, place.Offset));
                 break;
-            case JournalKind.Restart:
-                DropAll(place.Offset);
-                _isReadOn = false;
+            case JournalKind.Committed:
+                Committed = Math.Max(Committed, place.Offset);
                 break;
             default:
                 break;
@@ -112,22 +167,38 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>Ends the replay: all that was read is on disk from here on.</summary>
-    public void EndReplay()
+    /// <param name="files">The names of the partition's files.</param>
+    /// <param name="salvages">Whether the journal may have lost entries, so that the files may have more records than it says.</param>
+    /// <param name="skipsCorruption">Whether such records were synced, so that they count also after corrupt ones.</param>
+    /// <returns>Whether the log reached as far as the journal says.</returns>
+    public bool EndReplay(string[] files, bool salvages, bool skipsCorruption)
     {
         foreach ((long segment, long position, byte[] data) in _replayed)
         {
             if (_segments.Find(s => s.BaseOffset == segment) is { } kept)
             {
-                FileOf(kept).Write(position, data);
+                Space.WithReserve(() => FileOf(kept).Write(position, data));
             }
         }
 
         _replayed.Clear();
         _replayed.TrimExcess();
-        if (_isLazy && _segments.Count > 0)
+        if (_expected is (var offset, { } epoch) && Epochs.EndOf(epoch, End.Offset).End is var wrong
+            && wrong < Math.Min(offset, End.Offset))
         {
-            ReadOn();
-            _isLazy = false;
+            // The epoch of a batch is corrupt.
+            CutTo(Locate(wrong, verifies: false).Place);
+        }
+
+        List<LogSegment> found = [.. files.Select(LogSegment.Parse).OfType<LogSegment>()];
+        bool isComplete = End.Offset >= _expected.Offset;
+        if (!isComplete || salvages)
+        {
+            Salvage([.. found.Where(static s => s.PatchEnd is null).Select(static s => s.BaseOffset)], skipsCorruption || !isComplete);
+        }
+        else if (_isLazy && _segments is [.., var unsynced])
+        {
+            ReadOn(unsynced, skipsCorruption: false);
         }
 
         if (_files.Count > 0 && _segments is [.., var last])
@@ -135,18 +206,82 @@ internal sealed partial class PartitionLog
             TrimOnce(last, FileOf(last));
         }
 
-        foreach (IDiskFile file in _files.Values)
-        {
-            file.Sync();
-        }
-
-        Synced = End;
+        (Synced, SyncedStart, _isLazy, _expected) = (End, Start, false, default);
+        _storedCommitted = Committed = Math.Clamp(Committed, Start, End.Offset);
+        _stranded.Clear();
+        LoadPatches(found.Where(s => s.PatchEnd > Start && s.BaseOffset < End.Offset));
+        FindMissing([.. files]);
         Rest();
+        return isComplete;
     }
 
-    /// <summary>Whether a file belongs to the log.</summary>
-    public bool Has(string name) =>
-        _segments.Exists(s => name.StartsWith(LogSegment.FileName(Id, s.BaseOffset)[..^3], StringComparison.Ordinal));
+    // Takes the records that the files have after the log's end.
+    private void Salvage(SortedSet<long> onDisk, bool skipsCorruption)
+    {
+        foreach ((long segment, long position, byte[] data) in _stranded)
+        {
+            string name = LogSegment.FileName(Id, segment);
+            using IDiskFile file = Disk.OpenIfExists(name) ?? Disk.Create(name, 0);
+            Space.WithReserve(() => file.Write(position, data));
+            file.Sync();
+            onDisk.Add(segment);
+        }
+
+        if (_segments is [.., var last])
+        {
+            ReadOn(last, skipsCorruption);
+        }
+        else if (End.Offset == 0 && onDisk.Count > 0 && skipsCorruption)
+        {
+            DropAll(onDisk.Min);
+        }
+
+        foreach (long baseOffset in onDisk.Where(b => b == End.Offset || (b > End.Offset && skipsCorruption)))
+        {
+            if (_segments is not [.., var known] || known.BaseOffset < baseOffset)
+            {
+                var segment = new LogSegment(baseOffset);
+                _segments.Add(segment);
+                ReadOn(segment, skipsCorruption);
+                if (segment.Length == 0)
+                {
+                    Forget(segment);
+                }
+            }
+        }
+    }
+
+    private void LoadPatches(IEnumerable<LogSegment> patches)
+    {
+        foreach (LogSegment patch in patches)
+        {
+            patch.Length = FileOf(patch).LengthBytes;
+            _patches.Add(patch);
+            using BatchScanner scanner = Scan(patch, new SegmentIndex(), default, verifies: false);
+            while (scanner.Next(out StoredBatch batch))
+            {
+                patch.MaxTimestamp = Math.Max(patch.MaxTimestamp, batch.MaxTimestamp);
+            }
+        }
+    }
+
+    private void FindMissing(HashSet<string> files)
+    {
+        _toVerify.AddRange(Enumerable.Range(0, _segments.Count).Where(i => !files.Contains(_segments[i].FileName(Id)))
+            .Select(i => (_segments[i].BaseOffset, EndOf(i))));
+        foreach ((long from, long to) in _toVerify)
+        {
+            for (long offset = Math.Max(from, Start); offset < Math.Min(to, End.Offset);)
+            {
+                // After a patch, the range may continue. After a batch that is sound in its segment, the scrubber takes over.
+                LogView? view = null;
+                Space.WithReserve(() => view = Find(offset, verifies: true));
+                offset = view?.EndOffset ?? MissingAt(offset)!.To;
+            }
+        }
+
+        _toVerify.Clear();
+    }
 
     private bool IsDeleted(LogPlace place) => place.Offset < Start && !_segments.Exists(s => s.BaseOffset == place.Segment);
 
@@ -177,56 +312,24 @@ internal sealed partial class PartitionLog
         }
     }
 
-    // Takes what the last segment's file has behind its length, as far as it is whole.
-    private void ReadOn()
+    // Takes the sound batches that the last segment's file has after its length.
+    private void ReadOn(LogSegment segment, bool skipsCorruption)
     {
         _isReadOn = true;
-        LogSegment segment = _segments[^1];
-        if (!Exists(LogSegment.FileName(Id, segment.BaseOffset)))
-        {
-            return;
-        }
-
         IDiskFile file = FileOf(segment);
-        byte[] buffer = new byte[ReadBytes];
-        while (segment.Length < file.LengthBytes)
+        using var scanner = new BatchScanner(file, file.LengthBytes, segment.Length, Math.Max(End.Offset, segment.BaseOffset))
         {
-            int count = file.Read(segment.Length, buffer);
-            int whole = CountWhole(buffer.AsSpan(0, count), out int needed);
-            if (whole == 0 && (needed <= buffer.Length || needed > MostBatchBytes))
-            {
-                return;
-            }
-
-            Take(segment, buffer.AsSpan(0, whole));
-            buffer = whole == 0 ? new byte[needed] : buffer;
-        }
-    }
-
-    // The length of the batches that follow the log's end; and that of the next one, if it is longer than what was read.
-    private int CountWhole(ReadOnlySpan<byte> read, out int needed)
-    {
-        int length = 0;
-        long next = End.Offset;
-        int epoch = Epochs.Before(next);
-        while (RecordBatch.TryReadHeader(read[length..], out BatchHeader header) && header.BaseOffset == next)
+            // Epochs never fall. One that is above the next batch's is corrupt, unless that one is.
+            HasRightEpoch = (batch, next) => batch.Epoch >= LastEpoch && !(next < batch.Epoch && next >= LastEpoch && next >= 0)
+                && !(batch.BaseOffset < _expected.Offset && batch.Epoch > _expected.Epoch && skipsCorruption),
+            Verifies = true,
+            SkipsCorruption = skipsCorruption,
+            YieldsPlaceholders = true,
+        };
+        while (scanner.Next(out StoredBatch batch))
         {
-            needed = header.Length;
-            if (!RecordBatch.TryRead(read[length..], out RecordBatch batch))
-            {
-                return length;
-            }
-
-            if (batch.LeaderEpoch < epoch || !batch.IsIntact)
-            {
-                break;
-            }
-
-            (next, epoch) = (batch.LastOffset + 1, batch.LeaderEpoch);
-            length += header.Length;
+            segment.Length = batch.Position;
+            Take(segment, scanner.Read(batch).Bytes);
         }
-
-        needed = 0;
-        return length;
     }
 }

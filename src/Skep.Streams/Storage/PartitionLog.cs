@@ -12,28 +12,17 @@ internal sealed partial class PartitionLog
 {
     private const int MostOpenFiles = 4;
 
-    private readonly IDisk _disk;
-    private readonly List<LogSegment> _segments;
-    private readonly Dictionary<long, IDiskFile> _files = [];
-    private readonly Dictionary<long, SegmentIndex> _indexes = [];
+    private readonly LogContext _context;
+    private readonly List<LogSegment> _segments = [];
+    private readonly Dictionary<LogSegment, IDiskFile> _files = [];
+    private readonly Dictionary<LogSegment, SegmentIndex> _indexes = [];
     private Journal? _journal;
     private bool _isLazy;
+    private long _storedCommitted;
 
-    /// <param name="disk">The data folder.</param>
+    /// <param name="context">The data directory.</param>
     /// <param name="id">The partition.</param>
-    /// <param name="start">The offset of the first record.</param>
-    public PartitionLog(IDisk disk, PartitionId id, long start = 0)
-        : this(disk, id, start, new LogPlace(start, start, 0), [], new EpochHistory(), new ProducerTable(), isLazy: false)
-    {
-    }
-
-    private PartitionLog(
-        IDisk disk, PartitionId id, long start, LogPlace end, List<LogSegment> segments, EpochHistory epochs, ProducerTable producers,
-        bool isLazy)
-    {
-        (_disk, Id, Start, End, Synced, _segments, Epochs, Producers, _isLazy) =
-            (disk, id, start, end, end, segments, epochs, producers, isLazy);
-    }
+    public PartitionLog(LogContext context, PartitionId id) => (_context, Id) = (context, id);
 
     /// <summary>Taken by whoever uses the log.</summary>
     public Lock Gate { get; } = new();
@@ -49,9 +38,24 @@ internal sealed partial class PartitionLog
     /// <summary>Up to where the log is on disk.</summary>
     public LogPlace Synced { get; private set; }
 
-    public EpochHistory Epochs { get; private set; }
+    /// <summary>Whether all records, and all deletions, are on disk.</summary>
+    public bool IsSynced => Synced.Offset == End.Offset && SyncedStart == Start;
 
-    public ProducerTable Producers { get; private set; }
+    /// <summary>The value of <see cref="Start"/> that is on disk.</summary>
+    public long SyncedStart { get; private set; }
+
+    /// <summary>The high watermark, as far as this replica knows it. <see cref="StoreCommitted"/> keeps it across a restart.</summary>
+    public long Committed { get; private set; }
+
+    public EpochHistory Epochs { get; } = new();
+
+    /// <summary>The leader epoch of the last record.</summary>
+    public int LastEpoch => Epochs.Before(End.Offset);
+
+    /// <summary>The free space of the disk.</summary>
+    public DiskSpace Space => _context.Space;
+
+    public ProducerTable Producers { get; private set; } = new();
 
     public LogSettings Settings { get; set; } = LogSettings.Default;
 
@@ -69,7 +73,7 @@ internal sealed partial class PartitionLog
                 size += segment.Length;
             }
 
-            return size;
+            return size + _patches.Sum(static p => p.Length);
         }
     }
 
@@ -88,15 +92,42 @@ internal sealed partial class PartitionLog
     /// </summary>
     public bool IsBusy { get; private set; }
 
-    /// <summary>Writes batches behind the end. They have their offsets and follow the last record.</summary>
+    private WatchedDisk Disk => _context.Disk;
+
+    private long NowMs => _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Whether a batch continues the log. The first batch of a log may begin before its start.</summary>
+    public bool IsNext(in RecordBatch batch) => batch.LastOffset >= End.Offset && batch.LeaderEpoch >= LastEpoch
+        && (batch.BaseOffset == End.Offset || (batch.BaseOffset < End.Offset && End.Position == 0 && End.Offset == Start));
+
+    /// <summary>Raises the high watermark.</summary>
+    public void Commit(long offset) => Committed = Math.Max(Committed, Math.Min(offset, End.Offset));
+
+    /// <summary>Writes the high watermark to the journal, if it has changed.</summary>
+    public void StoreCommitted()
+    {
+        if (_storedCommitted != Committed)
+        {
+            _storedCommitted = Committed;
+            _journal!.Note(this, JournalKind.Committed, new LogPlace(Committed, 0, 0));
+        }
+    }
+
+    /// <summary>Writes batches after the end. They have their offsets, and each continues the one before.</summary>
     /// <exception cref="DiskException">The disk is full, and the batches that are not in the log were not written.</exception>
     public void Append(ReadOnlySpan<byte> batches)
     {
         while (RecordBatch.TryRead(batches, out RecordBatch first))
         {
+            if (!IsNext(first))
+            {
+                throw new InvalidOperationException($"{Id} ends at offset {End.Offset}, and was given a batch at {first.BaseOffset}");
+            }
+
             LogSegment segment = SegmentFor(first);
             int length = first.Bytes.Length;
-            while (RecordBatch.TryRead(batches[length..], out RecordBatch next) && Fits(segment, segment.Length + length, next))
+            for (long end = first.LastOffset + 1; RecordBatch.TryRead(batches[length..], out RecordBatch next) && next.BaseOffset == end
+                && Fits(segment, segment.Length + length, next); end = next.LastOffset + 1)
             {
                 length += next.Bytes.Length;
             }
@@ -104,9 +135,14 @@ internal sealed partial class PartitionLog
             IDiskFile file = FileOf(segment);
             TrimOnce(segment, file);
             LogPlace place = End with { Segment = segment.BaseOffset, Position = segment.Length };
+            SegmentIndex index = IndexOf(segment);
+
+            // A write that fails leaves some of its bytes.
+            segment.IsTrimmed = false;
             file.Write(place.Position, batches[..length]);
+            segment.IsTrimmed = true;
             _places[Places + (_nextAppended++ % Places)] = place;
-            Take(segment, batches[..length]);
+            Take(segment, batches[..length], index);
             if (Settings.IsLazy)
             {
                 NoteLazy(place);
@@ -146,7 +182,7 @@ internal sealed partial class PartitionLog
     /// <summary>Closes the files and forgets the indexes; the next use brings them back.</summary>
     public void Rest()
     {
-        foreach (long segment in _indexes.Keys)
+        foreach (LogSegment segment in _indexes.Keys)
         {
             SaveIndex(segment);
         }
@@ -165,26 +201,28 @@ internal sealed partial class PartitionLog
 
     private IDiskFile FileOf(LogSegment segment)
     {
-        if (_files.TryGetValue(segment.BaseOffset, out IDiskFile? open))
+        if (_files.TryGetValue(segment, out IDiskFile? open))
         {
             return open;
         }
 
         if (_files.Count == MostOpenFiles)
         {
-            long oldest = _files.Keys.Min();
+            LogSegment oldest = _files.Keys.MinBy(static s => s.BaseOffset)!;
             Close(_files[oldest]);
             _files.Remove(oldest);
         }
 
-        string name = LogSegment.FileName(Id, segment.BaseOffset);
-        if (segment.Length > 0 || (_journal is null && Exists(name)))
+        string name = segment.FileName(Id);
+        if ((segment.Length > 0 || _journal is null) && Disk.OpenIfExists(name) is { } existing)
         {
-            return _files[segment.BaseOffset] = _disk.Open(name);
+            return _files[segment] = existing;
         }
 
-        _journal?.NoteNewFile();
-        return _files[segment.BaseOffset] = _disk.Create(name, 0);
+        // A file that has gone missing starts empty: its records then count as corrupt, and are repaired in place.
+        IDiskFile created = Disk.Create(name, 0);
+        _journal?.NoteNewFile(name);
+        return _files[segment] = created;
     }
 
     // A file may be longer than what counts, after a crash or a full disk. What is behind must not look like records of this log.
@@ -192,11 +230,12 @@ internal sealed partial class PartitionLog
     {
         if (!segment.IsTrimmed)
         {
-            segment.IsTrimmed = true;
             if (file.LengthBytes > segment.Length)
             {
                 file.Truncate(segment.Length);
             }
+
+            segment.IsTrimmed = true;
         }
     }
 
@@ -223,8 +262,14 @@ internal sealed partial class PartitionLog
 
         if (_segments is [.., var full])
         {
-            SaveIndex(full.BaseOffset);
-            _indexes.Remove(full.BaseOffset);
+            SaveIndex(full);
+            _indexes.Remove(full);
+            if (_isLazy)
+            {
+                // The journal names only the segment in which unsynced writes began.
+                FileOf(full).Sync();
+                _isLazy = false;
+            }
         }
 
         var segment = new LogSegment(End.Offset);
@@ -236,25 +281,37 @@ internal sealed partial class PartitionLog
         length + batch.Bytes.Length <= Settings.SegmentBytes
         && batch.LastOffset - segment.BaseOffset <= int.MaxValue
         && (segment.FirstTimestamp == long.MinValue
-            || batch.MaxTimestamp - segment.FirstTimestamp < (long)Settings.SegmentTime.TotalMilliseconds);
+            || TimeOf(batch) - segment.FirstTimestamp < (long)Settings.SegmentTime.TotalMilliseconds);
 
-    // Notes batches that the segment's file has behind its length.
-    private void Take(LogSegment segment, ReadOnlySpan<byte> batches)
+    // A batch without a timestamp counts as of its arrival.
+    private long TimeOf(in RecordBatch batch) => batch.MaxTimestamp >= 0 ? batch.MaxTimestamp : NowMs;
+
+    // Notes batches that the segment's file has after its length.
+    private void Take(LogSegment segment, ReadOnlySpan<byte> batches, SegmentIndex? index = null)
     {
-        SegmentIndex? index = _journal is null ? null : IndexOf(segment);
         while (RecordBatch.TryRead(batches, out RecordBatch batch))
         {
-            index?.Add((int)(batch.BaseOffset - segment.BaseOffset), segment.Length, segment.MaxTimestamp);
+            if (Placeholder.Is(batch))
+            {
+                NotePlaceholder(batch.BaseOffset, batch.LastOffset + 1);
+            }
+            else
+            {
+                index?.Add((int)(batch.BaseOffset - segment.BaseOffset), segment.Length, segment.MaxTimestamp);
+            }
+
             if (_journal is null)
             {
                 // Entries of the journal may be older than what was read from the file before them.
                 Epochs.ForgetAbove(batch.LeaderEpoch);
             }
 
+            long time = TimeOf(batch);
             Epochs.Add(batch.LeaderEpoch, batch.BaseOffset);
-            Producers.Add(batch);
-            segment.FirstTimestamp = segment.Length == 0 ? batch.MaxTimestamp : segment.FirstTimestamp;
+            Producers.Add(batch, time);
+            segment.FirstTimestamp = segment.Length == 0 ? time : segment.FirstTimestamp;
             segment.MaxTimestamp = Math.Max(segment.MaxTimestamp, batch.MaxTimestamp);
+            segment.RetentionTimestamp = Math.Max(segment.RetentionTimestamp, time);
             segment.Length += batch.Bytes.Length;
             End = new LogPlace(batch.LastOffset + 1, segment.BaseOffset, segment.Length);
             batches = batches[batch.Bytes.Length..];

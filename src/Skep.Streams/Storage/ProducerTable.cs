@@ -62,10 +62,13 @@ internal sealed class ProducerTable
         return batch.BaseSequence == Last(producer.Batches[^1].Last, 2) ? SequenceResult.Next : SequenceResult.OutOfOrder;
     }
 
-    /// <summary>Notes a batch that is in the log.</summary>
-    public void Add(in RecordBatch batch)
+    /// <summary>Notes a batch that is in the log, unless a later one of its producer is known.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="timestamp">The time from which its producer counts as idle.</param>
+    public void Add(in RecordBatch batch, long timestamp)
     {
-        if (batch.ProducerId < 0 || batch.IsControl)
+        if (batch.ProducerId < 0 || batch.IsControl
+            || _producers?.GetValueOrDefault(batch.ProducerId)?.Batches[^1].Offset >= batch.BaseOffset)
         {
             return;
         }
@@ -81,8 +84,7 @@ internal sealed class ProducerTable
             producer.Batches.RemoveAt(0);
         }
 
-        producer.Batches.Add(
-            new Sent(batch.BaseSequence, Last(batch.BaseSequence, batch.Count), batch.BaseOffset, batch.MaxTimestamp));
+        producer.Batches.Add(new Sent(batch.BaseSequence, Last(batch.BaseSequence, batch.Count), batch.BaseOffset, timestamp));
     }
 
     /// <summary>Forgets batches at an offset or behind it.</summary>

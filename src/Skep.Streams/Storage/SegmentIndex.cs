@@ -27,6 +27,9 @@ internal sealed class SegmentIndex
         }
     }
 
+    /// <summary>The last entry before a byte.</summary>
+    public (int Offset, long Position) BeforePosition(long position) => Last(e => e.Position < position);
+
     /// <summary>The last entry at or before an offset.</summary>
     public (int Offset, long Position) Before(long offset) => Last(e => e.Offset <= offset);
 
@@ -35,6 +38,9 @@ internal sealed class SegmentIndex
 
     /// <summary>The last entry of all.</summary>
     public (int Offset, long Position) Latest => Last(static _ => true);
+
+    /// <summary>The latest time of a record before the last entry.</summary>
+    public long LatestMaxTimestamp => _entries.Count == 0 ? long.MinValue : _entries[^1].MaxTimestamp;
 
     /// <summary>Forgets what lies at a byte or behind it.</summary>
     public void Cut(long position) => _entries.RemoveAll(e => e.Position >= position);

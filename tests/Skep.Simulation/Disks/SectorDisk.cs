@@ -193,7 +193,7 @@ internal sealed class SectorDisk : IDisk
         public int Read(long offset, Span<byte> buffer)
         {
             int available = (int)Math.Clamp(inode.Current.Length - offset, 0, buffer.Length);
-            inode.Current.AsSpan((int)offset, available).CopyTo(buffer);
+            inode.Current.AsSpan((int)Math.Min(offset, inode.Current.Length), available).CopyTo(buffer);
             return available;
         }
 

@@ -64,7 +64,7 @@ public sealed class Producers_that_number_their_batches
     public void Are_not_known_by_batches_without_a_number()
     {
         RecordBatch.TryRead(Batches.Of("a"), out RecordBatch batch);
-        _table.Add(batch);
+        _table.Add(batch, batch.MaxTimestamp);
 
         Assert.Equal(SequenceResult.Next, _table.Check(batch, out _));
         Assert.Equal(0, _table.Count);
@@ -126,7 +126,7 @@ public sealed class Producers_that_number_their_batches
         SequenceResult result = _table.Check(batch, out _);
         if (result == SequenceResult.Next)
         {
-            _table.Add(batch);
+            _table.Add(batch, batch.MaxTimestamp);
             _end += values.Length;
         }
 

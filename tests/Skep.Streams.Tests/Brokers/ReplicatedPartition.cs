@@ -189,9 +189,7 @@ internal sealed class ReplicatedPartition
         }
     }
 
-    private static DataFolder Open(SectorDisk disk) => DataFolder.Open(
-        disk, static e => throw new InvalidOperationException("the disk failed", e), hasThread: false,
-        new JournalSizes(FileBytes: 20_000, LargeBytes: 500));
+    private static DataFolder Open(SectorDisk disk) => Storage.TestFolders.Open(disk);
 
     private void Learn()
     {

@@ -52,6 +52,7 @@ internal sealed class LogsOnADisk
             case < 93:
                 log.Rest();
                 _folder.Journal.EndFile();
+                _folder.CheckpointIfDue();
                 break;
             default:
                 LosePower();
@@ -62,9 +63,7 @@ internal sealed class LogsOnADisk
         Check();
     }
 
-    private DataFolder Open() => DataFolder.Open(
-        _disk, static e => throw new InvalidOperationException("the disk failed", e), hasThread: false,
-        new JournalSizes(FileBytes: 20_000, LargeBytes: 500));
+    private DataFolder Open() => TestFolders.Open(_disk);
 
     private void Append(int i, PartitionLog log)
     {
@@ -149,9 +148,9 @@ internal sealed class LogsOnADisk
 
     private static List<(long Offset, int Value)> Read(PartitionLog log, long offset)
     {
-        LogView view = log.Find(offset)!.Value;
+        LogView view = log.Find(offset, verifies: true)!.Value;
         byte[] bytes = new byte[view.Length];
-        view.File.Read(view.Position, bytes);
+        Assert.True(view.Read(bytes, long.MaxValue, verifies: true, out _) > 0);
         Assert.True(RecordBatch.TryRead(bytes, out RecordBatch batch));
         Assert.InRange(offset, batch.BaseOffset, batch.LastOffset);
         var read = new List<(long, int)>();

@@ -45,6 +45,7 @@ internal sealed partial class BrokerOnNode : IAsyncDisposable
             PeersHost = HostOf(peers),
             Rack = options.ServiceFlags.GetValue(StreamsFlags.Rack) ?? "",
             MoveBytesPerSecond = StreamsFlags.MoveBytesPerSecond(options.ServiceFlags),
+            ScrubBytesPerSecond = StreamsFlags.ScrubBytesPerSecond(options.ServiceFlags),
             Tls = StreamsFlags.OwnTls(options.ServiceFlags)
                 ?? (options.ServiceFlags.GetValue(StreamsFlags.Tls) ? _ => tls.ForClients() : null),
             MustLogIn = StreamsFlags.ClientsMustLogIn(options.ServiceFlags),

@@ -45,6 +45,10 @@ internal static class StreamsFlags
         "Most bytes a second that this node copies of partitions that move to it, such as 50MiB; in-sync copies and clients have no bound",
         "50MiB");
 
+    /// <summary>How fast the logs are verified in the background.</summary>
+    public static readonly Option<string> ScrubRate = Flag.Text(
+        "--streams-scrub-rate", "Bytes per second at which this node verifies its records in the background; 0 turns that off", "16MiB");
+
     /// <summary>When lost copies are replaced.</summary>
     public static readonly Option<string> ReplaceAfter = Flag.Text(
         "--streams-replace-after",
@@ -67,7 +71,7 @@ internal static class StreamsFlags
 
     /// <summary>All flags, in the order in which the help text has them.</summary>
     public static IReadOnlyList<Option> All =>
-        [Address, Tls, Certificate, Key, Authority, Login, Insecure, Advertise, Peers, Folder, Rack, MoveRate, ReplaceAfter];
+        [Address, Tls, Certificate, Key, Authority, Login, Insecure, Advertise, Peers, Folder, Rack, MoveRate, ScrubRate, ReplaceAfter];
 
     /// <summary>The address where clients are served; null if this node is no broker.</summary>
     /// <exception cref="NodeStartException">It is wrong.</exception>
@@ -119,6 +123,13 @@ internal static class StreamsFlags
             : throw new NodeStartException(
                 $"--streams-move-rate {flags.GetValue(MoveRate)}: expected the bytes of a second, for instance 50MiB");
 
+    /// <summary>The bytes per second at which the logs are verified.</summary>
+    /// <exception cref="NodeStartException">It is wrong.</exception>
+    public static long ScrubBytesPerSecond(ParseResult flags) =>
+        ByteSizes.TryParse(flags.GetValue(ScrubRate)!, out long bytes) && bytes >= 0
+        ? bytes
+        : throw new NodeStartException($"--streams-scrub-rate {flags.GetValue(ScrubRate)}: expected bytes per second, for instance 16MiB");
+
     /// <summary>The time after which lost copies are replaced.</summary>
     /// <exception cref="NodeStartException">It is wrong.</exception>
     public static TimeSpan TimeToReplace(ParseResult flags)
@@ -139,6 +150,7 @@ internal static class StreamsFlags
     {
         _ = TimeToReplace(flags);
         _ = MoveBytesPerSecond(flags);
+        _ = ScrubBytesPerSecond(flags);
         _ = Advertised(flags);
         Option? lone = All.Except([Address, Peers, ReplaceAfter]).FirstOrDefault(f => flags.GetResult(f) is { Implicit: false });
         IPEndPoint? listen = Listen(flags);

@@ -1,0 +1,244 @@
+using Skep.Streams.Metadata;
+using Skep.Streams.Storage;
+using Skep.V1;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
+
+namespace Skep.Streams.Brokers;
+
+/// <summary>What the broker does by the clock: timeouts, retention, free space, repairs, and its report to the managers.</summary>
+internal sealed partial class LocalBroker
+{
+    private const int MaxReportedSizes = 1000;
+    private static readonly TimeSpan TickPeriod = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan DiskPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetentionPeriod = TimeSpan.FromSeconds(30);
+
+    private readonly ITimer[] _timers;
+    private readonly RangeRepair _repair;
+    private readonly CancellationTokenSource _stopping = new();
+    private HashSet<FaultKey> _refusals = [];
+    private volatile bool _isReportDue;
+    private (int Version, TimeSpan Time) _reported;
+    private TimeSpan _lastRetention;
+    private bool _wasFull;
+    private bool _isRecovering;
+    private bool _hasStopped;
+
+    /// <summary>Records an exception after which a part of the broker carries on. Errors of the disk have their own faults.</summary>
+    public void NoteError(string part, Exception error)
+    {
+        if (error is not IOException || !(HasFailed || _folder.Space.IsFull))
+        {
+            Faults.Unexpected(part, error);
+        }
+    }
+
+    private ITimer[] StartTimers()
+    {
+        var scrubber = new Scrubber(() => _replicas.Values, _options.ScrubBytesPerSecond, () => (int)(Self?.Epoch ?? 0));
+        return
+        [
+            Every(TickPeriod, "the broker's timer", Tick),
+            Every(DiskPeriod, "retention", WatchDisk),
+            Every(Scrubber.Period, "the scrubber", () => scrubber.Step(Now)),
+        ];
+    }
+
+    private ITimer Every(TimeSpan period, string part, Action action)
+    {
+        int running = 0;
+        return Time.CreateTimer(
+            _ =>
+            {
+                if (Interlocked.Exchange(ref running, 1) == 0)
+                {
+                    Try(part, action, static a => a());
+                    Outgoing.Send();
+                    Volatile.Write(ref running, 0);
+                }
+            },
+            null, period, period);
+    }
+
+    private void Try<T>(string part, T argument, Action<T> action)
+    {
+        try
+        {
+            action(argument);
+        }
+        catch (Exception e)
+        {
+            NoteError(part, e);
+        }
+    }
+
+    private void NoteDamage()
+    {
+        if (_folder.Damage != DataDamage.None)
+        {
+            _isRecovering = true;
+            Faults.Raise(new FaultKey(Kind.CorruptJournal), $"in {Folder}, {_folder.Finding}");
+        }
+    }
+
+    private void Tick()
+    {
+        if (HasFailed)
+        {
+            StopReplicas();
+        }
+        else
+        {
+            bool isFull = _folder.Space.IsFull;
+            if (isFull != _wasFull)
+            {
+                NoteSpace(_wasFull = isFull);
+            }
+
+            _repair.Sweep();
+            foreach ((_, Replica replica) in _replicas)
+            {
+                Try("a replica's timer", (Broker: this, Replica: replica), static a => a.Broker.Tick(a.Replica));
+            }
+        }
+
+        if (_isReportDue || _reported.Version != Faults.Version || Now - _reported.Time >= ReportPeriod)
+        {
+            Report();
+        }
+    }
+
+    private void Tick(Replica replica)
+    {
+        if (replica.Tick(Now, mayResign: Metadata.Level >= StreamsLevel.Second) is { } change)
+        {
+            var asked = new InSyncChange
+            {
+                Topic = Wire.Bytes(replica.Id.Topic),
+                Index = replica.Id.Index,
+                Leader = change.Leader,
+                LeaderEpoch = change.LeaderEpoch,
+                Version = change.Version,
+            };
+            asked.InSync.AddRange(change.InSync.Select(static m => new BrokerEpoch { Broker = m.Broker, Epoch = m.BrokerEpoch }));
+            Managers.Send(new BrokerMessage { InSync = asked });
+        }
+
+        if (replica.HasMissing)
+        {
+            _repair.Tick(replica);
+        }
+    }
+
+    private void StopReplicas()
+    {
+        foreach (Replica replica in _replicas.Values.Where(static r => r.State is not null))
+        {
+            replica.Forget();
+        }
+
+        if (!_hasStopped)
+        {
+            _hasStopped = true;
+            Managers.Reconnect();
+        }
+    }
+
+    private void NoteSpace(bool isFull)
+    {
+        if (isFull)
+        {
+            Faults.Raise(
+                new FaultKey(Kind.DiskFull),
+                $"{Folder} has {Disk.FreeBytes >> 20} MiB free, and records must leave {Disk.MarginBytes >> 20} MiB");
+        }
+        else
+        {
+            Faults.Resolve(new FaultKey(Kind.DiskFull), "it has space again");
+        }
+
+        foreach (Replica replica in _replicas.Values)
+        {
+            replica.OnSpaceChanged();
+        }
+    }
+
+    private void WatchDisk()
+    {
+        if (HasFailed)
+        {
+            return;
+        }
+
+        _folder.Space.Refresh();
+        _folder.CheckpointIfDue();
+        NoteProgress();
+        if (_folder.Space.IsFull || Now - _lastRetention >= RetentionPeriod)
+        {
+            _lastRetention = Now;
+            long nowMs = Time.GetUtcNow().ToUnixTimeMilliseconds();
+            foreach (Replica replica in _replicas.Values)
+            {
+                Try("retention", replica, r => r.Tidy(nowMs));
+            }
+        }
+
+        _folder.Journal.EndFile();
+    }
+
+    // Faults that end by themselves.
+    private void NoteProgress()
+    {
+        if (_isRecovering && Self is { } self && Metadata.IsAlive(self.Id)
+            && _replicas.Values.All(r => r.State?.InSync.Contains(self.Id) == true))
+        {
+            _isRecovering = false;
+            Faults.Resolve(new FaultKey(Kind.CorruptJournal), "all of its replicas are in sync again");
+        }
+
+        var refusals = new HashSet<FaultKey>();
+        foreach ((_, Replica replica) in _replicas)
+        {
+            if (replica is { Refusal: { } refusal, LeaderToFollow: { } leader })
+            {
+                var fault = new FaultKey(Kind.UnreachableLeader, replica.Id, Peer: leader);
+                refusals.Add(fault);
+                Faults.Raise(fault, refusal);
+            }
+        }
+
+        foreach (FaultKey over in _refusals.Except(refusals))
+        {
+            Faults.Resolve(over, "replication continues");
+        }
+
+        _refusals = refusals;
+    }
+
+    // The managers send replicas where there is space, and show the sizes of topics. The largest partitions matter most for both.
+    private void Report()
+    {
+        if (!Managers.IsConnected)
+        {
+            _isReportDue = true;
+            return;
+        }
+
+        (_isReportDue, _reported) = (false, (Faults.Version, Now));
+        var report = new BrokerDisk { TotalBytes = Disk.TotalBytes, FreeBytes = Disk.FreeBytes, Faults = { Faults.List() } };
+        report.Partitions.AddRange(_replicas.Values
+            .Select(static r => new PartitionSize { Partition = Key(r.Id), SizeBytes = r.SizeBytes })
+            .Where(static s => s.SizeBytes > 0).OrderByDescending(static s => s.SizeBytes).Take(MaxReportedSizes));
+        foreach (Replica replica in _replicas.Values)
+        {
+            if (replica.EndWithoutLeader is { } end)
+            {
+                end.Partition = Key(replica.Id);
+                report.LogEnds.Add(end);
+            }
+        }
+
+        Managers.Send(new BrokerMessage { Disk = report });
+    }
+}

@@ -1,0 +1,184 @@
+using Skep.Kafka;
+using Skep.Linux;
+using Skep.Streams.Replication;
+using Skep.Streams.Storage;
+
+namespace Skep.Streams.Brokers;
+
+/// <summary>A follower's connection to its leader, as the follower sees it.</summary>
+internal interface ILeaderLink
+{
+    /// <summary>There is something to ask the leader.</summary>
+    void Ask(Replica replica);
+}
+
+/// <summary>A leader's answer, with what a follower's log needs beside the rules.</summary>
+/// <param name="Answer">The answer.</param>
+/// <param name="LogStart">The offset of the leader's first record.</param>
+/// <param name="HasMore">Whether the leader has more records than it sends.</param>
+internal readonly record struct LeaderAnswer(ReplicaAnswer Answer, long LogStart, bool HasMore)
+{
+    /// <summary>Whether the leader is of Skep 0.2.0, which verifies nothing, and skips records that its log lacks.</summary>
+    public bool IsUnchecked { get; init; }
+}
+
+internal sealed partial class Replica
+{
+    private static readonly TimeSpan OtherEpochPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(1);
+
+    private ILeaderLink? _toLeader;
+    private long _leaderWatermark;
+    private bool _isUsed;
+
+    // Whether the leader has confirmed in this epoch that this log is a prefix of its own.
+    private bool _isMatched;
+    private bool _wantsVerification;
+
+    /// <summary>The committed records that this replica lacks, as far as its leader has told it.</summary>
+    public long Lag => Math.Max(0, _leaderWatermark - End);
+
+    /// <summary>Why this follower keeps refusing its leader's records; null if it does not.</summary>
+    public string? Refusal { get; private set; }
+
+    /// <summary>Follows the leader by a connection.</summary>
+    public void Follow(ILeaderLink? link)
+    {
+        lock (_log.Gate)
+        {
+            _toLeader = link;
+            AskLeader();
+        }
+    }
+
+    /// <summary>The leader to follow; null if there is none.</summary>
+    public int? LeaderToFollow => _follower is null ? null : State?.Leader;
+
+    /// <summary>
+    /// Whether this replica copies what was there before a move brought it here. With the last records it gets new ones as they come, and
+    /// writes may wait for it.
+    /// </summary>
+    public bool IsCopying { get; private set; }
+
+    /// <summary>What to ask the leader; null if there is nothing.</summary>
+    public ReplicaRequest? NextRequest()
+    {
+        lock (_log.Gate)
+        {
+            return _log.IsBusy || _follower is null ? null : _follower.Next(End, IsUnfit ? -1 : _log.Synced.Offset) with
+            {
+                LogStart = _log.SyncedStart,
+                HighWatermark = _isMatched ? HighWatermark : -1,
+                WantsVerification = _wantsVerification,
+            };
+        }
+    }
+
+    /// <summary>Takes a leader's answer.</summary>
+    /// <returns>When to ask again, if this replica does not do that by itself.</returns>
+    public TimeSpan? Take(in LeaderAnswer leader, ReadOnlySpan<byte> records)
+    {
+        lock (_log.Gate)
+        {
+            ReplicaAnswer answer = leader.Answer;
+            if (_follower is not { } follower || _log.IsBusy || !follower.IsFor(answer, End))
+            {
+                return null;
+            }
+
+            (IsCopying, _needsTick) = (false, true);
+            if (answer.Result == ReplicaResult.OtherEpoch)
+            {
+                // One of both brokers does not know yet who leads.
+                return OtherEpochPause;
+            }
+
+            if (leader.LogStart > End)
+            {
+                // The leader has deleted what comes next here.
+                _log.Restart(leader.LogStart);
+                return null;
+            }
+
+            if (answer.Result == ReplicaResult.Diverges)
+            {
+                _log.Cut(follower.CutAt(answer, End));
+                return null;
+            }
+
+            (_isMatched, _leaderWatermark) = (true, answer.HighWatermark);
+            _log.Delete(leader.LogStart);
+            TimeSpan? pause = records.IsEmpty ? null : Store(leader, records);
+            _log.Commit(answer.HighWatermark);
+            IsCopying = pause is null && leader.HasMore && State is { IsMoving: true } state && !state.InSync.Contains(_self!.Id)
+                && !state.Before.Contains(_self.Id);
+            if (pause is null && (leader.HasMore || _log.IsSynced))
+            {
+                AskLeader();
+            }
+
+            return pause;
+        }
+    }
+
+    // Appends the batches that are intact and continue the log. Returns a pause if it is not all of them.
+    private TimeSpan? Store(in LeaderAnswer leader, ReadOnlySpan<byte> records)
+    {
+        _isUsed = true;
+        if (!_log.Space.TryTake(records.Length))
+        {
+            return RefusalPause;
+        }
+
+        try
+        {
+            int length = CountSound(records, out RecordBatch first);
+            if (length > 0 && first.BaseOffset > End && leader.IsUnchecked && first.BaseOffset <= leader.Answer.HighWatermark
+                && first.BaseOffset - End <= int.MaxValue)
+            {
+                Span<byte> placeholder = stackalloc byte[Placeholder.Bytes];
+                Placeholder.Write(placeholder, End, first.BaseOffset, End > Start ? _log.LastEpoch : first.LeaderEpoch);
+                _log.Append(placeholder);
+            }
+
+            bool isNext = length > 0 && _log.IsNext(first) && first.LeaderEpoch <= State!.LeaderEpoch;
+            if (isNext)
+            {
+                _log.Append(records[..length]);
+            }
+
+            bool isAgain = _wantsVerification && !isNext;
+            _wantsVerification = !isNext || length < records.Length;
+            Refusal = isAgain ? $"the batch that it sends for offset {End} is corrupt, or does not continue this log" : null;
+            return isAgain ? RefusalPause : _wantsVerification ? TimeSpan.Zero : null;
+        }
+        catch (DiskException e) when (e.IsFull)
+        {
+            return RefusalPause;
+        }
+    }
+
+    // The bytes of the intact batches that follow one another.
+    private int CountSound(ReadOnlySpan<byte> records, out RecordBatch first)
+    {
+        first = default;
+        (int length, long next, int epoch) = (0, -1, 0);
+        while (RecordBatch.TryReadHeader(records[length..], out _) && RecordBatch.TryRead(records[length..], out RecordBatch batch)
+            && (length == 0 || (batch.BaseOffset == next && batch.LeaderEpoch >= epoch && batch.LeaderEpoch <= State!.LeaderEpoch))
+            && batch.IsIntact)
+        {
+            first = length == 0 ? batch : first;
+            (length, next, epoch) = (length + batch.Bytes.Length, batch.LastOffset + 1, batch.LeaderEpoch);
+        }
+
+        return length;
+    }
+
+    private void AskLeader()
+    {
+        if (_follower is not null)
+        {
+            _toLeader?.Ask(this);
+        }
+    }
+}

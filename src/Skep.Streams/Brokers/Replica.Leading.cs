@@ -1,0 +1,155 @@
+using Skep.Streams.Replication;
+using Skep.Streams.Storage;
+
+namespace Skep.Streams.Brokers;
+
+/// <summary>A follower's connection to its leader, as the leader sees it.</summary>
+internal interface IFollowerLink
+{
+    /// <summary>There is an answer for the follower; it is made when the connection has room.</summary>
+    void Answer(Replica replica, ReplicaRequest request);
+}
+
+internal sealed partial class Replica
+{
+    // The followers that have asked and wait for more records.
+    private readonly Dictionary<int, (IFollowerLink Link, ReplicaRequest Request)> _followers = [];
+
+    // The start of each follower's log on its disk.
+    private readonly Dictionary<int, long> _followerStarts = [];
+
+    /// <summary>A follower asks.</summary>
+    public void Ask(ReplicaRequest request, IFollowerLink link)
+    {
+        lock (_log.Gate)
+        {
+            if (_leader is not { } leader)
+            {
+                link.Answer(this, request);
+                return;
+            }
+
+            // A follower that still has deleted records does not join the in-sync replicas.
+            bool hasDeleted = request.LogStart >= Start;
+            ReplicaAnswer answer = hasDeleted || leader.State.InSync.Contains(request.Broker)
+                ? leader.Fetch(request, _clock())
+                : leader.Answer(request);
+            if (answer.Result == ReplicaResult.Records)
+            {
+                _followerStarts[request.Broker] = request.LogStart;
+            }
+
+            Commit();
+            if (answer.Result == ReplicaResult.Records && request.End >= End && hasDeleted)
+            {
+                _followers[request.Broker] = (link, request);
+                return;
+            }
+
+            if (answer.Result != ReplicaResult.OtherEpoch)
+            {
+                _followers.Remove(request.Broker);
+            }
+
+            link.Answer(this, request);
+        }
+    }
+
+    /// <summary>A follower's connection has ended.</summary>
+    public void Lose(IFollowerLink link)
+    {
+        lock (_log.Gate)
+        {
+            foreach ((int broker, (IFollowerLink Link, ReplicaRequest Request) waiting) in _followers)
+            {
+                if (waiting.Link == link)
+                {
+                    _leader?.Fetch(waiting.Request, _clock());
+                    _followers.Remove(broker);
+                    _needsTick = true;
+                }
+            }
+        }
+    }
+
+    /// <summary>Makes the answer for a follower.</summary>
+    /// <param name="request">What it asked.</param>
+    /// <param name="buffer">Takes the records.</param>
+    /// <param name="length">Their bytes. If the next batch is longer than the buffer, minus its length.</param>
+    /// <returns>null if another broker leads.</returns>
+    public LeaderAnswer? MakeAnswer(ReplicaRequest request, Span<byte> buffer, out int length)
+    {
+        length = 0;
+        Reading reading;
+        LeaderAnswer answer;
+        lock (_log.Gate)
+        {
+            if (_leader is not { } leader)
+            {
+                return null;
+            }
+
+            ReplicaAnswer said = leader.Answer(request);
+            answer = new LeaderAnswer(
+                said.HighWatermark < HighWatermark ? said with { HighWatermark = HighWatermark } : said, Start, HasMore: false);
+            if (said.Result != ReplicaResult.Records || request.End < Start || request.End >= End)
+            {
+                return answer;
+            }
+
+            _isUsed = true;
+            reading = Begin(request.End, End);
+            if (_log.MissingAt(request.End) is { } missing)
+            {
+                // The follower continues after the range, and looks for its records as this replica does.
+                length = Placeholder.Bytes;
+                return answer with { HasMore = WritePlaceholder(buffer, request.End, missing.To) < End };
+            }
+        }
+
+        length = Read(reading, buffer, request.WantsVerification, out long next);
+        return answer with { HasMore = next < reading.Limit };
+    }
+
+    // The start that all in-sync replicas have on disk.
+    private long LowWatermark(PartitionState state) =>
+        state.InSync.Min(r => r == _self!.Id ? _log.SyncedStart : _followerStarts.GetValueOrDefault(r));
+
+    // A follower that waits has everything up to now, even if it asked long ago.
+    private void HearFollowers()
+    {
+        foreach ((_, ReplicaRequest request) in _followers.Values)
+        {
+            _leader!.Fetch(request, _clock());
+        }
+    }
+
+    private void SendToFollowers()
+    {
+        foreach ((IFollowerLink link, ReplicaRequest request) in _followers.Values)
+        {
+            link.Answer(this, request);
+        }
+
+        _followers.Clear();
+    }
+
+    // Under load, followers learn the high watermark with the next records. When those stop, they are told, since one of them may lead
+    // next.
+    private void TellFollowers() => AnswerWhere(HighWatermark, static (request, watermark) => request.HighWatermark < watermark);
+
+    // A follower that has left the in-sync replicas gets an answer without records: if it lives, it asks again.
+    private void AskForLife(PartitionState state) => AnswerWhere(state, static (request, now) => !now.InSync.Contains(request.Broker));
+
+    private void AnswerWhere<T>(T argument, Func<ReplicaRequest, T, bool> isDue)
+    {
+        foreach ((int broker, (IFollowerLink link, ReplicaRequest request)) in _followers)
+        {
+            if (isDue(request, argument))
+            {
+                _followers.Remove(broker);
+                link.Answer(this, request);
+            }
+        }
+    }
+}

@@ -1,0 +1,17 @@
+namespace Skep.Streams.Storage;
+
+/// <summary>
+/// Whether a start has lost records at the end of logs. If it may have, the broker must not lead on the strength of its own data.
+/// </summary>
+internal enum DataDamage : sbyte
+{
+    None,
+
+    /// <summary>
+    /// The journal's last block is unreadable: either a power loss tore it before its sync, or it was corrupted afterwards.
+    /// </summary>
+    Possible,
+
+    /// <summary>Something that was synced is corrupt or missing.</summary>
+    Certain,
+}

@@ -1,0 +1,149 @@
+using Skep.Kafka;
+
+namespace Skep.Streams.Storage;
+
+/// <summary>
+/// Brings the logs of a data directory back at a start: from the partition list, and the journal since that was written. If either is
+/// corrupt, it salvages what the segment files hold.
+/// </summary>
+internal sealed class DataRecovery
+{
+    public const string PartitionsFile = "partitions";
+
+    private readonly LogContext _context;
+    private readonly HashSet<PartitionId> _gone = [];
+
+    /// <param name="context">The directory.</param>
+    /// <param name="hasServed">Whether a broker has served with it, so that there must be a partition list.</param>
+    /// <exception cref="InvalidDataException">The directory was written in a later format.</exception>
+    public DataRecovery(LogContext context, bool hasServed)
+    {
+        _context = context;
+        ILookup<PartitionId?, string> files = context.Disk.List().ToLookup(LogSegment.PartitionOf);
+        if (context.Disk.ReadMetadata(PartitionsFile, out bool isCorrupt) is { } list)
+        {
+            (long first, bool hasJournal) = ReadList(list);
+            NextJournal = JournalReader.Read(context.Disk, first, hasJournal, Replay, Note);
+        }
+        else
+        {
+            // Without the list, the journal's entries have nothing to apply to.
+            NextJournal = JournalReader.Read(context.Disk, 0, mustExist: false, static (_, _) => { }, static (_, _) => { });
+            if (isCorrupt || hasServed || files.Any(static f => f.Key is not null))
+            {
+                Note(DataDamage.Certain, $"the file {PartitionsFile} was {(isCorrupt ? "corrupt" : "missing")}");
+            }
+        }
+
+        bool salvagesAll = Damage != DataDamage.None, skipsCorruption = Damage == DataDamage.Certain;
+        foreach (PartitionId id in files.Select(static f => f.Key).OfType<PartitionId>().Where(id => salvagesAll && !_gone.Contains(id)))
+        {
+            LogOf(id);
+        }
+
+        foreach (PartitionLog log in Logs.Values)
+        {
+            if (!log.EndReplay([.. files[log.Id]], salvagesAll, skipsCorruption))
+            {
+                Note(DataDamage.Certain, $"the last segments of {log.Id} were corrupt or missing");
+            }
+        }
+    }
+
+    public Dictionary<PartitionId, PartitionLog> Logs { get; } = [];
+
+    /// <summary>The number for the next journal file.</summary>
+    public long NextJournal { get; }
+
+    public DataDamage Damage { get; private set; }
+
+    /// <summary>What was found, if there is damage.</summary>
+    public string Finding { get; private set; } = "";
+
+    /// <summary>The content of the partition list.</summary>
+    /// <param name="logs">The logs.</param>
+    /// <param name="journal">The first journal file that a start must read.</param>
+    /// <param name="hasJournal">Whether that file exists already.</param>
+    public static KafkaWriter WriteList(PartitionLog[] logs, long journal, bool hasJournal)
+    {
+        KafkaWriter writer = new(), additions = new();
+        writer.Int64(journal);
+        writer.Int32(logs.Length);
+        foreach (PartitionLog log in logs)
+        {
+            lock (log.Gate)
+            {
+                log.Write(writer, additions);
+            }
+        }
+
+        // Skep 0.2.0 reads up to here.
+        writer.Boolean(hasJournal);
+        additions.Written.Span.CopyTo(writer.Room(additions.Length));
+        return writer;
+    }
+
+    /// <summary>Deletes segments that were truncated or deleted when the broker died. Files of unknown partitions are kept.</summary>
+    public void DeleteStrayFiles()
+    {
+        foreach (IGrouping<PartitionId?, string> files in _context.Disk.List().GroupBy(LogSegment.PartitionOf))
+        {
+            if (files.Key is { } id && (Logs.TryGetValue(id, out PartitionLog? log) || _gone.Contains(id)))
+            {
+                foreach (string name in files.Except(log?.FileNames ?? []))
+                {
+                    _context.Disk.Delete(name);
+                }
+            }
+        }
+    }
+
+    private (long Journal, bool HasJournal) ReadList(ReadOnlyMemory<byte> content)
+    {
+        var reader = new KafkaReader(content);
+        long journal = reader.Int64();
+        var logs = new PartitionLog[reader.Int32()];
+        for (int i = 0; i < logs.Length; i++)
+        {
+            logs[i] = PartitionLog.Read(_context, ref reader);
+            Logs[logs[i].Id] = logs[i];
+        }
+
+        if (reader.Left == 0)
+        {
+            return (journal, false);
+        }
+
+        bool hasJournal = reader.Boolean();
+        foreach (PartitionLog log in logs)
+        {
+            log.ReadAdditions(ref reader);
+        }
+
+        return (journal, hasJournal);
+    }
+
+    private void Replay(JournalEntry entry, ReadOnlyMemory<byte> data)
+    {
+        if (entry.Kind == JournalKind.Gone)
+        {
+            Logs.Remove(entry.Partition, out PartitionLog? log);
+            log?.Rest();
+            _gone.Add(entry.Partition);
+        }
+        else
+        {
+            LogOf(entry.Partition).Replay(entry, data.Span);
+        }
+    }
+
+    private PartitionLog LogOf(PartitionId id) => Logs.GetValueOrDefault(id) ?? (Logs[id] = new PartitionLog(_context, id));
+
+    private void Note(DataDamage damage, string finding)
+    {
+        if (damage > Damage)
+        {
+            (Damage, Finding) = (damage, finding);
+        }
+    }
+}

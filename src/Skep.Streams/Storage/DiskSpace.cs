@@ -1,0 +1,101 @@
+using Skep.Linux;
+
+namespace Skep.Streams.Storage;
+
+/// <summary>
+/// Refuses records before the disk is full, so that retention, deletion, a restart and the node's manager still have space. Other programs
+/// may fill the disk all the same: for that case there is a reserve file, which is deleted when the broker's own files need its space.
+/// </summary>
+internal sealed class DiskSpace
+{
+    private const string ReserveName = "reserve";
+    private const long MaxReserveBytes = 8 * 1024 * 1024;
+    private const long MaxAllowanceBytes = 64 * 1024 * 1024;
+
+    private readonly IDisk _disk;
+    private readonly Func<DiskRoom> _measure;
+    private readonly Lock _gate = new();
+    private readonly Lock _reserving = new();
+    private bool _hasReserve;
+
+    // The bytes that may be written before the disk is measured again.
+    private long _allowance;
+    private volatile bool _isFull;
+
+    public DiskSpace(IDisk disk, Func<DiskRoom> measure)
+    {
+        (_disk, _measure, _hasReserve) = (disk, measure, disk.List().Contains(ReserveName));
+        Measure(0);
+    }
+
+    /// <summary>The latest measurement.</summary>
+    public DiskRoom Room { get; private set; }
+
+    /// <summary>Whether records are refused.</summary>
+    public bool IsFull => _isFull;
+
+    /// <summary>Whether so many bytes of records may be written.</summary>
+    public bool TryTake(long bytes) => !_isFull && (Interlocked.Add(ref _allowance, -bytes) >= 0 || Measure(bytes));
+
+    /// <summary>A write has found no space.</summary>
+    public void NoteFull() => _isFull = true;
+
+    /// <summary>Measures the disk, and restores the reserve if there is space.</summary>
+    public void Refresh()
+    {
+        Measure(0);
+        lock (_reserving)
+        {
+            if (_hasReserve || _isFull)
+            {
+                return;
+            }
+
+            try
+            {
+                _disk.Create(ReserveName, Math.Min(MaxReserveBytes, Room.TotalBytes / 32)).Dispose();
+                _hasReserve = true;
+            }
+            catch (DiskException e) when (e.IsFull)
+            {
+                NoteFull();
+            }
+        }
+    }
+
+    /// <summary>Runs a write that must work on a full disk. It may run twice.</summary>
+    /// <exception cref="DiskException">Even the reserve is not enough.</exception>
+    public void WithReserve(Action write)
+    {
+        try
+        {
+            write();
+        }
+        catch (DiskException e) when (e.IsFull)
+        {
+            lock (_reserving)
+            {
+                _hasReserve = false;
+                _disk.DeleteIfExists(ReserveName);
+            }
+
+            // Some file systems reuse the space only after a commit.
+            _disk.SyncFolder();
+            write();
+        }
+    }
+
+    private bool Measure(long wantedBytes)
+    {
+        lock (_gate)
+        {
+            Room = _measure();
+            long spare = Room.FreeBytes - Room.MarginBytes - wantedBytes;
+
+            // A full disk needs some more space than the margin, so that its replicas do not leave and join with each batch.
+            _isFull = spare < (_isFull ? Room.MarginBytes / 8 : 0);
+            Volatile.Write(ref _allowance, Math.Min(spare / 2, MaxAllowanceBytes));
+            return !_isFull;
+        }
+    }
+}

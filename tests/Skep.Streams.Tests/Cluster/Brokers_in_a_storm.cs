@@ -1,0 +1,46 @@
+namespace Skep.Streams.Tests.Cluster;
+
+/// <summary>The real broker under random faults, against a model of the log. SKEP_STREAMS_SEED replays a run.</summary>
+public sealed class Brokers_in_a_storm
+{
+    [Fact]
+    public void Serve_exactly_what_they_acknowledged_and_take_writes_soon_after_the_faults_end()
+    {
+        int acknowledged = 0, runs = 0;
+        SimulatedCluster.ForSeeds(60, brokers: 4, cluster =>
+        {
+            Run(cluster);
+            (acknowledged, runs) = (acknowledged + cluster.Partitions.Sum(static p => p.Acknowledged), runs + 1);
+        });
+
+        Assert.InRange(acknowledged, 50 * runs, int.MaxValue);
+    }
+
+    [Fact]
+    public void Do_the_same_with_the_same_seed()
+    {
+        var logs = new List<string>();
+        for (int run = 0; run < 2; run++)
+        {
+            SimulatedCluster.Run(seed: 7, brokers: 4, cluster =>
+            {
+                Run(cluster);
+                logs.Add($"{cluster.Scheduler.Events}\n{string.Join('\n', cluster.Log.Lines)}");
+            });
+        }
+
+        Assert.Equal(logs[0], logs[1]);
+    }
+
+    private static void Run(SimulatedCluster cluster)
+    {
+        cluster.Create([1, 2, 3]);
+        cluster.Create([2, 3, 4], ("retention.bytes", "4000"), ("segment.ms", "3000")).Expires = true;
+
+        new Storm(cluster).Run(seconds: 70);
+
+        cluster.Heal();
+        cluster.Partitions.ForEach(static p => p.Write(batches: 1, withinSeconds: 20));
+        cluster.Partitions.ForEach(static p => p.CheckAllReplicas());
+    }
+}

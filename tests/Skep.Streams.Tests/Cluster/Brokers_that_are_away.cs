@@ -1,0 +1,119 @@
+using Skep.Streams.Metadata;
+using Skep.Streams.Replication;
+using Skep.V1;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
+
+namespace Skep.Streams.Tests.Cluster;
+
+/// <summary>Brokers and managers that die, freeze or are cut off.</summary>
+public sealed class Brokers_that_are_away
+{
+    private const int Seeds = 10;
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_frozen_node_with_a_manager_takes_no_other_broker_with_it(int manager) => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        partition.Write(3);
+        long[] Epochs() => [.. ((int[])[2, 3]).Select(b => cluster.Managers.Metadata.Brokers[b].Record.Epoch)];
+        long[] before = Epochs();
+
+        cluster.Managers.Processes.ElementAt(manager).Freeze();
+        cluster[1].Process.Freeze();
+
+        partition.Write(1, withinSeconds: 6);
+        cluster.Scheduler.Run(10);
+        Assert.Equal(before, Epochs());
+        Assert.Equal([2, 3], partition.State.InSync);
+        cluster.Heal();
+        partition.CheckAllReplicas();
+    });
+
+    [Fact]
+    public void Managers_that_were_paused_give_no_broker_up() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        PartitionState before = partition.State;
+
+        Array.ForEach([.. cluster.Managers.Processes], static p => p.Freeze());
+        cluster.Scheduler.Run(30);
+        partition.Write(3, withinSeconds: 1);
+        cluster.Heal();
+        cluster.Scheduler.Run(15);
+
+        Assert.Equal(before.Version, partition.State.Version);
+    });
+
+    [Fact]
+    public void A_leader_that_its_followers_cannot_reach_resigns_and_says_so() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        partition.Write(3);
+
+        cluster.Network.Block(cluster[2].Machine, cluster[1].Machine);
+        cluster.Network.Block(cluster[3].Machine, cluster[1].Machine);
+
+        partition.Write(1, withinSeconds: 10);
+        cluster.Until("it is reported", () => cluster.Reports(1, Kind.UnreachableLeader), seconds: 15);
+        cluster.Heal();
+        partition.CheckAllReplicas();
+    });
+
+    [Fact]
+    public void Of_those_that_die_one_by_one_an_eligible_one_leads_when_the_last_is_lost() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = DieOneByOne(cluster);
+
+        cluster[1].Start();
+        cluster.Scheduler.Run(5);
+        Assert.Equal(PartitionState.NoLeader, partition.State.Leader);
+        cluster[2].Start();
+
+        partition.Write(1);
+        Assert.Equal(partition.End, partition.ConsumeAll());
+    });
+
+    [Fact]
+    public void A_lone_leader_serves_all_that_was_committed_also_after_a_restart() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = DieOneByOne(cluster);
+
+        cluster[3].Start();
+
+        cluster.Until("it leads", () => cluster[3].Broker!.Find(partition.Id) is { Leads: true });
+        Assert.Equal(partition.End, partition.ConsumeAll());
+    });
+
+    [Fact]
+    public void An_unclean_election_takes_the_longest_log() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = DieOneByOne(cluster, ("min.insync.replicas", "1"));
+        cluster[1].Start();
+        cluster[2].Start();
+        cluster.Scheduler.Run(2);
+        Assert.Equal(PartitionState.NoLeader, partition.State.Leader);
+        StreamsMetadata now = cluster.Managers.Metadata;
+
+        StreamsCommand election = cluster.Managers.Leader.Service.Reports.ElectLongest(now, now.Find(partition.Id.Topic)!, 0)!;
+        cluster.Managers.Propose(election);
+
+        partition.Write(1);
+        Assert.Equal(partition.End, partition.ConsumeAll());
+    });
+
+    private static ModelPartition DieOneByOne(SimulatedCluster cluster, params (string, string)[] settings)
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3], settings);
+        foreach (SimulatedBroker broker in cluster.Brokers)
+        {
+            partition.Write(broker.Id < 3 ? 10 : 0);
+            cluster.Scheduler.Run(0.7);
+            broker.LosePower();
+            cluster.Until($"{broker.Machine} is given up", () => !cluster.Managers.Metadata.IsAlive(broker.Id));
+        }
+
+        return partition;
+    }
+}

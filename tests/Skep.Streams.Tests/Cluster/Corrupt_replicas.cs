@@ -1,0 +1,178 @@
+using Skep.Kafka;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
+
+namespace Skep.Streams.Tests.Cluster;
+
+/// <summary>Flipped bits and missing files.</summary>
+public sealed class Corrupt_replicas
+{
+    private const int Seeds = 10;
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Are_found_by_the_scrubber_and_get_their_bytes_back(int corrupt) => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = Filled(cluster);
+        SimulatedBroker broker = cluster[corrupt];
+        string name = broker.Segments()[1];
+        byte[] sound = [.. broker.Disk.Files.Content(name)];
+
+        broker.Flip(name, cluster.Random.Next(sound.Length));
+
+        cluster.Until("the repair is reported", () => cluster.Reports(corrupt, Kind.CorruptRecords, isResolved: true), seconds: 60);
+        Assert.Equal(sound, broker.Disk.Files.Content(name));
+        partition.CheckAllReplicas();
+    });
+
+    [Fact]
+    public void Leave_the_in_sync_replicas_and_stop_leading_until_they_are_repaired() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = Filled(cluster);
+        cluster.Network.Block(cluster[1].Machine, cluster[2].Machine);
+        cluster.Network.Block(cluster[1].Machine, cluster[3].Machine);
+
+        cluster[1].Flip(cluster[1].Segments()[0], 70);
+
+        Assert.Equal(0, partition.ConsumeAll());
+        cluster.Until("it leaves", () => !partition.State.InSync.Contains(1) && cluster.Reports(1, Kind.CorruptRecords), seconds: 1);
+        cluster.Scheduler.Run(0.2);
+        Assert.Equal(partition.End, partition.ConsumeAll());
+        cluster.Heal();
+        partition.CheckAllReplicas();
+    });
+
+    [Fact]
+    public void Repair_each_other_where_each_lacks_other_records() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = Filled(cluster);
+        foreach (SimulatedBroker broker in cluster.Brokers)
+        {
+            broker.Stop();
+            Array.ForEach([.. broker.Segments().Where((_, i) => i % 3 != broker.Id - 1)], broker.Disk.Files.Delete);
+        }
+
+        cluster.Heal();
+
+        partition.Write(1);
+        partition.CheckAllReplicas();
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Report_records_that_all_have_lost_and_stall_neither_consumers_nor_a_new_replica(bool isLast) =>
+        SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+        {
+            ModelPartition partition = Filled(cluster);
+            string[] segments = cluster[1].Segments();
+            string name = segments[isLast ? ^1 : 1];
+            partition.Lose(FirstBatch(cluster[1], name).From, FirstBatch(cluster[1], name).To);
+            cluster[3].Kill();
+            cluster[3].Disk.Files = new();
+            cluster[1].Flip(name, 65);
+            cluster[2].Flip(name, 66);
+            byte[] kept = [.. cluster[1].Disk.Files.Content(name)];
+
+            cluster.Heal();
+
+            partition.CheckAllReplicas();
+            cluster.Until("it is reported", () => cluster.Brokers.All(b => cluster.Reports(b.Id, Kind.LostRecords)));
+            Assert.Equal(kept, cluster[1].Disk.Files.Content(name));
+            partition.Write(3);
+            Array.ForEach(cluster.Brokers, static b => b.LosePower());
+            cluster.Heal();
+            partition.Write(1, withinSeconds: 20);
+            partition.CheckAllReplicas();
+        });
+
+    [Fact]
+    public void Make_consumers_wait_while_a_replica_that_is_away_may_have_the_records() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = Filled(cluster);
+        string name = cluster[1].Segments()[1];
+        long first = FirstBatch(cluster[1], name).From;
+        cluster[3].Kill();
+        cluster[1].Flip(name, 65);
+        cluster[2].Flip(name, 66);
+
+        cluster.Until("it is reported", () => cluster.Reports(partition.State.Leader, Kind.UnavailableRecords), seconds: 60);
+
+        Assert.Equal(first, partition.ConsumeAll());
+        partition.Write(3);
+        cluster.Heal();
+        partition.CheckAllReplicas();
+    });
+
+    [Theory]
+    [InlineData("journal", false)]
+    [InlineData("journal", true)]
+    [InlineData("partitions", false)]
+    [InlineData("partitions", true)]
+    [InlineData("folder", false)]
+    public void Never_make_sound_ones_truncate_by_starting_first(string file, bool isMissing) => SimulatedCluster.ForSeeds(30, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        partition.Write(cluster.Random.Next(1, 30));
+        Array.ForEach(cluster.Brokers, static b => b.LosePower());
+        foreach (string name in cluster[1].Disk.Files.List().Where(n => n.StartsWith(file, StringComparison.Ordinal)))
+        {
+            if (isMissing)
+            {
+                cluster[1].Disk.Files.Delete(name);
+            }
+            else if (cluster[1].Disk.Files.Content(name).AsSpan().LastIndexOfAnyExcept((byte)0) is > 0 and var last)
+            {
+                cluster[1].Flip(name, last - cluster.Random.Next(Math.Min(last, 800)));
+            }
+        }
+
+        cluster[1].Start();
+        cluster.Scheduler.Run(1);
+        cluster.Heal();
+
+        partition.Write(1, withinSeconds: 20);
+        partition.CheckAllReplicas();
+    });
+
+    [Theory]
+    [InlineData("journal")]
+    [InlineData("partitions")]
+    public void Salvage_their_segments_where_there_is_no_other_replica(string file) => SimulatedCluster.ForSeeds(Seeds, 1, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1]);
+        partition.Write(40);
+        cluster[1].Kill();
+        foreach (string name in cluster[1].Disk.Files.List().Where(n => n.StartsWith(file, StringComparison.Ordinal)))
+        {
+            cluster[1].Flip(name, 30);
+        }
+
+        cluster.Heal();
+
+        partition.Write(1);
+        partition.CheckAllReplicas();
+        cluster.Until("it is reported", () => cluster.Reports(1, Kind.CorruptJournal, isResolved: true));
+    });
+
+    private static ModelPartition Filled(SimulatedCluster cluster)
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3], ("segment.bytes", "1000"));
+        partition.Write(40);
+
+        // A restart empties the journal, which would otherwise restore what the test corrupts.
+        cluster.Scheduler.Run(0.5);
+        Array.ForEach(cluster.Brokers, static b => b.Stop());
+        cluster.Heal();
+        cluster.Scheduler.Run(1);
+        cluster.Until("broker 1 leads", () => partition.State is { Leader: 1, InSync.Length: 3 }, seconds: 30);
+        partition.CheckAllReplicas();
+        return partition;
+    }
+
+    private static (long From, long To) FirstBatch(SimulatedBroker broker, string segment)
+    {
+        RecordBatch.TryRead(broker.Disk.Files.Content(segment), out RecordBatch batch);
+        return (batch.BaseOffset, batch.LastOffset + 1);
+    }
+}

@@ -1,0 +1,86 @@
+using Skep.Kafka;
+using Skep.Streams.Metadata;
+using Skep.V1;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
+
+namespace Skep.Streams.Tests.Cluster;
+
+public sealed class Disks_that_are_full_or_fail
+{
+    private const int Seeds = 5;
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_full_one_interrupts_writes_for_a_moment_only(int full) => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        partition.Write(10);
+
+        cluster[full].Disk.BallastBytes = SimulatedDisk.TotalBytes;
+
+        partition.Write(10, withinSeconds: 2);
+        cluster.Scheduler.Run(15);
+        Assert.DoesNotContain(full, partition.State.InSync);
+        Assert.True(cluster.Reports(full, Kind.DiskFull));
+        cluster.Heal();
+        partition.CheckAllReplicas();
+        Assert.True(cluster.Reports(full, Kind.DiskFull, isResolved: true));
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Full_ones_survive_a_restart_and_are_freed_by_retention(bool toTheLastByte) => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3], ("segment.bytes", "50000"));
+        while (partition.LastError != KafkaError.StorageError)
+        {
+            Assert.InRange(cluster.Scheduler.Now.TotalSeconds, 0, 60);
+            for (int i = 0; i < 30; i++)
+            {
+                partition.Produce();
+            }
+
+            cluster.Scheduler.Run(0.05);
+        }
+
+        cluster.Scheduler.Run(2);
+        foreach (SimulatedBroker broker in cluster.Brokers)
+        {
+            Assert.InRange(broker.Disk.Room.FreeBytes, broker.Disk.Room.MarginBytes / 2, long.MaxValue);
+            broker.Disk.BallastBytes = toTheLastByte ? broker.Disk.Room.FreeBytes : 0;
+            broker.Kill();
+            broker.Start();
+        }
+
+        cluster.Scheduler.Run(3);
+        Assert.Equal(partition.End, Math.Min(partition.ConsumeAll(), partition.End));
+        partition.Expires = true;
+        cluster.Managers.Propose(new StreamsCommand
+        {
+            Settings = new ChangeSettings { Topic = Wire.Bytes(partition.Id.Topic), Set = { ["retention.ms"] = "1000" } },
+        });
+        partition.Write(1);
+        cluster.Until("all disks are freed", () => cluster.Brokers.All(static b => b.Disk.UsedBytes < SimulatedDisk.TotalBytes / 2), 40);
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_failed_one_stops_its_broker_which_reports_that(int failed) => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        partition.Write(10);
+
+        cluster[failed].Disk.HasFailed = true;
+
+        partition.Write(10, withinSeconds: 2);
+        cluster.Managers.Leader.Process.Freeze();
+        cluster.Scheduler.Run(8);
+        Assert.False(cluster.Managers.Metadata.IsAlive(failed));
+        Assert.True(cluster.Reports(failed, Kind.DiskFailed));
+        cluster.Heal();
+        partition.CheckAllReplicas();
+    });
+}

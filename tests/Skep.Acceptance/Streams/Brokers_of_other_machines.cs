@@ -32,7 +32,9 @@ public sealed class Brokers_of_other_machines
             here[0], [.. here[1..], Programs.Swarmctl, "streams", .. arguments, "--server", Server]);
         await Wait.Until(
             $"{Machines} brokers take copies",
-            async () => (await StreamsAsync("create", "probe", "--replicas", $"{Machines}")).Exit == 0, cluster.LogsAsync);
+            async () => (await StreamsAsync("create", "probe", "--replicas", $"{Machines}")).Exit == 0
+                || (await StreamsAsync("ls")).Ok.Contains("probe", StringComparison.Ordinal), // its response was lost
+            cluster.LogsAsync);
 
         // Leaders are spread, so one of the topics at least is led elsewhere.
         foreach (string topic in (string[])["one", "two", "three"])

@@ -10,8 +10,13 @@ public sealed class OneBroker : IAsyncDisposable
     private readonly string _address = $"127.0.0.1:{SkepCluster.FreePort()}";
     private readonly Lazy<Task<SkepCluster>> _cluster;
 
-    public OneBroker() => _cluster = new(() => SkepCluster.StartAsync(
-        workers: 0, flags: ["--streams", _address, "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}"]));
+    public OneBroker() => _cluster = new(async () =>
+    {
+        SkepCluster cluster = await SkepCluster.StartAsync(
+            workers: 0, flags: ["--streams", _address, "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}"]);
+        await WireClient.UntilServedAsync(_address);
+        return cluster;
+    });
 
     /// <summary>Where clients reach the broker, which runs.</summary>
     public async Task<string> AddressAsync()

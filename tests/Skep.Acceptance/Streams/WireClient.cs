@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
+using Skep.Acceptance.Harness;
 using Skep.Kafka;
 
 namespace Skep.Acceptance.Streams;
@@ -17,6 +18,13 @@ internal sealed class WireClient(TcpClient client) : IDisposable
         await client.ConnectAsync(parts[0], int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture));
         return new WireClient(client);
     }
+
+    /// <summary>Waits for a starting broker, which closes connections until it has the cluster's metadata.</summary>
+    public static Task UntilServedAsync(string address) => Wait.Until($"the broker at {address} serves", async () =>
+    {
+        using WireClient client = await ConnectAsync(address);
+        return (await client.AskAsync<MetadataResponse>(12, new MetadataRequest { Topics = [] })).Brokers.Length > 0;
+    });
 
     /// <summary>Sends a request in a version, and reads the answer, which must have that version's layout to its last byte.</summary>
     public async Task<TAnswer> AskAsync<TAnswer>(short version, IKafkaStructure request)

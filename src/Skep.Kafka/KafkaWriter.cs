@@ -111,7 +111,9 @@ public sealed class KafkaWriter
     public void BeginTag(int tag)
     {
         UnsignedVarint((uint)tag);
-        Take(LongestVarint);
+
+        // Tagged fields can be nested. Until the length is known, its place holds the start of the enclosing field.
+        BinaryPrimitives.WriteInt32BigEndian(Take(LongestVarint), _tagStart);
         _tagStart = Length;
     }
 
@@ -121,7 +123,8 @@ public sealed class KafkaWriter
         int length = Length - _tagStart;
         int prefix = VarintBytes((uint)length);
         int start = _tagStart - LongestVarint;
-        _buffer.AsSpan(_tagStart, length).CopyTo(_buffer.AsSpan(start + prefix));
+        _tagStart = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(start));
+        _buffer.AsSpan(start + LongestVarint, length).CopyTo(_buffer.AsSpan(start + prefix));
         WriteVarint(_buffer.AsSpan(start, prefix), (uint)length);
         Length = start + prefix + length;
     }

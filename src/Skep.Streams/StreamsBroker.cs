@@ -69,6 +69,9 @@ public sealed class StreamsBroker : IAsyncDisposable
     /// <summary>Fails when the disk has: the broker then serves nobody, and the node goes on.</summary>
     public Task Failure => _broker.Failure;
 
+    /// <summary>Publishes the broker's metrics until the result is disposed of.</summary>
+    public IDisposable StartMetrics() => new Monitoring.BrokerMetrics(_broker);
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

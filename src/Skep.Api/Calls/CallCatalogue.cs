@@ -107,7 +107,7 @@ public static class CallCatalogue
 
         // Rows that are ready to show.
         .. Reads("Lists", "Services", "Tasks", "Nodes", "Secrets", "Configs", "Networks", "History"),
-        .. Reads("StreamsOverview", "Brokers", "Topics", "Partitions", "Groups"),
+        .. Reads("StreamsOverview", "Brokers", "Topics", "Partitions", "Groups", "Status"),
         .. Reads("CoordinationOverview", "Status", "Sessions", "Browse"),
 
         // Users, and their rights to streams.
@@ -143,7 +143,10 @@ public static class CallCatalogue
         new(Skep + "Packages/Keep", Access.Managers, Answerer.Leader, StreamsRequest: true, HasOwnConnection: true),
 
         // What brokers call.
-        new(Skep + "StreamsManagers/Serve", Access.Nodes, Answerer.Leader, StreamsRequest: true, HasOwnConnection: true),
+        new(Skep + "StreamsManagers/Serve", Access.Nodes, Answerer.Leader, StreamsRequest: true, HasOwnConnection: true)
+        {
+            EndsWithLeader = true,
+        },
     ];
 
     private static readonly FrozenDictionary<string, CallRule> ByMethod = Rows.ToFrozenDictionary(

@@ -14,6 +14,9 @@ public sealed record CallRule(
 {
     /// <summary>The response header of an answer that may be stale, with the reason.</summary>
     public const string StaleHeader = "skep-may-be-stale";
+
+    /// <summary>Whether a follower ends the forwarded call as soon as another manager leads, so that the caller reconnects.</summary>
+    public bool EndsWithLeader { get; init; }
 }
 
 /// <summary>Who may call a method.</summary>

@@ -15,35 +15,68 @@ public sealed partial class ServiceGroupMembers(
     ClusterStore store, GroupMembers managers, ServiceGroups services, TimeProvider time, ILogger<ServiceGroupMembers> logger)
     : ManagerLoop(time, logger)
 {
-    /// <summary>A leadership that has just moved may move on, so the loop waits this long before it transfers one.</summary>
+    /// <summary>
+    /// A leader that stops hands its services' groups over before the managers' own. So a leadership that came from the managers' leader
+    /// goes back only after this time. One that an election brought is transferred at once.
+    /// </summary>
     private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(1);
 
+    /// <summary>For how long after a change of the managers' leader the services' groups are watched, as they elect theirs too.</summary>
+    private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan CatchUpPace = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LeadersPace = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RestPace = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestTransferPause = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<ServiceGroup, Progress> _progress = [];
 
+    private (ulong Leader, long Since) _managersLeader;
+
+    private bool IsElecting => Time.GetElapsedTime(_managersLeader.Since) < ElectionTime;
+
     /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         while (true)
         {
-            // The loop looks at intervals, since each watcher of a group costs something at every change. The only manager has nothing to
-            // do until another comes.
-            if (IsAlone(managers.View) && services.Open.All(static s => IsAlone(s.Members.View)))
+            MembersView seen = managers.View;
+            if (seen.LeaderId != _managersLeader.Leader)
+            {
+                _managersLeader = (seen.LeaderId, Time.GetTimestamp());
+            }
+            (ServiceGroup Service, MembersView View)[] groups = [.. services.Open.Select(static s => (s, s.Members.View))];
+
+            // The only manager has nothing to do until another comes.
+            if (IsAlone(seen) && groups.All(static g => IsAlone(g.View)))
             {
                 await managers.WaitForAsync(static v => !IsAlone(v), ct).ConfigureAwait(false);
+                continue;
             }
-            else
-            {
-                await Task.Delay(services.Open.Any(IsBusy) ? LeadersPace : RestPace, Time, ct).ConfigureAwait(false);
-            }
-            foreach (ServiceGroup service in services.Open)
-            {
-                await StepAsync(service, ct).ConfigureAwait(false);
-            }
+            await Task.WhenAll(groups.Select(g => StepAsync(g.Service, ct))).ConfigureAwait(false);
+            await WaitAsync(seen, groups, ct).ConfigureAwait(false);
         }
+    }
+
+    // A watcher costs something at every command of its group, so the services' groups have one only around an election.
+    private async Task WaitAsync(MembersView seen, (ServiceGroup Service, MembersView View)[] groups, CancellationToken ct)
+    {
+        TimeSpan pace = IsElecting && !seen.IsLeading && groups.Any(static g => g.View.IsLeading) ? CatchUpPace
+            : groups.Any(g => IsBusy(g.Service)) ? LeadersPace
+            : RestPace;
+        using var woken = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task Change(GroupMembers group, MembersView from) =>
+            group.WaitForAsync(v => v.LeaderId != from.LeaderId || v.IsLeading != from.IsLeading, woken.Token);
+        Task[] waits =
+        [
+            Task.Delay(pace, Time, woken.Token),
+            Change(managers, seen),
+            .. IsElecting ? groups.Select(g => Change(g.Service.Members, g.View)) : [],
+        ];
+        Task first = await Task.WhenAny(waits).ConfigureAwait(false);
+        await woken.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first.ConfigureAwait(false);
     }
 
     private static bool IsAlone(MembersView view) => view is { IsLeading: true, Members: [{ Kind: MemberKind.Voter }] };
@@ -62,20 +95,23 @@ public sealed partial class ServiceGroupMembers(
     private async Task StepAsync(ServiceGroup service, CancellationToken ct)
     {
         MembersView of = managers.View, view = service.Members.View;
+        Progress its = Of(service);
         if (!view.IsLeading)
         {
+            its.FormerLeader = view.LeaderId != 0 && view.LeaderId != view.SelfId ? view.LeaderId : its.FormerLeader;
             return;
         }
-        Progress its = Of(service);
         if (its.LastLeads != (of.LeaderId, view.Term))
         {
             (its.LastLeads, its.SettlesSince, its.TransferPause) = ((of.LeaderId, view.Term), Time.GetTimestamp(), SettlingTime);
+            its.MayTransferAtOnce = IsElecting && its.FormerLeader != of.LeaderId;
         }
         var progress = (await service.Members.ReadProgressAsync(ct).ConfigureAwait(false)).ToDictionary(static s => s.Id);
         List<Node> nodes = store.Read(static v => v.List<Node>().Where(static n => n.Spec?.DesiredRole == NodeRole.Manager).ToList());
         var step = ServiceGroupStep.Next(service.Name, of, view, progress, nodes);
         its.QuietLooks = step is null ? its.QuietLooks + 1 : 0;
-        if (step is not null && (of.IsLeading || Time.GetElapsedTime(its.SettlesSince) >= its.TransferPause))
+        bool isUrgent = step is ServiceGroupStep.Transfer && its.MayTransferAtOnce;
+        if (step is not null && (of.IsLeading || isUrgent || Time.GetElapsedTime(its.SettlesSince) >= its.TransferPause))
         {
             await DoAsync(service, its, step, ct).ConfigureAwait(false);
         }
@@ -92,6 +128,7 @@ public sealed partial class ServiceGroupMembers(
                     LogStep(Logger, change.Why);
                     break;
                 case ServiceGroupStep.Transfer transfer:
+                    its.MayTransferAtOnce = false;
                     (its.SettlesSince, its.TransferPause) = (Time.GetTimestamp(), its.TransferPause * 2 < LongestTransferPause
                         ? its.TransferPause * 2
                         : LongestTransferPause);
@@ -125,6 +162,11 @@ public sealed partial class ServiceGroupMembers(
     {
         /// <summary>Who led the managers, and in which term this member led the group.</summary>
         public (ulong Leader, ulong Term) LastLeads { get; set; }
+
+        /// <summary>The last other member that led the group.</summary>
+        public ulong FormerLeader { get; set; }
+
+        public bool MayTransferAtOnce { get; set; }
 
         public long SettlesSince { get; set; }
 

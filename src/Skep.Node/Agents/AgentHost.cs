@@ -37,7 +37,8 @@ internal sealed partial class AgentHost : IAsyncDisposable
     private readonly Remotes _remotes;
     private readonly Func<KnownManager, string> _addressOf;
     private readonly NodeUpgrade _upgrade;
-    private KnownManager? _lastManager;
+    private readonly Func<string?> _managerFromHere;
+    private readonly ManagerChoice _brokersChoice;
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
 
@@ -61,7 +62,8 @@ internal sealed partial class AgentHost : IAsyncDisposable
         // What this manager advertises may lie behind a translation that it cannot reach itself through.
         string AddressOf(KnownManager manager) =>
             manager.NodeId == source.Current.NodeId && managerFromHere() is { } here ? here : manager.Address;
-        (_remotes, _addressOf) = (remotes, AddressOf);
+        (_remotes, _addressOf, _managerFromHere) = (remotes, AddressOf, managerFromHere);
+        _brokersChoice = new ManagerChoice(new Random(), time);
         var client = new NodeCertificateClient(
             state,
             keys,
@@ -73,7 +75,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _upgrade = new NodeUpgrade(
             options,
             new PackageStore(Path.Combine(options.StateDirectory, "packages"), AppContext.BaseDirectory),
-            () => ConnectManager(wasGood: true),
+            () => ManagerChannel.As(source, AnyManager()),
             time,
             logs.CreateLogger<NodeUpgrade>());
         string disk = $"{new DriveInfo(options.StateDirectory).TotalSize >> 20}m";
@@ -108,17 +110,12 @@ internal sealed partial class AgentHost : IAsyncDisposable
     /// <summary>Fails when the agent cannot go on, such as over a damaged file of tasks.</summary>
     public Task Failure { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Connects to a manager.</summary>
+    /// <summary>Connects the broker to a manager.</summary>
     /// <param name="wasGood">Whether the last one was; if not, another one is preferred.</param>
     public GrpcChannel ConnectManager(bool wasGood)
     {
-        if (!wasGood && _lastManager is { } last)
-        {
-            _remotes.Observe(last, succeeded: false);
-        }
-
-        _lastManager = _remotes.Select() ?? throw new IOException("no manager is known yet");
-        return ManagerChannel.As(_source, _addressOf(_lastManager));
+        string[] known = _remotes.All is [_, ..] all ? [.. all.Select(_addressOf)] : [AnyManager()];
+        return ManagerChannel.As(_source, _brokersChoice.Next(known, _managerFromHere(), wasGood));
     }
 
     /// <summary>Has managers told what is wrong with this machine.</summary>
@@ -156,6 +153,8 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _meter.Dispose();
         _stopping.Dispose();
     }
+
+    private string AnyManager() => _addressOf(_remotes.Select() ?? throw new IOException("no manager is known yet"));
 
     private IEnumerable<KnownManager> FirstManagers(string? managerFromHere) =>
         managerFromHere is not null ?

@@ -154,13 +154,15 @@ internal sealed class LeaderForwarder : IDisposable
             }
             if (view.LeaderId != view.SelfId && view.Find(view.LeaderId) is { } leader)
             {
-                if (await ForwardAsync(http, rule, _store.Members.AddressOf(leader), patience).ConfigureAwait(false))
+                Task replaced = _watch.UntilReplaced(leader.Id);
+                if (await ForwardAsync(http, rule, _store.Members.AddressOf(leader), replaced, patience).ConfigureAwait(false))
                 {
                     return true;
                 }
 
                 // It was not reached: it may be gone without anyone having noticed yet.
-                await Task.Delay(RetryPause, _time, patience).ConfigureAwait(false);
+                await replaced.WaitAsync(RetryPause, _time, patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                patience.ThrowIfCancellationRequested();
                 continue;
             }
             await WaitForAsync(v => v.IsLeading || (v.LeaderId != 0 && v.LeaderId != v.SelfId && v.Find(v.LeaderId) is not null), patience)
@@ -219,7 +221,7 @@ internal sealed class LeaderForwarder : IDisposable
     }
 
     /// <returns>False when nothing was answered and the call may be sent again.</returns>
-    private async Task<bool> ForwardAsync(HttpContext http, CallRule rule, string address, CancellationToken patience)
+    private async Task<bool> ForwardAsync(HttpContext http, CallRule rule, string address, Task replaced, CancellationToken patience)
     {
         CallerIdentity? caller;
         IDisposable? open;
@@ -234,12 +236,12 @@ internal sealed class LeaderForwarder : IDisposable
         }
         using (open)
         {
-            return await ForwardAsync(http, rule, address, caller, patience).ConfigureAwait(false);
+            return await ForwardAsync(http, rule, address, caller, replaced, patience).ConfigureAwait(false);
         }
     }
 
     private async Task<bool> ForwardAsync(
-        HttpContext http, CallRule rule, string address, CallerIdentity? caller, CancellationToken patience)
+        HttpContext http, CallRule rule, string address, CallerIdentity? caller, Task replaced, CancellationToken patience)
     {
         if (http.Request.Headers.ContainsKey(CallHeaders.Redirect))
         {
@@ -255,23 +257,27 @@ internal sealed class LeaderForwarder : IDisposable
         using HttpMessageInvoker? own = rule.HasOwnConnection ? ManagerChannel.InvokerAs(_identity, address) : null;
         HttpMessageInvoker invoker = own ?? _leaders.GetOrAdd(address, a => ManagerChannel.InvokerAs(_identity, a));
         var headers = new CallHeaders(caller, _advertised());
-        ForwarderError error = await _forwarder.SendAsync(
-            http, $"https://{RoleNames.Manager}", invoker, Config, headers, CancellationToken.None).ConfigureAwait(false);
+        ForwarderError error = await SendAsync(http, rule, invoker, headers, replaced).ConfigureAwait(false);
         if (http.RequestAborted.IsCancellationRequested || ((error == ForwarderError.None || HasStatus(http)) && !headers.MetNoLeader))
         {
             return true;
         }
 
         // A read does nothing, wherever it broke off; anything else only where the leader cannot have seen it.
-        bool again = headers.MetNoLeader || rule.Answerer == Answerer.LeaderForReads
-            || (error == ForwarderError.Request && NeverArrived(http));
-        if (again && !http.Response.HasStarted && !rule.StreamsRequest)
+        bool neverArrived = error == ForwarderError.Request && NeverArrived(http);
+        bool again = rule.StreamsRequest
+            ? rule.EndsWithLeader && neverArrived
+            : headers.MetNoLeader || rule.Answerer == Answerer.LeaderForReads || neverArrived;
+        if (again && !http.Response.HasStarted)
         {
             http.Response.Clear();
-            http.Request.Body.Position = 0;
+            if (!rule.StreamsRequest)
+            {
+                http.Request.Body.Position = 0;
+            }
             return false;
         }
-        if (headers.MetNoLeader)
+        if (headers.MetNoLeader || (rule.EndsWithLeader && replaced.IsCompleted))
         {
             GrpcRefusal.Write(http, StatusCode.Unavailable, $"the lead has gone from the manager at {address}; call again");
             return true;
@@ -282,6 +288,22 @@ internal sealed class LeaderForwarder : IDisposable
             $"the connection to the leading manager at {address} broke; whether it did what was asked is not known: "
             + "look before you ask again");
         return true;
+    }
+
+    // Pings find a frozen leader only after seconds. A broker's session, and a read without a response yet, go to its successor at once.
+    private async Task<ForwarderError> SendAsync(
+        HttpContext http, CallRule rule, HttpMessageInvoker invoker, CallHeaders headers, Task replaced)
+    {
+        using var ending = new CancellationTokenSource();
+        Task<ForwarderError> sending =
+            _forwarder.SendAsync(http, $"https://{RoleNames.Manager}", invoker, Config, headers, ending.Token).AsTask();
+        if ((rule.EndsWithLeader || rule.Answerer == Answerer.LeaderForReads)
+            && await Task.WhenAny(sending, replaced).ConfigureAwait(false) != sending
+            && (rule.EndsWithLeader || !http.Response.HasStarted))
+        {
+            await ending.CancelAsync().ConfigureAwait(false);
+        }
+        return await sending.ConfigureAwait(false);
     }
 
     // The leader may end a call while the caller's side is open, as when a shell exits. The forwarder reports that as an error of the

@@ -18,6 +18,9 @@ internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> i
 
     private volatile Leaderless? _leaderless = new(time.GetTimestamp(), Start);
 
+    private readonly Lock _gate = new();
+    private (ulong Leader, TaskCompletionSource Replaced) _latest = (0, new());
+
     /// <summary>Whether no leader is to be waited for: there has been none for a while, and too few members answer to elect one.</summary>
     public bool IsHopeless =>
         _leaderless is { } now && time.GetElapsedTime(now.Since) > now.Grace
@@ -25,8 +28,25 @@ internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> i
         && voters.Count(v => isConnected(v.Id)) <= voters.Count / 2;
 
     /// <summary>Takes note of what the group says.</summary>
-    public void Observe(MembersView view) =>
+    public void Observe(MembersView view)
+    {
         _leaderless = view.LeaderId != 0 ? null : _leaderless ?? new(time.GetTimestamp(), Election);
+        _ = UntilReplaced(view.LeaderId);
+    }
+
+    /// <summary>Completes when another member is known to lead. A leader that is only missed for a moment is not replaced.</summary>
+    public Task UntilReplaced(ulong leader)
+    {
+        lock (_gate)
+        {
+            if (members().LeaderId is not 0 and var now && now != _latest.Leader)
+            {
+                _latest.Replaced.SetResult();
+                _latest = (now, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            }
+            return leader == _latest.Leader ? _latest.Replaced.Task : Task.CompletedTask;
+        }
+    }
 
     /// <summary>What a reader is warned of.</summary>
     public string WhyStale() =>

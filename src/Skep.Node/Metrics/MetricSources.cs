@@ -1,4 +1,5 @@
 using OpenTelemetry.Metrics;
+using Skep.Streams.Monitoring;
 
 namespace Skep.Node.Metrics;
 
@@ -10,8 +11,10 @@ internal static class MetricSources
 
     public static MeterProviderBuilder AddSkep(this MeterProviderBuilder metrics) => metrics
         .AddMeter(NodeMetrics.MeterName, NodeMetrics.CoordinationMeterName, "System.Runtime", "Microsoft.AspNetCore.Server.Kestrel")
+        .AddMeter(StreamsMeters.Name)
         .SetMaxMetricStreams(MaxMetrics)
         .AddView(static instrument => instrument.Name.StartsWith(UsageMetrics.Prefix, StringComparison.Ordinal)
             ? new MetricStreamConfiguration { CardinalityLimit = UsageMetrics.MaxSeries }
+            : StreamsMeters.HasManySeries(instrument) ? new MetricStreamConfiguration { CardinalityLimit = StreamsMeters.MaxSeries }
             : null);
 }

@@ -10,6 +10,7 @@ using Skep.Store;
 using Skep.Store.Groups;
 using Skep.Store.Members;
 using Skep.Streams.Managers;
+using Skep.Streams.Monitoring;
 using Skep.Streams.Overview;
 using Skep.V1;
 
@@ -20,6 +21,7 @@ internal sealed class StreamsOnManager : INodeService
 {
     private readonly StreamsService _service;
     private readonly StreamsOverviewService _overview;
+    private readonly ManagerMetrics _metrics;
 
     public StreamsOnManager(ServiceContext node)
     {
@@ -33,8 +35,14 @@ internal sealed class StreamsOnManager : INodeService
             node.Logs)
         {
             LevelOfManagers = new ManagerLevels(node.Store).Lowest,
+            NameOfNode = id => NameOf(node.Store.Store, id),
         };
-        _overview = new StreamsOverviewService(_service, id => NameOf(node.Store.Store, id));
+        _metrics = new ManagerMetrics(
+            _service,
+            hasBroker: StreamsFlags.Listen(node.Options.ServiceFlags) is not null,
+            knowsLeader: () => node.Store.Members.View.LeaderId != 0,
+            node.Time);
+        _overview = new StreamsOverviewService(_service, _service.NameOfNode);
         Groups =
         [
             new ServiceGroupPlan(
@@ -91,5 +99,9 @@ internal sealed class StreamsOnManager : INodeService
         : null;
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _service.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _metrics.Dispose();
+        return _service.DisposeAsync();
+    }
 }

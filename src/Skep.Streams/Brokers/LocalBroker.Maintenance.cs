@@ -239,6 +239,7 @@ internal sealed partial class LocalBroker
             }
         }
 
+        report.HighWatermarks.AddRange(ListHighWatermarks());
         Managers.Send(new BrokerMessage { Disk = report });
     }
 }

@@ -20,6 +20,9 @@ internal sealed class Answer(ClientConnection connection, int correlationId, Kaf
 
     public ClientConnection Connection => connection;
 
+    /// <summary>When the request was read, by the broker's clock.</summary>
+    public TimeSpan ReadAt { get; init; }
+
     public bool IsDone => _isDone;
 
     /// <summary>Whether it has no header, as the oldest logins have none.</summary>

@@ -107,6 +107,7 @@ internal sealed class ClientConnection : FrameSender
             }
 
             answer.Write(writer);
+            _router.Responded(answer);
         }
     }
 
@@ -118,7 +119,7 @@ internal sealed class ClientConnection : FrameSender
     {
         if (_login.TakesBareMessages)
         {
-            var bare = new Answer(this, 0, SaslAuthenticateRequest.Api, version: 0) { IsBare = true };
+            var bare = new Answer(this, 0, SaslAuthenticateRequest.Api, version: 0) { IsBare = true, ReadAt = _router.Now };
             Add(bare);
             _login.Handle(bare, frame);
             return true;
@@ -146,7 +147,7 @@ internal sealed class ClientConnection : FrameSender
             }
         }
 
-        var answer = new Answer(this, correlationId, api, isKnown ? version : (short)0);
+        var answer = new Answer(this, correlationId, api, isKnown ? version : (short)0) { ReadAt = _router.Now };
         Add(answer);
         if (!_login.Handle(answer, ref reader))
         {

@@ -45,6 +45,14 @@ internal sealed class FetchCalls(LocalBroker broker)
             Unsubscribe(asked, Wake);
         }
 
+        foreach (Asked each in asked)
+        {
+            if (each is { Replica: { } replica, Records: { Buffer: { } buffer } records })
+            {
+                broker.Traffic.Of(replica.Id.Topic).Fetched(buffer.AsSpan(0, records.Length));
+            }
+        }
+
         answer.End(ToResponse(asked, answer), () => asked.ForEach(static a => a.Return()));
         Outgoing.Send();
     }

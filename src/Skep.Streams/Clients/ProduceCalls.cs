@@ -46,6 +46,10 @@ internal sealed class ProduceCalls(LocalBroker broker)
                 else
                 {
                     Append(replica, known, partition, request.Acks, answer.Version, nowMs, expires, part);
+                    if (part.Error == 0)
+                    {
+                        broker.Traffic.Of(known.Id).Produced(partition.Records.GetValueOrDefault().Span);
+                    }
                 }
             }
         }

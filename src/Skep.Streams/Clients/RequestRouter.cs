@@ -28,6 +28,12 @@ internal sealed class RequestRouter(LocalBroker broker)
     /// <summary>Asks the managers for producer ids, if few are left.</summary>
     public void ReserveProducerIds() => _producerIds.Reserve();
 
+    /// <summary>The broker's clock.</summary>
+    public TimeSpan Now => broker.Now;
+
+    /// <summary>Measures a request whose response has been written.</summary>
+    public void Responded(Answer answer) => broker.Traffic.Responded(answer.Api, Now - answer.ReadAt);
+
     /// <summary>Handles a request. What it needs of the frame after its return, it copies.</summary>
     /// <param name="answer">Takes the answer, now or later.</param>
     /// <param name="reader">At the request's body.</param>

@@ -12,12 +12,18 @@ internal sealed class BrokerReports
     private readonly ConcurrentDictionary<int, Report> _reports = [];
 
     public void Put(int broker, long epoch, BrokerDisk disk) => _reports[broker] = new Report(
-        epoch, disk.Faults, disk.LogEnds.ToLookup(static e => new PartitionId(Wire.Id(e.Partition.Topic), e.Partition.Index)));
+        epoch, disk.Faults, disk.LogEnds.ToLookup(static e => new PartitionId(Wire.Id(e.Partition.Topic), e.Partition.Index)))
+    {
+        HighWatermarks = disk.HighWatermarks,
+    };
 
     public void Clear() => _reports.Clear();
 
     /// <summary>The faults in a broker's latest report; null if it has not reported to this leader yet.</summary>
     public IReadOnlyList<BrokerFault>? FaultsOf(int broker) => _reports.GetValueOrDefault(broker)?.Faults;
+
+    /// <summary>The high watermarks in a broker's latest report.</summary>
+    public IReadOnlyList<HighWatermarks> HighWatermarksOf(int broker) => _reports.GetValueOrDefault(broker)?.HighWatermarks ?? [];
 
     /// <summary>The command that elects the live replica with the longest log: the highest last epoch, then the highest offset.</summary>
     /// <returns>null while a live replica has not reported its log, or none is alive.</returns>
@@ -55,5 +61,8 @@ internal sealed class BrokerReports
             .Select(i => ElectLongest(metadata, topic, i))
             .OfType<StreamsCommand>());
 
-    private sealed record Report(long Epoch, IReadOnlyList<BrokerFault> Faults, ILookup<PartitionId, LogEnd> LogEnds);
+    private sealed record Report(long Epoch, IReadOnlyList<BrokerFault> Faults, ILookup<PartitionId, LogEnd> LogEnds)
+    {
+        public IReadOnlyList<HighWatermarks> HighWatermarks { get; init; } = [];
+    }
 }

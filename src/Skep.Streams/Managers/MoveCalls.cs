@@ -1,6 +1,7 @@
 using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Metadata;
+using Skep.Streams.Monitoring;
 using Skep.Streams.Replication;
 using Skep.Streams.Storage;
 using Skep.V1;
@@ -19,6 +20,9 @@ internal sealed class MoveCalls(
     /// <summary>Makes the command that elects a partition's longest log; null if a live replica does not report its own.</summary>
     public Func<Guid, int, Task<StreamsCommand?>>? ElectLongest { get; init; }
 
+    /// <summary>Tells what is wrong with brokers and partitions.</summary>
+    public Func<StreamsFindings>? Findings { get; init; }
+
     /// <summary>Answers a call; null if it is none of these.</summary>
     public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
     {
@@ -36,7 +40,7 @@ internal sealed class MoveCalls(
             ApiKeys.ElectLeaders => await ElectAsync(Call.Read<ElectLeadersRequest>(call)),
             ApiKeys.AlterPartitionReassignments =>
                 await MoveAsync(Call.Read<AlterPartitionReassignmentsRequest>(call)),
-            ApiKeys.ListPartitionReassignments => List(Call.Read<ListPartitionReassignmentsRequest>(call)),
+            ApiKeys.ListPartitionReassignments => List(Call.Read<ListPartitionReassignmentsRequest>(call), Call.CallerOf(call)),
             _ => null,
         };
         return answer is null ? default(ReadOnlyMemory<byte>?) : Call.Write(answer, (short)call.ApiVersion);
@@ -133,21 +137,28 @@ internal sealed class MoveCalls(
             ? await propose(command(new PartitionKey { Topic = Wire.Bytes(known.Id), Index = index }), default)
             : new Outcome(KafkaError.UnknownTopicOrPartition, $"there is no topic '{topic}'");
 
-    private ListPartitionReassignmentsResponse List(ListPartitionReassignmentsRequest request)
+    private ListPartitionReassignmentsResponse List(ListPartitionReassignmentsRequest request, Caller caller)
     {
         StreamsMetadata now = metadata();
         IEnumerable<(Topic Topic, int Index)> asked = request.Topics is null
             ? now.Topics.Values.SelectMany(static t => t.Partitions.Select((_, i) => (t, i)))
             : request.Topics.SelectMany(t => now.Find(t.Name) is { } topic ? t.PartitionIndexes.Select(i => (topic, i)) : []);
+        StreamsFindings? findings = Findings?.Invoke();
+        IEnumerable<StreamsFinding>? found =
+            now.Find(request.ExplainTopic) is { } wanted && guard.May(caller, StreamsOperation.Describe, StreamsResource.Topic, wanted.Name)
+                ? findings?.OfTopic(wanted)
+                : null;
         return new ListPartitionReassignmentsResponse
         {
+            IsExplained = found is not null,
+            Findings = [.. (found ?? []).Select(static f => new TopicFinding { Kind = f.Kind, Text = f.Text, IsResolved = f.IsResolved })],
             Topics =
             [
                 .. asked.Where(static p => p.Topic.Partitions.ElementAtOrDefault(p.Index) is { IsMoving: true })
                     .GroupBy(static p => p.Topic, static p => p.Index)
                     .Select(static t => new OngoingTopic { Name = t.Key.Name, Partitions = [.. t.Select(i => Describe(t.Key, i))] }),
             ],
-            Brokers = [.. now.Brokers.Values.Select(Describe)],
+            Brokers = [.. now.Brokers.Values.Select(b => Describe(b, findings?.DiskFaultOf(b.Id) ?? ""))],
         };
     }
 
@@ -164,7 +175,7 @@ internal sealed class MoveCalls(
         };
     }
 
-    private BrokerState Describe(Broker broker)
+    private BrokerState Describe(Broker broker, string diskFault)
     {
         DiskRoom? room = roomOf(broker.Id);
         return new BrokerState
@@ -176,6 +187,7 @@ internal sealed class MoveCalls(
             TotalBytes = room?.TotalBytes ?? -1,
             FreeBytes = room?.FreeBytes ?? -1,
             Rack = broker.Start.Rack,
+            DiskFault = diskFault,
         };
     }
 }

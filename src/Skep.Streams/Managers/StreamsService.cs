@@ -74,7 +74,11 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         _access = new AccessCalls(() => _machine.Current, ProposeAndSpreadAsync, guard);
         Mover = new PartitionMover(
             new BrokerStandings(standingOf, replaceAfter), Reports, () => LevelOfManagers(), c => ProposeAsync(c, default), _logger);
-        _moves = new MoveCalls(() => _machine.Current, ProposeAndSpreadAsync, Mover.RoomOf, guard) { ElectLongest = ElectLongestAsync };
+        _moves = new MoveCalls(() => _machine.Current, ProposeAndSpreadAsync, Mover.RoomOf, guard)
+        {
+            ElectLongest = ElectLongestAsync,
+            Findings = Findings,
+        };
         _ticker = time.CreateTimer(static me => ((StreamsService)me!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Skep.Api;
 using Skep.Streams.Managers;
+using Skep.Streams.Monitoring;
 using Skep.V1;
 
 namespace Skep.Streams.Overview;
@@ -11,8 +12,21 @@ namespace Skep.Streams.Overview;
 public sealed class StreamsOverviewService(StreamsService streams, Func<string, string> nameOfNode) : StreamsOverview.StreamsOverviewBase
 {
     /// <inheritdoc/>
-    public override Task<BrokerRows> Brokers(OverviewRequest request, ServerCallContext context) =>
-        Task.FromResult(BrokerList.Of(streams.Metadata, streams.Mover.RoomOf, nameOfNode, PagingOf(request)));
+    public override Task<BrokerRows> Brokers(OverviewRequest request, ServerCallContext context)
+    {
+        BrokerRows page = BrokerList.Of(streams.Metadata, streams.Mover.RoomOf, nameOfNode, PagingOf(request));
+        StreamsFindings findings = streams.Findings();
+        foreach (BrokerRow row in page.Rows)
+        {
+            row.DiskFault = findings.DiskFaultOf(row.Id);
+        }
+
+        return Task.FromResult(page);
+    }
+
+    /// <inheritdoc/>
+    public override Task<StreamsStatus> Status(StreamsStatusRequest request, ServerCallContext context) =>
+        Task.FromResult(streams.Findings().OfCluster());
 
     /// <inheritdoc/>
     public override Task<TopicRows> Topics(OverviewRequest request, ServerCallContext context) =>

@@ -36,17 +36,18 @@ internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int,
         };
     }
 
-    private static IEnumerable<int> Indexes(Topic topic) => Enumerable.Range(0, topic.Partitions.Length);
-
-    private static PartitionHealth WorstOf(Topic topic) => Indexes(topic).Select(i => HealthOf(topic, i)).DefaultIfEmpty().Max();
-
-    private static PartitionHealth HealthOf(Topic topic, int index) => topic.Partitions[index] switch
+    /// <summary>The health of a partition.</summary>
+    public static PartitionHealth HealthOf(Topic topic, int index) => topic.Partitions[index] switch
     {
         { Leader: PartitionState.NoLeader } => PartitionHealth.Offline,
         var p when p.InSync.Length >= p.Copies => PartitionHealth.Healthy,
         var p when p.HasEnoughInSync(topic.MinInSync(index)) => PartitionHealth.UnderReplicated,
         _ => PartitionHealth.UnderMinInSync,
     };
+
+    private static IEnumerable<int> Indexes(Topic topic) => Enumerable.Range(0, topic.Partitions.Length);
+
+    private static PartitionHealth WorstOf(Topic topic) => Indexes(topic).Select(i => HealthOf(topic, i)).DefaultIfEmpty().Max();
 
     private TopicRow Row(Topic topic) => new()
     {

@@ -108,7 +108,7 @@ internal static class ApiMethods
             ("Report", Closed)),
         .. Rows(Shares.Descriptor, ("List", Everywhere(View)), ("Set Remove", Everywhere(Operate).Audited())),
         .. Rows(Frameworks.Descriptor, ("List Inspect", Everywhere(View)), ("Teardown", Everywhere(Operate).Audited())),
-        .. Rows(StreamsOverview.Descriptor, ("Brokers Topics Partitions Groups", Everywhere(View))),
+        .. Rows(StreamsOverview.Descriptor, ("Brokers Topics Partitions Groups Status", Everywhere(View))),
         .. Rows(CoordinationOverview.Descriptor, ("Status Sessions Browse", Everywhere(View))),
     ];
 

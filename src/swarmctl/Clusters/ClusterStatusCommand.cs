@@ -6,13 +6,14 @@ using Swarmctl.Output;
 
 namespace Swarmctl.Clusters;
 
-/// <summary><c>cluster status</c>: shows the managers, the state of each, and how many of them may fail.</summary>
+/// <summary><c>cluster status</c>: shows the managers, how many of them may fail, and what is wrong with streams.</summary>
 internal static class ClusterStatusCommand
 {
     public static async Task RunAsync(Session s, CancellationToken ct)
     {
         ManagersStatus status = await new Managers.ManagersClient(s.Connection.Invoker).StatusAsync(new(), cancellationToken: ct)
             .ConfigureAwait(false);
+        status.Streams = await StreamsSection.ReadAsync(s, ct).ConfigureAwait(false);
         if (s.Json)
         {
             s.WriteJson(status);
@@ -34,6 +35,10 @@ internal static class ClusterStatusCommand
         {
             s.Output.WriteLine(
                 $"{NameOf(status, status.AnsweredBy)}, the manager that answered, knows of no leader: this is the last state it received");
+        }
+        if (status.Streams is { } streams)
+        {
+            StreamsSection.Write(s.Output, streams);
         }
     }
 

@@ -11,7 +11,6 @@ namespace Swarmctl.Streams;
 internal sealed class BrokerConnection : IDisposable
 {
     private const int MostAnswerBytes = 256 * 1024 * 1024;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Stream _stream;
@@ -19,6 +18,9 @@ internal sealed class BrokerConnection : IDisposable
     private int _last;
 
     private BrokerConnection(Stream stream) => _stream = stream;
+
+    /// <summary>How long a request waits for its response.</summary>
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(40);
 
     /// <exception cref="IOException">The broker cannot be reached.</exception>
     /// <exception cref="UserException">The broker refuses the login.</exception>
@@ -81,7 +83,7 @@ internal sealed class BrokerConnection : IDisposable
         request.Write(_writer, version);
         _writer.EndFrame(frame);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(Patience);
+        patience.CancelAfter(Timeout);
         try
         {
             await _stream.WriteAsync(_writer.Written, patience.Token);
@@ -89,7 +91,7 @@ internal sealed class BrokerConnection : IDisposable
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            throw new IOException($"the broker did not answer {api.Name} within {Patience.TotalSeconds:0} seconds");
+            throw new IOException($"the broker did not answer {api.Name} within {Timeout.TotalSeconds:0} seconds");
         }
     }
 

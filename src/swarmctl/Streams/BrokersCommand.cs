@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Skep.Api;
 using Skep.Kafka;
+using Swarmctl.Connection;
 using Swarmctl.Output;
 
 namespace Swarmctl.Streams;
@@ -12,9 +13,10 @@ internal static class BrokersCommand
 
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
+        run.RequestTimeout = StreamsRun.DiagnosisTimeout;
         MetadataResponse known = await run.MetadataAsync(null, ct);
         MetadataPartition[] partitions = [.. known.Topics.SelectMany(static t => t.Partitions)];
-        BrokerState[] told = (await TopicMoves.ReadAsync(run, "", ct)).Brokers;
+        BrokerState[] told = await AskManagersAsync(run, ct);
         (BrokerState Broker, int Copies, int Leaders)[] brokers =
         [
             .. (told.Length > 0 ? told : [.. known.Brokers.Select(static b => new BrokerState
@@ -50,8 +52,23 @@ internal static class BrokersCommand
         run.Output.Write(table);
     }
 
+    private static async Task<BrokerState[]> AskManagersAsync(StreamsRun run, CancellationToken ct)
+    {
+        try
+        {
+            return (await TopicMoves.ReadAsync(run, "", broker: null, ct)).Brokers;
+        }
+        catch (IOException e)
+        {
+            throw new UserException(
+                $"the state of the brokers is unknown, because the managers do not answer ({e.Message}): see swarmctl cluster status");
+        }
+    }
+
     private static string StateOf(BrokerState broker) => (broker.Standing, broker.IsAlive) switch
     {
+        _ when broker.DiskFault == "disk_failed" => "disk failed",
+        ("Active", true) when broker.DiskFault == "disk_full" => "disk full",
         ("Active", true) => "ready",
         ("Active", false) => "does not answer",
         ("Lost", _) => "lost",

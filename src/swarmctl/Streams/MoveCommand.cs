@@ -32,7 +32,7 @@ internal static class MoveCommand
         }
         int[] brokers = cancels ? [] : Read(run.Flags.GetValue(To)!);
         int[] partitions = run.Flags.GetValue(Partition) is { } one ? [one]
-            : cancels ? [.. (await TopicMoves.ReadAsync(run, name, ct)).ByPartition.Keys.Order()]
+            : cancels ? [.. (await TopicMoves.ReadAsync(run, name, broker: null, ct)).ByPartition.Keys.Order()]
             : [.. (await run.TopicAsync(name, ct)).Partitions.Select(static p => p.Index).Order()];
 
         // With all partitions of a topic, each broker leads some.

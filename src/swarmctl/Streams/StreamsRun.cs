@@ -12,6 +12,9 @@ namespace Swarmctl.Streams;
 /// <summary>One run of a <c>streams</c> command: its flags, its output, and its connections to brokers.</summary>
 internal sealed class StreamsRun(ParseResult flags) : IDisposable
 {
+    /// <summary>The timeout of each request of a command that must also work while nodes are frozen.</summary>
+    public static readonly TimeSpan DiagnosisTimeout = TimeSpan.FromSeconds(3);
+
     private const string Default = "127.0.0.1:9092";
     private const short MetadataVersion = 12;
 
@@ -65,6 +68,9 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
     public TextWriter Output => Around.Output;
 
     public bool Json => flags.GetValue(GlobalFlags.Format) == "json";
+
+    /// <summary>A short timeout for each request. With it, a server that accepts connections and does not respond is passed over.</summary>
+    public TimeSpan? RequestTimeout { get; set; }
 
     /// <summary>Finds offsets in partitions.</summary>
     public OffsetLookup Offsets => field ??= new OffsetLookup(this);
@@ -126,7 +132,9 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
             MetadataResponse known = await MetadataAsync([], ct);
             MetadataBroker address = known.Brokers.FirstOrDefault(b => b.NodeId == broker)
                 ?? throw new IOException($"broker {broker} does not answer");
-            _brokers[broker] = connection = await BrokerConnection.ConnectAsync(address.Host, address.Port, _found?.Via, Tls(), Login(), ct);
+            connection = await BrokerConnection.ConnectAsync(address.Host, address.Port, _found?.Via, Tls(), Login(), ct);
+            connection.Timeout = RequestTimeout ?? connection.Timeout;
+            _brokers[broker] = connection;
         }
         try
         {
@@ -273,7 +281,8 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
             }
             try
             {
-                return await BrokerConnection.ConnectAsync(server[..colon].Trim('[', ']'), port, _found?.Via, Tls(), Login(), ct);
+                return await ProbeAsync(
+                    await BrokerConnection.ConnectAsync(server[..colon].Trim('[', ']'), port, _found?.Via, Tls(), Login(), ct), ct);
             }
             catch (IOException e)
             {
@@ -283,6 +292,24 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
         throw new UserException(
             $"no broker answers at {given}{_found?.Origin}: {reasons.FirstOrDefault()}. Does swarmd serve one there "
             + "(`swarmd --streams 9092`)? Name another with --server or $SWARM_STREAMS");
+    }
+
+    private async Task<BrokerConnection> ProbeAsync(BrokerConnection connection, CancellationToken ct)
+    {
+        try
+        {
+            if (RequestTimeout is { } timeout)
+            {
+                connection.Timeout = timeout;
+                await connection.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, MetadataVersion, ct);
+            }
+            return connection;
+        }
+        catch (IOException)
+        {
+            connection.Dispose();
+            throw;
+        }
     }
 
     private SslClientAuthenticationOptions? Tls()

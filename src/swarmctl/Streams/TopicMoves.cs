@@ -6,21 +6,35 @@ namespace Swarmctl.Streams;
 /// <summary>The moves of a topic's partitions, and what the managers say of brokers.</summary>
 /// <param name="ByPartition">The partitions that move.</param>
 /// <param name="Brokers">The brokers; none if a broker of Kafka's answers.</param>
-internal sealed record TopicMoves(Dictionary<int, OngoingReassignment> ByPartition, BrokerState[] Brokers)
+/// <param name="Findings">What the managers find wrong with the topic and its brokers; null if they do not say.</param>
+internal sealed record TopicMoves(Dictionary<int, OngoingReassignment> ByPartition, BrokerState[] Brokers, TopicFinding[]? Findings)
 {
-    public static async Task<TopicMoves> ReadAsync(StreamsRun run, string topic, CancellationToken ct)
+    /// <summary>Asks the managers through a broker, or through any one.</summary>
+    public static async Task<TopicMoves> ReadAsync(StreamsRun run, string topic, int? broker, CancellationToken ct)
     {
-        var request = new ListPartitionReassignmentsRequest { TimeoutMs = 30_000 };
-        ListPartitionReassignmentsResponse answer =
-            await run.AskAsync<ListPartitionReassignmentsResponse>(request, version: 0, ct);
+        var request = new ListPartitionReassignmentsRequest { TimeoutMs = 30_000, ExplainTopic = topic };
+        ListPartitionReassignmentsResponse answer = broker is { } id
+            ? await run.AskAsync<ListPartitionReassignmentsResponse>(id, request, version: 0, ct)
+            : await run.AskAsync<ListPartitionReassignmentsResponse>(request, version: 0, ct);
         StreamsRun.Check(answer.ErrorCode, answer.ErrorMessage, "the brokers");
         return new TopicMoves(
             answer.Topics.Where(t => t.Name == topic).SelectMany(static t => t.Partitions).ToDictionary(static p => p.Index),
-            answer.Brokers);
+            answer.Brokers,
+            answer.IsExplained ? answer.Findings : null);
     }
 
+    /// <summary>A clause about a broker's full or failed disk; null if its disk is fine.</summary>
+    public string? DiskFaultOf(int broker) => Brokers.FirstOrDefault(b => b.Id == broker)?.DiskFault switch
+    {
+        "disk_full" => "whose disk is full",
+        "disk_failed" => "whose disk has failed",
+        _ => null,
+    };
+
     /// <summary>Says of a partition from where to where it moves, why, how far it is and what it waits for.</summary>
-    public async Task<string> ExplainAsync(StreamsRun run, string topic, MetadataPartition partition, CancellationToken ct)
+    /// <param name="partition">The partition.</param>
+    /// <param name="sizeOn">Its size on a broker; null if the broker does not answer.</param>
+    public string Explain(MetadataPartition partition, Func<int, long?> sizeOn)
     {
         OngoingReassignment move = ByPartition[partition.Index];
         int[] waits = [.. move.Replicas.Except(move.RemovingReplicas).Except(partition.IsrNodes)];
@@ -31,23 +45,13 @@ internal sealed record TopicMoves(Dictionary<int, OngoingReassignment> ByPartiti
         var progress = new List<string>();
         foreach (int broker in waits)
         {
-            progress.Add(partition.OfflineReplicas.Contains(broker) ? $"it waits for broker {broker}, which does not answer"
-                : await SizeAsync(run, broker, topic, partition.Index, ct) is var copied
-                    && await SizeAsync(run, partition.LeaderId, topic, partition.Index, ct) is var whole && copied < whole
+            progress.Add(DiskFaultOf(broker) is { } fault ? $"it waits for broker {broker}, {fault}"
+                : sizeOn(broker) is not { } copied ? $"it waits for broker {broker}, which does not answer"
+                : sizeOn(partition.LeaderId) is not { } whole ? $"broker {broker} waits for a leader"
+                : copied < whole
                 ? $"broker {broker} has copied {ByteSizes.Format(copied)} of {ByteSizes.Format(whole)}"
                 : $"broker {broker} has copied everything, and is about to come in");
         }
         return $"Partition {partition.Index} {where}, {why}{(progress.Count > 0 ? ": " + string.Join("; ", progress) : "")}.";
-    }
-
-    private static async Task<long> SizeAsync(StreamsRun run, int broker, string topic, int partition, CancellationToken ct)
-    {
-        if (broker < 0)
-        {
-            return 0;
-        }
-        var request = new DescribeLogDirsRequest { Topics = [new LogDirTopic { Name = topic, Partitions = [partition] }] };
-        DescribeLogDirsResponse answer = await run.AskAsync<DescribeLogDirsResponse>(broker, request, version: 4, ct);
-        return answer.Results.SelectMany(static r => r.Topics).SelectMany(static t => t.Partitions).Sum(static p => p.SizeBytes);
     }
 }

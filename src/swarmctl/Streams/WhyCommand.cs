@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Skep.Kafka;
 using Swarmctl.Connection;
 
@@ -16,14 +15,12 @@ internal static class WhyCommand
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
         string name = run.Words(Name, 1, 1, "TOPIC|GROUP")[0];
+        run.RequestTimeout = StreamsRun.DiagnosisTimeout;
         MetadataResponse known = await run.MetadataAsync([name], ct);
-        var reasons = new List<string>();
         bool isTopic = known.Topics[0].ErrorCode == 0;
-        if (isTopic)
-        {
-            await ExplainAsync(run, known, reasons, ct);
-        }
-        bool isGroup = await ExplainGroupAsync(run, name, reasons, ct);
+        var topic = new TopicReasons(run, known);
+        List<string> reasons = isTopic ? await topic.FindAsync(ct) : [];
+        bool isGroup = (!isTopic || topic.HasManagers) && await TryExplainGroupAsync(run, name, isTopic, reasons, ct);
         if (!isTopic && !isGroup)
         {
             if (known.Topics[0].ErrorCode == KafkaError.TopicAuthorizationFailed)
@@ -45,96 +42,29 @@ internal static class WhyCommand
     public static async Task ExplainTopicAsync(StreamsRun run, string name, List<string> reasons, CancellationToken ct)
     {
         MetadataResponse known = await run.MetadataAsync([name], ct);
-        var found = new List<string>();
         if (known.Topics[0].ErrorCode != 0)
         {
             reasons.Add($"There is no topic {name}: make it with swarmctl streams create {name}");
         }
         else if (known.Topics[0].Partitions.Any(static p => p.LeaderId < 0 || p.IsrNodes.Length < p.ReplicaNodes.Length))
         {
-            await ExplainAsync(run, known, found, ct);
-            reasons.AddRange(found.Select(f => $"{name}: {f}"));
+            reasons.AddRange((await new TopicReasons(run, known).FindAsync(ct)).Select(f => $"{name}: {f}"));
         }
     }
 
-    private static async Task ExplainAsync(StreamsRun run, MetadataResponse known, List<string> reasons, CancellationToken ct)
+    private static async Task<bool> TryExplainGroupAsync(
+        StreamsRun run, string name, bool isTopic, List<string> reasons, CancellationToken ct)
     {
-        MetadataTopic topic = known.Topics[0];
-        int minInSync = await MinInSyncAsync(run, topic.Name!, ct);
-        TopicMoves moves = await TopicMoves.ReadAsync(run, topic.Name!, ct);
-        var lags = new Dictionary<(int Broker, int Partition), long>();
-        foreach (int broker in topic.Partitions.SelectMany(p => p.ReplicaNodes.Except(p.IsrNodes).Except(p.OfflineReplicas)).Distinct())
+        try
         {
-            await ReadLagsAsync(run, broker, topic, lags, ct);
+            return await ExplainGroupAsync(run, name, reasons, ct);
         }
-        int before = reasons.Count;
-        foreach (MetadataPartition partition in topic.Partitions.OrderBy(static p => p.Index))
+        catch (IOException e)
         {
-            string where = $"Partition {partition.Index}";
-            int[] added = moves.ByPartition.TryGetValue(partition.Index, out OngoingReassignment? move) ? move.AddingReplicas : [];
-            if (partition.LeaderId < 0)
-            {
-                reasons.Add(partition.IsrNodes.Length == 0
-                    ? $"{where} has no leader: the last in-sync replica came back without its data. Bring its former data folder back, or "
-                    + $"go on with what another copy has: swarmctl streams elect {topic.Name} --partition {partition.Index} --unclean."
-                    : $"{where} has no leader: only {Brokers(partition.IsrNodes)} had all acknowledged records, and no answer comes from "
-                    + $"there. Start {(partition.IsrNodes.Length == 1 ? "that node" : "one of these nodes")}, or if it is lost for good, "
-                    + $"go on without its last records: swarmctl streams elect {topic.Name} --partition {partition.Index} --unclean.");
-            }
-            else if (partition.IsrNodes.Length < Math.Min(minInSync, partition.ReplicaNodes.Length - added.Length))
-            {
-                reasons.Add(
-                    $"{where} refuses writes with acks=all: {partition.IsrNodes.Length} of {partition.ReplicaNodes.Length} replicas are in "
-                    + $"sync, and min.insync.replicas is {minInSync}.");
-            }
-            if (move is not null)
-            {
-                reasons.Add(await moves.ExplainAsync(run, topic.Name!, partition, ct));
-            }
-            else
-            {
-                reasons.AddRange(moves.Brokers.Where(b => b.Standing != "Active" && partition.ReplicaNodes.Contains(b.Id)).Select(
-                    b => $"{where} has a copy on broker {b.Id}, which is {b.Standing.ToLowerInvariant()}. It moves when it is its turn and "
-                    + "another broker has room and no copy yet."));
-            }
-            foreach (int missing in partition.ReplicaNodes.Except(partition.IsrNodes).Except(added))
-            {
-                reasons.Add(partition.OfflineReplicas.Contains(missing)
-                    ? $"{where} lacks the replica of broker {missing}, which does not answer."
-                    : lags.TryGetValue((missing, partition.Index), out long lag) && lag > 0
-                    ? $"{where} lacks the replica of broker {missing}, which is {lag} records behind and catches up."
-                    : $"{where} lacks the replica of broker {missing}, which is about to come in.");
-            }
-        }
-        if (reasons.Count == before)
-        {
-            reasons.Add($"All is well with the topic {topic.Name}: each partition has a leader, and all replicas are in sync.");
-        }
-    }
-
-    private static async Task<int> MinInSyncAsync(StreamsRun run, string topic, CancellationToken ct)
-    {
-        const sbyte Topic = 2;
-        var request = new DescribeConfigsRequest
-        {
-            Resources = [new DescribeResource { ResourceType = Topic, ResourceName = topic, ConfigurationKeys = ["min.insync.replicas"] }],
-        };
-        DescribeConfigsResponse answer = await run.AskAsync<DescribeConfigsResponse>(request, version: 4, ct);
-        return answer.Results[0].Configs is [var config] && int.TryParse(config.Value, CultureInfo.InvariantCulture, out int least)
-            ? least : 1;
-    }
-
-    private static async Task ReadLagsAsync(
-        StreamsRun run, int broker, MetadataTopic topic, Dictionary<(int Broker, int Partition), long> lags, CancellationToken ct)
-    {
-        var request = new DescribeLogDirsRequest
-        {
-            Topics = [new LogDirTopic { Name = topic.Name!, Partitions = [.. topic.Partitions.Select(static p => p.Index)] }],
-        };
-        DescribeLogDirsResponse answer = await run.AskAsync<DescribeLogDirsResponse>(broker, request, version: 4, ct);
-        foreach (LogDirPartition partition in answer.Results.SelectMany(static r => r.Topics).SelectMany(static t => t.Partitions))
-        {
-            lags[(broker, partition.Index)] = partition.OffsetLag;
+            string unknown = $"whether there is a consumer group '{name}', and how far behind it is, is unknown: {e.Message}. "
+                + "See swarmctl cluster status";
+            reasons.Add(isTopic ? $"Warning: {unknown}." : throw new UserException($"there is no topic '{name}', and {unknown}"));
+            return false;
         }
     }
 

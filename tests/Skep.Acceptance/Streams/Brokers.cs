@@ -13,7 +13,10 @@ internal static class Brokers
 
     /// <summary>The flags of a broker with ports of its own.</summary>
     public static string[] Flags() =>
-        ["--streams", $"127.0.0.1:{SkepCluster.FreePort()}", "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}"];
+    [
+        "--streams", $"127.0.0.1:{SkepCluster.FreePort()}", "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}",
+        "--listen-metrics", $"127.0.0.1:{SkepCluster.FreePort()}",
+    ];
 
     /// <summary>Starts managers that are brokers, and waits until all of them serve.</summary>
     /// <param name="managers">How many.</param>

@@ -66,6 +66,31 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Streams_have_a_section_with_counts_and_findings()
+    {
+        _manager.Managers.Managers = Status(up: 3);
+        _manager.Streams.State = new() { Brokers = 3, Topics = 1, Partitions = 2, ActiveFaults = 1, OfflinePartitions = 2 };
+        _manager.Streams.State.Findings.Add(new StreamsFinding { Text = "A finding." });
+
+        Assert.EndsWith(
+            "\n\nStreams: 3 brokers, 1 topic, 2 partitions; 1 active fault, 2 partitions offline\n  A finding.\n",
+            (await _manager.RunAsync("cluster", "status")).Succeeds().Output,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Streams_are_not_called_healthy_when_the_manager_is_too_old_to_say()
+    {
+        (_manager.Managers.Managers, _manager.Streams.State) = (Status(up: 3), null);
+        _manager.Streams.Rows = [new(), new(), new()];
+
+        Assert.Contains(
+            "Streams: 3 brokers\n  The state of the brokers is unknown: the manager runs an earlier version",
+            (await _manager.RunAsync("cluster", "status")).Succeeds().Output,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_command_refuses_arguments() =>
         Assert.Equal(255, (await _manager.RunAsync("cluster", "status", "default")).ExitCode);
 

@@ -8,6 +8,12 @@ public sealed class FakeStreams : StreamsOverview.StreamsOverviewBase
 {
     public IReadOnlyList<BrokerRow> Rows { get; set; } = [];
 
+    /// <summary>null for a manager of an earlier version, which only lists brokers.</summary>
+    public StreamsStatus? State { get; set; } = new();
+
+    public override Task<StreamsStatus> Status(StreamsStatusRequest request, ServerCallContext context) =>
+        State is null ? base.Status(request, context) : Task.FromResult(State);
+
     public override Task<BrokerRows> Brokers(OverviewRequest request, ServerCallContext context) =>
-        Task.FromResult(new BrokerRows { Rows = { Rows } });
+        Task.FromResult(new BrokerRows { Rows = { Rows }, Total = (uint)Rows.Count });
 }

@@ -41,9 +41,9 @@ function Brokers() {
         ],
         [
           "State",
-          ({ alive, standing }) => (
+          ({ alive, standing, disk_fault: fault }) => (
             <Detailed detail={standing && words(standing)}>
-              <State tone={alive ? "good" : "bad"}>{alive ? "alive" : "down"}</State>
+              <State tone={alive && !fault ? "good" : "bad"}>{fault ? words(fault) : alive ? "alive" : "down"}</State>
             </Detailed>
           ),
         ],

@@ -14,8 +14,9 @@ namespace Skep.Node.Services.Streams;
 internal sealed partial class BrokerOnNode : IAsyncDisposable
 {
     private readonly StreamsBroker _broker;
+    private readonly IDisposable _metrics;
 
-    private BrokerOnNode(StreamsBroker broker) => _broker = broker;
+    private BrokerOnNode(StreamsBroker broker) => (_broker, _metrics) = (broker, broker.StartMetrics());
 
     /// <summary>Starts the broker.</summary>
     /// <returns>null where the flags ask for none.</returns>
@@ -78,7 +79,11 @@ internal sealed partial class BrokerOnNode : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => _broker.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _metrics.Dispose();
+        return _broker.DisposeAsync();
+    }
 
     private static string HostOf(IPEndPoint listen)
     {

@@ -1,0 +1,26 @@
+using Skep.Streams.Metadata;
+using Skep.Streams.Monitoring;
+using Skep.Streams.Replication;
+using Skep.V1;
+
+namespace Skep.Streams.Brokers;
+
+/// <summary>What the broker measures for metrics.</summary>
+internal sealed partial class LocalBroker
+{
+    /// <summary>What clients write and read here.</summary>
+    public BrokerTraffic Traffic => field ?? LazyInitializer.EnsureInitialized(ref field, NewTraffic);
+
+    private BrokerTraffic NewTraffic() => new(() => Metadata);
+
+    // Followers report a partition without a leader too, so that its consumer lag stays known.
+    private IEnumerable<HighWatermarks> ListHighWatermarks() => _replicas.Values
+        .Where(static r => r.Leads || r.State?.Leader == PartitionState.NoLeader)
+        .GroupBy(static r => r.Id.Topic)
+        .Select(static topic => new HighWatermarks
+        {
+            Topic = Wire.Bytes(topic.Key),
+            Indexes = { topic.Select(static r => r.Id.Index) },
+            Offsets = { topic.Select(static r => r.HighWatermark) },
+        });
+}

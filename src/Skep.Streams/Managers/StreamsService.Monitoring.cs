@@ -1,0 +1,29 @@
+using Skep.Streams.Metadata;
+using Skep.Streams.Monitoring;
+using Skep.V1;
+
+namespace Skep.Streams.Managers;
+
+/// <summary>What the managers know for the status and the metrics.</summary>
+public sealed partial class StreamsService
+{
+    private const long MinFreeBytes = 1024 * 1024;
+
+    /// <summary>Tells the name of a node by its id.</summary>
+    public Func<string, string> NameOfNode { get; init; } = static id => id;
+
+    private bool IsLeading => _log?.Status().IsReady == true;
+
+    /// <summary>What is wrong with brokers and partitions now.</summary>
+    internal StreamsFindings Findings() => new(Metadata, IsLeading ? ReportedFaults : null, NameOfNode);
+
+    /// <summary>The lag of all consumer groups; nothing at a manager that does not lead.</summary>
+    internal IEnumerable<(string Group, string Topic, long Records)> Lags() =>
+        IsLeading ? ConsumerLag.Of(Metadata, _groupTable.Groups, Reports.HighWatermarksOf) : [];
+
+    // Brokers of the first level report their free space, but no faults.
+    private IReadOnlyList<BrokerFault>? ReportedFaults(int broker) =>
+        Metadata.Brokers.GetValueOrDefault(broker)?.Start.Level < StreamsLevel.Second && Mover.RoomOf(broker)?.FreeBytes < MinFreeBytes
+            ? [new BrokerFault { Kind = BrokerFault.Types.Kind.DiskFull }]
+            : Reports.FaultsOf(broker);
+}

@@ -1,0 +1,64 @@
+using System.Globalization;
+using Skep.Api;
+using Skep.V1;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
+
+namespace Skep.Streams.Monitoring;
+
+/// <summary>Says what a broker's fault is, and what to do about it, in the words of the broker's log.</summary>
+internal static class FaultTexts
+{
+    private const int MaxDetailLength = 500;
+
+    /// <summary>The name of a kind in JSON and in the labels of metrics, such as "disk_full".</summary>
+    public static string NameOf(Kind kind) => WireNames.Of(kind).ToLowerInvariant();
+
+    /// <param name="fault">The fault.</param>
+    /// <param name="broker">The broker that reports it, with its node.</param>
+    /// <param name="topic">The name of its topic; null for a fault of the whole broker.</param>
+    /// <param name="isAlive">Whether the broker is alive, so that its report is current.</param>
+    public static string Of(BrokerFault fault, string broker, string? topic, bool isAlive)
+    {
+        (string what, string advice) = Describe(fault, $"{topic}-{fault.Partition?.Index}");
+        string detail = fault.Detail.Length > MaxDetailLength ? fault.Detail[..MaxDetailLength] : fault.Detail;
+        string cause = detail.Length > 0 ? $": {detail.ReplaceLineEndings(" ").TrimEnd('.')}" : "";
+        long sinceMs = Math.Clamp(fault.SinceMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
+        string since = DateTimeOffset.FromUnixTimeMilliseconds(sinceMs).ToString("u", CultureInfo.InvariantCulture);
+        return fault.IsResolved
+            ? $"Resolved: broker {broker} reported at {since} that {what}{cause}."
+            : $"Broker {broker} {(isAlive || fault.Kind == Kind.DiskFailed ? "reports" : "last reported")} that {what}"
+                + $"{(sinceMs > 0 ? $" (since {since})" : "")}{cause}. {advice}";
+    }
+
+    private static (string What, string Advice) Describe(BrokerFault fault, string partition)
+    {
+        string offsets = $"offsets {fault.FirstOffset} to {fault.LastOffset} of {partition}";
+        return fault.Kind switch
+        {
+            Kind.InternalError => ("an unexpected error occurred", "Its log has the stack trace."),
+            Kind.DiskFull => (
+                "its disk is full",
+                "It stores no records until there is free space: lower retention.ms or retention.bytes (swarmctl streams config), delete a "
+                + "topic, or enlarge the disk."),
+            Kind.DiskFailed => (
+                "its disk has failed",
+                "The broker has stopped. Repair or replace the disk, then restart swarmd on that node."),
+            Kind.CorruptJournal => (
+                $"its data directory was corrupt{(fault.Partition is null ? "" : $" at {partition}")}",
+                "It may have lost its last records, and copies them from the leaders before it is in sync again. Check its disk."),
+            Kind.CorruptRecords => (
+                $"{offsets} are corrupt or missing in its replica",
+                "It copies them from another replica. Check its disk."),
+            Kind.UnavailableRecords => (
+                $"{offsets} are unavailable",
+                "No reachable replica has them, so consumers wait there. Start the partition's other brokers."),
+            Kind.LostRecords => (
+                $"{offsets} are lost",
+                "No replica has them, so consumers skip them. Produce them again if you still have them."),
+            Kind.UnreachableLeader => (
+                $"it cannot replicate from broker {fault.Peer}",
+                $"Check that it can reach the --streams-peers address of broker {fault.Peer}."),
+            _ => ($"it has a fault of kind {(int)fault.Kind}, which this manager's version does not know", "Its log says more."),
+        };
+    }
+}

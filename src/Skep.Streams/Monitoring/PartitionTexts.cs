@@ -1,0 +1,45 @@
+using Skep.Streams.Metadata;
+using Skep.Streams.Replication;
+
+namespace Skep.Streams.Monitoring;
+
+/// <summary>Says what is wrong with a partition that is not healthy, and what to do about it.</summary>
+internal static class PartitionTexts
+{
+    /// <summary>The rest of a sentence that begins with the partition.</summary>
+    public static string Of(StreamsMetadata metadata, Topic topic, int index)
+    {
+        PartitionState state = topic.Partitions[index];
+        if (state.Leader == PartitionState.NoLeader)
+        {
+            return $"has no leader: {WhoCanLead(metadata, state)} {Unclean(metadata, topic, index)}";
+        }
+
+        int[] missing = [.. (state.IsMoving ? state.Before : state.Replicas).Except(state.InSync)];
+        string inSync = $"{state.InSync.Length} of {state.Copies} replicas are in sync";
+        string advice = missing.Where(r => !metadata.IsAlive(r)).ToArray() is [_, ..] down
+            ? $"Start {Brokers(down)}."
+            : $"It waits for {Brokers(missing)} to catch up.";
+        return state.HasEnoughInSync(topic.MinInSync(index))
+            ? $"is under-replicated: {inSync}. {advice}"
+            : $"refuses writes with acks=all: {inSync}, and min.insync.replicas is {topic.MinInSync(index)}. {advice}";
+    }
+
+    private static string WhoCanLead(StreamsMetadata metadata, PartitionState state)
+    {
+        int[] complete = [.. state.InSync.Union(state.Eligible).Order()];
+        int[] awaited = [.. state.Suspect.Where(r => !metadata.IsAlive(r))];
+        return complete.Length == 1 ? $"only broker {complete[0]} is known to have all acknowledged records, and it is down. Start it."
+            : complete.Length > 1 ? $"{Brokers(complete)} have all acknowledged records, and they are down. Start any one of them."
+            : state.Suspect.IsEmpty ? "the last in-sync replica came back without its data, so no replica is known to be complete."
+            : $"{Brokers([.. state.Suspect])} may have lost the last records. The one with the longest log is elected "
+                + (awaited.Length > 0 ? $"once all of them are up: start {Brokers(awaited)}." : "as soon as they have reported.");
+    }
+
+    private static string Unclean(StreamsMetadata metadata, Topic topic, int index) =>
+        $"Otherwise, {(topic.Partitions[index].Replicas.Any(metadata.IsAlive) ? "" : "start any broker with a replica, and ")}elect "
+        + (metadata.Level >= StreamsLevel.Second ? "the live replica with the longest log" : "the first live replica")
+        + $" and lose the records that it lacks: swarmctl streams elect {topic.Name} --partition {index} --unclean";
+
+    private static string Brokers(int[] ids) => ids.Length == 1 ? $"broker {ids[0]}" : $"the brokers {string.Join(", ", ids)}";
+}

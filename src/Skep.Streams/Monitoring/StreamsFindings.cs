@@ -1,0 +1,166 @@
+using Skep.Streams.Metadata;
+using Skep.Streams.Overview;
+using Skep.V1;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
+
+namespace Skep.Streams.Monitoring;
+
+/// <summary>Turns the metadata and the brokers' reports into findings: what is wrong, and what to do. Pure.</summary>
+/// <param name="metadata">What the managers have agreed on.</param>
+/// <param name="faultsOf">The faults in a broker's latest report, or null without one. null at a manager that does not lead.</param>
+/// <param name="nameOfNode">Tells the name of a node.</param>
+internal sealed class StreamsFindings(
+    StreamsMetadata metadata, Func<int, IReadOnlyList<BrokerFault>?>? faultsOf, Func<string, string> nameOfNode)
+{
+    private const int MaxPerKindOfCluster = 5;
+    private const int MaxPerKindOfTopic = 100;
+
+    /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
+    public StreamsStatus OfCluster()
+    {
+        StreamsStatus status = ClusterCounts.Of(metadata);
+        if (metadata.Brokers.Count > 0)
+        {
+            Found[] found = [.. Find([.. metadata.Brokers.Values], only: null)];
+            status.Findings.AddRange(Limit(found, MaxPerKindOfCluster));
+            status.ActiveFaults = (uint)found.Count(static f => f is { IsFault: true, IsResolved: false });
+            status.IsHealthy = found.All(static f => f.IsResolved);
+        }
+
+        return status;
+    }
+
+    /// <summary>The findings about a topic and the brokers that have its replicas.</summary>
+    public IEnumerable<StreamsFinding> OfTopic(Topic topic)
+    {
+        HashSet<int> replicas = [.. topic.Partitions.SelectMany(static p => p.Replicas)];
+        return Limit(Find([.. metadata.Brokers.Values.Where(b => replicas.Contains(b.Id))], topic), MaxPerKindOfTopic);
+    }
+
+    /// <summary>The kind of a broker's active disk fault; empty if it has none.</summary>
+    public string DiskFaultOf(int broker) =>
+        Has(broker, Kind.DiskFailed) ? FaultTexts.NameOf(Kind.DiskFailed)
+        : Has(broker, Kind.DiskFull) && metadata.IsAlive(broker) ? FaultTexts.NameOf(Kind.DiskFull)
+        : "";
+
+    // Only the findings that are shown get a text, so 10,000 offline partitions cost little.
+    private static IEnumerable<StreamsFinding> Limit(IEnumerable<Found> found, int maxPerKind)
+    {
+        foreach (IGrouping<(string Kind, bool IsResolved), Found> kind in found
+            .GroupBy(static f => (f.Kind, f.IsResolved)).OrderBy(static k => k.Key.IsResolved))
+        {
+            foreach (Found one in kind.Take(maxPerKind))
+            {
+                var finding = new StreamsFinding
+                {
+                    Kind = one.Kind,
+                    Text = one.Text(),
+                    IsResolved = one.IsResolved,
+                    Broker = one.Broker,
+                    Topic = one.Topic?.Name ?? "",
+                };
+                if (one.Topic is not null)
+                {
+                    finding.Partition = one.Partition;
+                }
+
+                yield return finding;
+            }
+
+            if (kind.Count() - maxPerKind is > 0 and var omitted)
+            {
+                yield return new StreamsFinding
+                {
+                    Kind = kind.Key.Kind,
+                    Text = $"... and {omitted} more of this kind.",
+                    IsResolved = kind.Key.IsResolved,
+                    Omitted = (uint)omitted,
+                };
+            }
+        }
+    }
+
+    private bool Has(int broker, Kind kind) => faultsOf?.Invoke(broker)?.Any(f => f.Kind == kind && !f.IsResolved) == true;
+
+    private string NameOf(Broker broker) => $"{broker.Id} ({nameOfNode(broker.NodeId)})";
+
+    private IEnumerable<Found> Find(Broker[] brokers, Topic? only)
+    {
+        IEnumerable<Topic> topics = only is null ? metadata.Names.Values.Select(id => metadata.Topics[id]) : [only];
+        return Unknown(brokers)
+            .Concat(Unreachable(brokers))
+            .Concat(brokers.SelectMany(b => Faults(b, brokers, only)))
+            .Concat(Partitions(topics, namesTopic: only is null));
+    }
+
+    private IEnumerable<Found> Unknown(Broker[] brokers) => faultsOf is null
+        ? [new Found("unknown", static () =>
+            "The state of the brokers is unknown, because the managers have no leader. This is the last known state: until a majority of "
+            + "the managers is back, no partition gets a new leader, and consumer groups stop.")]
+        : brokers.Where(b => b.Record.IsAlive && faultsOf(b.Id) is null).Select(b =>
+            new Found("unknown", () => $"Broker {NameOf(b)} has not reported its disk and faults yet. Ask again in a few seconds.")
+            {
+                Broker = b.Id,
+            });
+
+    private IEnumerable<Found> Unreachable(Broker[] brokers) => brokers
+        .Where(b => ClusterCounts.IsUnreachable(b) && !Has(b.Id, Kind.DiskFailed))
+        .Select(b => new Found("unreachable_broker", () =>
+            $"Broker {NameOf(b)} does not answer{(b.Standing == BrokerStanding.Lost ? ", and counts as lost" : "")}. Check that swarmd "
+            + $"runs there and reaches the managers. If the node is gone for good, remove it: swarmctl node rm --force {b.NodeId}")
+        {
+            Broker = b.Id,
+        });
+
+    private IEnumerable<Found> Faults(Broker broker, Broker[] brokers, Topic? only)
+    {
+        foreach (BrokerFault fault in faultsOf?.Invoke(broker.Id) ?? [])
+        {
+            Topic? topic = fault.Partition is { } key ? metadata.Find(Wire.Id(key.Topic)) : null;
+            bool isRelevant = fault.Partition is not null ? topic is not null && (only is null || only.Id == topic.Id)
+                : fault.Kind != Kind.UnreachableLeader || brokers.Any(b => b.Id == fault.Peer);
+            if (isRelevant)
+            {
+                yield return new Found(
+                    FaultTexts.NameOf(fault.Kind), () => FaultTexts.Of(fault, NameOf(broker), topic?.Name, broker.Record.IsAlive))
+                {
+                    IsFault = true,
+                    IsResolved = fault.IsResolved,
+                    Broker = broker.Id,
+                    Topic = topic,
+                    Partition = fault.Partition?.Index ?? 0,
+                };
+            }
+        }
+    }
+
+    private IEnumerable<Found> Partitions(IEnumerable<Topic> topics, bool namesTopic) => topics
+        .SelectMany(static t => t.Partitions.Select((_, i) => (Topic: t, Index: i, Health: TopicList.HealthOf(t, i))))
+        .Where(static p => p.Health != PartitionHealth.Healthy)
+        .OrderByDescending(static p => p.Health)
+        .Select(p => new Found(
+            p.Health switch
+            {
+                PartitionHealth.Offline => "offline",
+                PartitionHealth.UnderMinInSync => "under_min_isr",
+                _ => "under_replicated",
+            },
+            () => $"Partition {p.Index}{(namesTopic ? $" of {p.Topic.Name}" : "")} {PartitionTexts.Of(metadata, p.Topic, p.Index)}")
+        {
+            Topic = p.Topic,
+            Partition = p.Index,
+        });
+
+    private sealed record Found(string Kind, Func<string> Text)
+    {
+        public bool IsFault { get; init; }
+
+        public bool IsResolved { get; init; }
+
+        public int Broker { get; init; }
+
+        public Topic? Topic { get; init; }
+
+        public int Partition { get; init; }
+    }
+}

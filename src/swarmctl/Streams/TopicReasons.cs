@@ -1,0 +1,176 @@
+using System.Globalization;
+using Skep.Kafka;
+
+namespace Swarmctl.Streams;
+
+/// <summary>
+/// Says what is wrong with a topic: the managers' findings, and what only the brokers know. All is well only if the managers and every
+/// broker of the topic have responded.
+/// </summary>
+internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
+{
+    private const int MaxLines = 100;
+
+    // Each one costs a timeout.
+    private const int MaxSilentBrokers = 2;
+
+    private readonly MetadataTopic _topic = known.Topics[0];
+    private readonly List<string> _problems = [];
+    private readonly Dictionary<(int Broker, int Partition), LogDirPartition> _logs = [];
+    private readonly HashSet<int> _responded = [];
+
+    /// <summary>Whether the managers have responded.</summary>
+    public bool HasManagers { get; private set; }
+
+    public async Task<List<string>> FindAsync(CancellationToken ct)
+    {
+        TopicMoves moves = await AskManagersAsync(ct);
+        await AskBrokersAsync(ct);
+
+        // Replicas that are not in sync are listed below, with their lag.
+        _problems.AddRange((moves.Findings ?? []).Where(static f => !f.IsResolved && f.Kind != "under_replicated").Select(
+            static f => f.Text));
+        int? minInSync = moves.Findings is null ? await MinInSyncAsync(ct) : null;
+        List<string> lines = [.. _topic.Partitions.OrderBy(static p => p.Index).SelectMany(p => Explain(p, moves, minInSync))];
+        List<string> reasons = [.. _problems, .. lines.Take(MaxLines)];
+        if (lines.Count > MaxLines)
+        {
+            reasons.Add($"... and {lines.Count - MaxLines} more lines about partitions.");
+        }
+        if (reasons.Count == 0)
+        {
+            reasons.Add($"All is well with the topic {_topic.Name}: each partition has a leader, and all replicas are in sync.");
+        }
+        else if (lines.Count == 0 && HasManagers && _topic.Partitions.All(p => p.LeaderId >= 0 && p.ReplicaNodes.All(_responded.Contains)))
+        {
+            reasons.Add($"Each partition of the topic {_topic.Name} has a leader, and all replicas are in sync.");
+        }
+        reasons.AddRange((moves.Findings ?? []).Where(static f => f.IsResolved).Select(static f => f.Text));
+        return reasons;
+    }
+
+    // The first broker may be the only one that is cut off from the managers, so a second one is asked too.
+    private async Task<TopicMoves> AskManagersAsync(CancellationToken ct)
+    {
+        string failure = "";
+        foreach (int? broker in known.Brokers.Select(static b => (int?)b.NodeId).Where(b => b != known.ControllerId).Take(1).Prepend(null))
+        {
+            try
+            {
+                TopicMoves moves = await TopicMoves.ReadAsync(run, _topic.Name!, broker, ct);
+                HasManagers = true;
+                if (failure.Length > 0)
+                {
+                    _problems.Add(
+                        $"Broker {known.ControllerId} got no response from the managers, so its metadata may be out of date.");
+                }
+                return moves;
+            }
+            catch (IOException e)
+            {
+                failure = failure.Length > 0 ? failure : e.Message;
+            }
+        }
+        _problems.Add(
+            $"The state of the topic {_topic.Name} is unknown, because the managers do not answer ({failure}). They may have no quorum: "
+            + "see swarmctl cluster status. Until they are back, no partition gets a new leader, and consumer groups stop.");
+        return new TopicMoves([], [], Findings: null);
+    }
+
+    // The managers notice a frozen broker only after some seconds, and never one that only clients cannot reach.
+    private async Task AskBrokersAsync(CancellationToken ct)
+    {
+        int silent = 0;
+        foreach (int broker in _topic.Partitions.SelectMany(static p => p.ReplicaNodes.Except(p.OfflineReplicas)).Distinct().Order())
+        {
+            var request = new DescribeLogDirsRequest
+            {
+                Topics = [new LogDirTopic { Name = _topic.Name!, Partitions = [.. _topic.Partitions.Select(static p => p.Index)] }],
+            };
+            try
+            {
+                DescribeLogDirsResponse response = await run.AskAsync<DescribeLogDirsResponse>(broker, request, version: 4, ct);
+                _responded.Add(broker);
+                foreach (LogDirPartition log in response.Results.SelectMany(static r => r.Topics).SelectMany(static t => t.Partitions))
+                {
+                    _logs[(broker, log.Index)] = log;
+                }
+            }
+            catch (IOException e)
+            {
+                _problems.Add($"Broker {broker} counts as alive, but this client cannot reach it: {e.Message.TrimEnd('.')}.");
+                if (++silent == MaxSilentBrokers)
+                {
+                    return;
+                }
+            }
+        }
+    }
+
+    private async Task<int?> MinInSyncAsync(CancellationToken ct)
+    {
+        const sbyte Topic = 2;
+        var resource = new DescribeResource
+        {
+            ResourceType = Topic,
+            ResourceName = _topic.Name!,
+            ConfigurationKeys = ["min.insync.replicas"],
+        };
+        DescribeConfigsResponse response =
+            await run.AskAsync<DescribeConfigsResponse>(new DescribeConfigsRequest { Resources = [resource] }, version: 4, ct);
+        return response.Results[0].Configs is [var config] && int.TryParse(config.Value, CultureInfo.InvariantCulture, out int min)
+            ? min
+            : 1;
+    }
+
+    /// <param name="partition">The partition.</param>
+    /// <param name="moves">What the managers say.</param>
+    /// <param name="minInSync">The topic's min.insync.replicas; null if the managers' findings cover leaders and that minimum.</param>
+    private IEnumerable<string> Explain(MetadataPartition partition, TopicMoves moves, int? minInSync)
+    {
+        string where = $"Partition {partition.Index}";
+        int[] added = moves.ByPartition.TryGetValue(partition.Index, out OngoingReassignment? move) ? move.AddingReplicas : [];
+        if (partition.LeaderId < 0 && moves.Findings?.Any(static f => f.Kind == "offline") != true)
+        {
+            yield return $"{where} has no leader{(HasManagers && moves.Findings is null ? AdviceWithoutFindings(partition) : ".")}";
+        }
+        else if (minInSync is { } min && partition.IsrNodes.Length < Math.Min(min, partition.ReplicaNodes.Length - added.Length))
+        {
+            yield return $"{where} refuses writes with acks=all: {partition.IsrNodes.Length} of {partition.ReplicaNodes.Length} replicas "
+                + $"are in sync, and min.insync.replicas is {min}.";
+        }
+        if (move is not null)
+        {
+            yield return moves.Explain(partition, broker => _responded.Contains(broker)
+                ? _logs.GetValueOrDefault((broker, partition.Index))?.SizeBytes ?? 0
+                : null);
+        }
+        else
+        {
+            foreach (BrokerState broker in moves.Brokers.Where(b => b.Standing != "Active" && partition.ReplicaNodes.Contains(b.Id)))
+            {
+                yield return $"{where} has a copy on broker {broker.Id}, which is {broker.Standing.ToLowerInvariant()}. It moves when it "
+                    + "is its turn and another broker has room and no copy yet.";
+            }
+        }
+        foreach (int missing in partition.ReplicaNodes.Except(partition.IsrNodes).Except(added))
+        {
+            yield return $"{where} lacks the replica of broker {missing}, {WhyNotInSync(partition, missing, moves)}.";
+        }
+    }
+
+    // Managers of an earlier version have no eligible replicas, and elect the first live one.
+    private string AdviceWithoutFindings(MetadataPartition partition) =>
+        (partition.IsrNodes.Length == 0
+            ? ": the last in-sync replica came back without its data."
+            : $": only {WhyCommand.Brokers(partition.IsrNodes)} can lead without a loss. Start one of these nodes.")
+        + " Otherwise, elect the first live replica and lose the records that it lacks: "
+        + $"swarmctl streams elect {_topic.Name} --partition {partition.Index} --unclean";
+
+    private string WhyNotInSync(MetadataPartition partition, int broker, TopicMoves moves) =>
+        moves.DiskFaultOf(broker) is { } fault ? fault
+        : !_responded.Contains(broker) || partition.OfflineReplicas.Contains(broker) ? "which does not answer"
+        : partition.LeaderId < 0 ? "which waits for a leader"
+        : _logs.GetValueOrDefault((broker, partition.Index))?.OffsetLag is > 0 and var lag ? $"which is {lag} records behind"
+        : "which has not caught up with the leader yet";
+}

@@ -1,0 +1,80 @@
+using Skep.Kafka;
+using Swarmctl.Connection;
+
+namespace Swarmctl.Tests.Streams;
+
+/// <summary><c>streams why</c> and <c>streams brokers</c>, for a topic whose only partition is in sync on broker 1.</summary>
+public sealed class Reasons_about_a_topic : IDisposable
+{
+    private const string AllIsWell = "All is well with the topic orders: each partition has a leader, and all replicas are in sync.\n";
+
+    private readonly ScriptedPartition _partition = new("a");
+    private readonly ListPartitionReassignmentsResponse _managers = new() { IsExplained = true };
+    private readonly ScriptedBroker _broker;
+
+    public Reasons_about_a_topic() => _broker = new ScriptedBroker(_partition)
+    {
+        Responses =
+        {
+            [ApiKeys.ListPartitionReassignments] = () => _managers,
+            [ApiKeys.DescribeLogDirs] = static () => new DescribeLogDirsResponse(),
+            [ApiKeys.DescribeConfigs] = static () => new DescribeConfigsResponse { Results = [new()] },
+            [ApiKeys.DescribeGroups] = static () =>
+                new DescribeGroupsResponse { Groups = [new() { ErrorCode = KafkaError.GroupIdNotFound }] },
+        },
+    };
+
+    public void Dispose() => _broker.Dispose();
+
+    [Fact]
+    public async Task Say_that_all_is_well_only_when_no_fault_is_active()
+    {
+        _managers.Findings = [new() { Kind = "disk_full", Text = "The disk is full." }];
+        Assert.Equal(
+            "The disk is full.\nEach partition of the topic orders has a leader, and all replicas are in sync.\n",
+            await RunAsync("why", "orders"));
+
+        _managers.Findings = [new() { Kind = "disk_full", Text = "Resolved: it was full.", IsResolved = true }];
+        Assert.Equal(AllIsWell + "Resolved: it was full.\n", await RunAsync("why", "orders"));
+    }
+
+    [Theory]
+    [InlineData(ApiKeys.ListPartitionReassignments, "is unknown, because the managers do not answer")]
+    [InlineData(ApiKeys.DescribeLogDirs, "Broker 1 counts as alive, but this client cannot reach it")]
+    public async Task Say_what_could_not_be_found_out(short failing, string reason)
+    {
+        _broker.OnRequest = key => _ = key == failing ? throw new IOException("the connection closes") : 0;
+
+        string output = await RunAsync("why", "orders");
+        Assert.Contains(reason, output, StringComparison.Ordinal);
+        Assert.DoesNotContain("are in sync", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Follow_from_the_metadata_when_the_managers_are_too_old_to_have_findings()
+    {
+        _managers.IsExplained = false;
+        Assert.Equal(AllIsWell, await RunAsync("why", "orders"));
+
+        _partition.HasLeader = false;
+        Assert.StartsWith("Partition 0 has no leader: only broker 1 can lead", await RunAsync("why", "orders"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", true, "ready")]
+    [InlineData("disk_full", true, "disk full")]
+    [InlineData("disk_failed", false, "disk failed")]
+    public async Task Include_the_disk_in_the_state_of_a_broker(string fault, bool isAlive, string state)
+    {
+        _managers.Brokers = [new() { Id = 1, Standing = "Active", IsAlive = isAlive, DiskFault = fault }];
+        Assert.Contains($"\"state\":\"{state}\"", await RunAsync("brokers", "--format", "json"), StringComparison.Ordinal);
+    }
+
+    private async Task<string> RunAsync(params string[] args)
+    {
+        using var output = new StringWriter();
+        await CommandTree.RunAsync(
+            ["streams", .. args, "--server", _broker.Address], new CommandEnvironment { Output = output, Error = output });
+        return output.ToString();
+    }
+}

@@ -75,6 +75,10 @@ internal sealed class Ours : IContender
         return name;
     }
 
+    /// <summary>The member that leads a topic's first partition; -1 if none does.</summary>
+    public async Task<int> LeaderOfAsync(string topic) =>
+        Array.IndexOf(Brokers.Split(','), $"127.0.0.1:{(await _load.AskAsync("leader", Brokers, topic)).Trim()}");
+
     public Task<string> SwarmctlAsync(params string[] arguments) => Machine.RunAsync(
         LocalCluster.Swarmctl, ["streams", .. arguments], new Dictionary<string, string> { ["SWARM_STREAMS"] = Brokers });
 

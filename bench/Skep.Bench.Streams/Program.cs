@@ -5,11 +5,12 @@
 //   rates       records a second, latency and the servers' processor time
 //   pace        from producer to consumer at 1,000 records a second
 //   read        a topic from its start
-//   gap         a broker killed under writes: the longest time without an acknowledgement
+//   gap         a partition's leader killed under writes: the longest time without an acknowledgement; 20 rounds by default
+//   freeze      the same with SIGSTOP; 5 rounds by default
 //   quorum      with one slow disk, and with a killed member. Needs root
 //   partitions  10,000 partitions: start, memory, and a batch to each of 64 in turn
 //
-// usage: Skep.Bench.Streams [rates | pace | read | gap | quorum | partitions | all] [--rounds 3] [--seconds 3]
+// usage: Skep.Bench.Streams [rates | pace | read | gap | freeze | quorum | partitions | all] [--rounds 3] [--seconds 3]
 using System.Globalization;
 using Skep.Bench.Shared;
 using Skep.Bench.Streams;
@@ -24,7 +25,7 @@ if (new DriveInfo(Path.GetTempPath()).DriveFormat == "tmpfs")
 }
 using LoadProgram load = await LoadProgram.CompileAsync();
 Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load}");
-foreach (string table in what == "all" ? ["rates", "pace", "read", "gap", "quorum", "partitions"] : (string[])[what])
+foreach (string table in what == "all" ? ["rates", "pace", "read", "gap", "freeze", "quorum", "partitions"] : (string[])[what])
 {
     Console.WriteLine();
     await (table switch
@@ -32,9 +33,10 @@ foreach (string table in what == "all" ? ["rates", "pace", "read", "gap", "quoru
         "rates" => Tables.RatesAsync(load, rounds, seconds),
         "pace" => Tables.PaceAsync(load, rounds, seconds),
         "read" => Tables.ReadAsync(load, rounds),
-        "gap" => Tables.GapAsync(load, rounds),
+        "gap" => OutageTable.KillAsync(load, Option("--rounds", 20)),
+        "freeze" => OutageTable.FreezeAsync(load, Option("--rounds", 5)),
         "quorum" => QuorumTable.PrintAsync(load, rounds),
         "partitions" => Tables.PartitionsAsync(load, seconds),
-        _ => throw new ArgumentException($"{table}: expected rates, pace, read, gap, quorum, partitions or all"),
+        _ => throw new ArgumentException($"{table}: expected rates, pace, read, gap, freeze, quorum, partitions or all"),
     });
 }

@@ -88,32 +88,6 @@ internal static class Tables
         }
     }
 
-    public static async Task GapAsync(LoadProgram load, int rounds)
-    {
-        await using Ours ours = await Ours.StartAsync(load);
-        foreach (bool leadsManagers in (bool[])[false, true])
-        {
-            var gaps = new List<double>();
-            for (int i = 0; i < rounds; i++)
-            {
-                string topic = await ours.CreateAsync();
-                int leader = await ours.Group.LeaderAsync();
-                Task<LoadResult> writing = load.RunAsync(
-                    "produce", ours.Brokers, topic, "100", "0", "16384", "5", "10000", "2000", "8", "1");
-                await Task.Delay(TimeSpan.FromSeconds(3));
-                int killed = leadsManagers ? leader : (leader + 1) % 3;
-                ours.Group.Kill(killed);
-                gaps.Add((await writing).GapMs);
-                ours.Group.Start(killed);
-                await ours.Group.WholeAsync();
-                await Task.Delay(TimeSpan.FromSeconds(2));
-            }
-            Console.WriteLine(
-                $"longest gap, broker killed{(leadsManagers ? " that also led the managers" : "")}: "
-                + $"{string.Join(", ", gaps.Select(static g => $"{g:0}"))} ms (target: {(leadsManagers ? 800 : 500)})");
-        }
-    }
-
     public static async Task PartitionsAsync(LoadProgram load, int seconds)
     {
         const int Many = 10_000;

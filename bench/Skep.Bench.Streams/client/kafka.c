@@ -47,7 +47,7 @@ static void send_one(rd_kafka_t *kafka, rd_kafka_topic_t *topic, char *record, i
     outstanding++;
 }
 
-// produce BROKERS TOPIC BYTES LINGER_MS BATCH_BYTES IN_FLIGHT OUTSTANDING RATE SECONDS PARTITIONS
+// produce BROKERS TOPIC BYTES LINGER_MS BATCH_BYTES IN_FLIGHT OUTSTANDING RATE SECONDS PARTITIONS [TIMEOUT_MS]
 static int produce(char **argv)
 {
     int bytes = atoi(argv[3]), partitions = atoi(argv[10]);
@@ -65,6 +65,13 @@ static int produce(char **argv)
     set(conf, "reconnect.backoff.max.ms", "100");
     set(conf, "topic.metadata.refresh.fast.interval.ms", "50");
     set(conf, "log_level", "2");
+    if (argv[11]) {
+        // A frozen broker closes no connection, so only these tell the client that another one leads.
+        set(conf, "socket.timeout.ms", argv[11]);
+        set(conf, "request.timeout.ms", argv[11]);
+        set(conf, "topic.metadata.refresh.interval.ms", "500");
+        set(conf, "metadata.max.age.ms", "60000");
+    }
     rd_kafka_conf_set_dr_msg_cb(conf, delivered);
     rd_kafka_t *kafka = client(RD_KAFKA_PRODUCER, conf, argv[1]);
     rd_kafka_topic_t *topic = rd_kafka_topic_new(kafka, argv[2], NULL);
@@ -86,10 +93,30 @@ static int produce(char **argv)
         rd_kafka_poll(kafka, outstanding >= most || (rate && due <= 0) ? 1 : 0);
     }
     double took = (double)(now_ns() - began) / 1e9;
-    int64_t done = samples.count;
+    int64_t done = samples.count, open_gap = now_ns() - samples.last_ns;
+    samples.gap_ns = open_gap > samples.gap_ns ? open_gap : samples.gap_ns;
     rd_kafka_flush(kafka, 10000);
     samples.count = done;
     print_samples(&samples, took);
+    return 0;
+}
+
+// leader BROKERS TOPIC: prints the port of the first partition's leader
+static int leader(char **argv)
+{
+    rd_kafka_conf_t *conf = rd_kafka_conf_new();
+    set(conf, "log_level", "2");
+    rd_kafka_t *kafka = client(RD_KAFKA_PRODUCER, conf, argv[1]);
+    const struct rd_kafka_metadata *known;
+    if (rd_kafka_metadata(kafka, 0, rd_kafka_topic_new(kafka, argv[2], NULL), &known, 10000) || !known->topics[0].partition_cnt) {
+        fprintf(stderr, "there is no metadata for %s\n", argv[2]);
+        return 1;
+    }
+    for (int i = 0; i < known->broker_cnt; i++) {
+        if (known->brokers[i].id == known->topics[0].partitions[0].leader) {
+            printf("%d", known->brokers[i].port);
+        }
+    }
     return 0;
 }
 
@@ -177,8 +204,9 @@ static int pace(char **argv)
 
 int kafka(int argc, char **argv)
 {
-    return argc == 11 && !strcmp(argv[0], "produce") ? produce(argv)
+    return (argc == 11 || argc == 12) && !strcmp(argv[0], "produce") ? produce(argv)
+        : argc == 3 && !strcmp(argv[0], "leader") ? leader(argv)
         : argc == 4 && !strcmp(argv[0], "read") ? read_all(argv)
         : argc == 6 && !strcmp(argv[0], "pace") ? pace(argv)
-        : (fprintf(stderr, "produce, read, pace or nats, with their arguments: see the source\n"), 1);
+        : (fprintf(stderr, "produce, leader, read, pace or nats, with their arguments: see the source\n"), 1);
 }

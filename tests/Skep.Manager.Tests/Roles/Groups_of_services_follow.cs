@@ -19,6 +19,21 @@ public sealed class Groups_of_services_follow
     }
 
     [Fact]
+    public async Task Its_leadership_follows_a_new_leader_of_the_managers_without_settling()
+    {
+        await using ManagerGroups groups = await ManagerGroups.OfAsync(3);
+        await groups.OneLeadsAllAsync();
+        groups.StopSettling();
+
+        await groups.TransferAsync(static m => m.Managers, groups[2]);
+
+        // On a busy machine there may be further elections, after which a leadership does settle.
+        await groups.UntilAsync(
+            "the second manager leads both groups",
+            () => groups[2].Coordination.View.IsLeading || groups[2].Groups.Any(static g => g.View.Term > 3));
+    }
+
+    [Fact]
     public async Task A_leadership_that_moved_away_comes_back()
     {
         await using ManagerGroups groups = await ManagerGroups.OfAsync(3);

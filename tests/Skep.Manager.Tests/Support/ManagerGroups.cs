@@ -23,6 +23,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("skep-manager-groups-").FullName;
     private readonly List<One> _all = [];
     private readonly CancellationTokenSource _stopping = new();
+    private readonly StoppableTime _followersTime = new();
 
     public static async Task<ManagerGroups> OfAsync(int count)
     {
@@ -42,6 +43,9 @@ internal sealed class ManagerGroups : IAsyncDisposable
     }
 
     public One this[int number] => _all[number - 1];
+
+    /// <summary>From now on no settling time passes for the loops that move the services' leaderships.</summary>
+    public void StopSettling() => _followersTime.Stop();
 
     /// <summary>Which one is not asked: on a busy machine the managers may elect another at any time.</summary>
     public Task OneLeadsAllAsync() =>
@@ -207,7 +211,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
         DurableStore store = await DurableStore.OpenAsync(log, new DurableStoreOptions { Founds = founds }, _stopping.Token);
         var services = new ServiceGroups(log, store, TimeProvider.System);
         await services.OpenAsync(new("coordination", new ReplicaGroupOptions { GroupId = 2 }, new Nothing()), _stopping.Token);
-        var started = new One(nodeId, log, store, services);
+        var started = new One(nodeId, log, store, services, _followersTime);
         _all.Add(started);
         return started;
     }
@@ -233,7 +237,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
         private readonly CancellationTokenSource _stopping = new();
         private readonly Task _leading;
 
-        public One(string nodeId, RaftHost log, DurableStore store, ServiceGroups services)
+        public One(string nodeId, RaftHost log, DurableStore store, ServiceGroups services, TimeProvider followersTime)
         {
             (NodeId, Log, Store, Services) = (nodeId, log, store, services);
             _roles = new(
@@ -243,7 +247,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
                 new ManagerRoster(Managers, _ => services.Open.Select(static s => s.Members.View), TimeProvider.System),
                 TimeProvider.System,
                 NullLogger<ManagerRoles>.Instance);
-            _following = new(store.Store, Managers, services, TimeProvider.System, NullLogger<ServiceGroupMembers>.Instance);
+            _following = new(store.Store, Managers, services, followersTime, NullLogger<ServiceGroupMembers>.Instance);
             _following.Start();
             _leading = Task.Run(() => FollowLeadAsync(_stopping.Token));
         }
@@ -296,6 +300,15 @@ internal sealed class ManagerGroups : IAsyncDisposable
                 await _roles.StopAsync();
             }
         }
+    }
+
+    private sealed class StoppableTime : TimeProvider
+    {
+        private long _stoppedAt = long.MaxValue;
+
+        public void Stop() => Volatile.Write(ref _stoppedAt, base.GetTimestamp());
+
+        public override long GetTimestamp() => Math.Min(base.GetTimestamp(), Volatile.Read(ref _stoppedAt));
     }
 
     private sealed class Nothing : IStateMachine

@@ -33,6 +33,19 @@ public sealed class Waiting_for_a_leader
     }
 
     [Fact]
+    public void Forwarded_calls_end_when_another_leads_and_not_when_the_leader_is_only_missed()
+    {
+        Observe(leader: 2);
+        Task replaced = _watch.UntilReplaced(2);
+        Observe(leader: 0);
+        Observe(leader: 2);
+        Assert.False(replaced.IsCompleted);
+
+        Observe(leader: 3);
+        Assert.Equal((true, true, false), (replaced.IsCompleted, _watch.UntilReplaced(2).IsCompleted, _watch.UntilReplaced(3).IsCompleted));
+    }
+
+    [Fact]
     public void An_election_is_waited_for_where_a_majority_is_up()
     {
         Observe(leader: 2);

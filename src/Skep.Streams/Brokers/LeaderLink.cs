@@ -96,7 +96,8 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             }
 
             _asker = null;
-            if (failures == 0 || _replicas.IsEmpty || !_broker.Metadata.IsAlive(_leader))
+            // The fault stands also when that broker has resigned, so that the managers do not make it the leader again.
+            if (failures == 0 || !_broker.Metadata.IsAlive(_leader))
             {
                 lastGood = _broker.Now;
                 _broker.Faults.Resolve(Unreachable, null);

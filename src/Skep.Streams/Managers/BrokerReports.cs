@@ -25,6 +25,13 @@ internal sealed class BrokerReports
     /// <summary>The high watermarks in a broker's latest report.</summary>
     public IReadOnlyList<HighWatermarks> HighWatermarksOf(int broker) => _reports.GetValueOrDefault(broker)?.HighWatermarks ?? [];
 
+    /// <summary>The brokers that a live broker cannot connect to.</summary>
+    public HashSet<int> Unreachable(StreamsMetadata metadata) =>
+    [
+        .. _reports.Where(r => metadata.IsAlive(r.Key)).SelectMany(static r => r.Value.Faults)
+            .Where(static f => f is { Kind: BrokerFault.Types.Kind.UnreachableLeader, IsResolved: false }).Select(static f => f.Peer),
+    ];
+
     /// <summary>The command that elects the live replica with the longest log: the highest last epoch, then the highest offset.</summary>
     /// <returns>null while a live replica has not reported its log, or none is alive.</returns>
     public StreamsCommand? ElectLongest(StreamsMetadata metadata, Topic topic, int index)

@@ -94,8 +94,9 @@ internal sealed partial class PartitionMover(
             if (commands.Count == 0 && (isNew || !_isBalanced || now - _lastBalance >= LongPeriod))
             {
                 _lastBalance = now;
+                HashSet<int> unreachable = reports.Unreachable(metadata);
                 var sights = metadata.Brokers.Keys.ToDictionary(static b => b, b => new BrokerSight(
-                    standings.IsSteady(b, now), standings.IsGone(b, now), RoomOf(b)));
+                    standings.IsSteady(b, now) && !unreachable.Contains(b), standings.IsGone(b, now), RoomOf(b)));
                 Dictionary<PartitionId, long> sizes = Sizes();
                 commands.AddRange(Balancer.Next(metadata, sights, p => sizes.GetValueOrDefault(p)));
                 _isBalanced = commands.Count == 0;

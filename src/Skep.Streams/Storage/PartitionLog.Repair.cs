@@ -63,7 +63,12 @@ internal sealed partial class PartitionLog
             && batch.BaseOffset == to && batch.LastOffset < range.To && batch.LastOffset >= range.From && batch.IsIntact
             && !Placeholder.Is(batch) && Epochs.TryBackdate(batch.LeaderEpoch, batch.BaseOffset, range.To))
         {
-            Producers.Add(batch, TimeOf(batch));
+            if (Producers.Knows(batch.ProducerId))
+            {
+                // The batch may be its latest. Of a producer that has expired, it would make a later one look out of order.
+                Producers.Add(batch, TimeOf(batch));
+            }
+
             segment?.MaxTimestamp = Math.Max(segment.MaxTimestamp, batch.MaxTimestamp);
             segment?.RetentionTimestamp = Math.Max(segment.RetentionTimestamp, batch.MaxTimestamp);
             (to, length) = (batch.LastOffset + 1, length + batch.Bytes.Length);

@@ -32,6 +32,8 @@ internal sealed class ProducerTable
     /// <summary>The number of producers.</summary>
     public int Count => _producers?.Count ?? 0;
 
+    public bool Knows(long producer) => _producers?.ContainsKey(producer) == true;
+
     /// <summary>Compares a batch with those before it.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="offset">Where the log has it, if it is repeated.</param>

@@ -1,48 +1,96 @@
 using Skep.Acceptance.Harness;
 using Skep.Kafka;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Acceptance.Streams;
 
-/// <summary>A broker whose records have a small disk of their own.</summary>
+/// <summary>A manager and broker on a small disk.</summary>
 public sealed class A_full_disk
 {
-    private const int DiskMb = 192;
-    private const int BallastMb = 96;
+    private const int DiskMb = 400;
 
     [Fact]
-    public async Task Refuses_writes_until_there_is_room_and_is_read_meanwhile()
+    public async Task Refuses_records_leaves_space_to_the_manager_and_is_freed_by_retention_also_after_a_restart()
     {
-        Programs.Need();
-        await using var cluster = new SkepCluster();
-        string disk = Path.Combine(cluster.Folder, "disk"), ballast = Path.Combine(disk, "ballast");
-        Directory.CreateDirectory(disk);
-        Said mounted = await Shell.RunAsync("mount", ["-t", "tmpfs", "-o", $"size={DiskMb}m", "tmpfs", disk]);
-        Assert.SkipUnless(mounted.Exit == 0, "no tmpfs can be mounted here: " + mounted.Errors.Trim());
-        try
-        {
-            await File.WriteAllBytesAsync(ballast, new byte[BallastMb * 1024 * 1024], TestContext.Current.CancellationToken);
-            await cluster.FoundAsync([.. Brokers.Flags(), "--streams-dir", Path.Combine(disk, "records")]);
-            await Brokers.ServeAsync(cluster, 1);
-            await Brokers.OkAsync(cluster, "create", "full");
-            using WireClient client = await WireClient.ConnectAsync(Brokers.AddressOf(cluster.Manager));
-            int written = 0;
-            short error;
-            while ((error = await WriteAsync(client)) == 0)
-            {
-                Assert.InRange(++written, 1, DiskMb);
-            }
+        await using var c = new SkepCluster();
+        await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Folder, "node-1"), DiskMb);
+        using WireClient filler = await StartAsync(c, []);
+        int written = await FillAsync(filler);
 
-            Assert.Equal(KafkaError.StorageError, error);
-            Assert.Equal(written, await CountAsync(cluster));
-            File.Delete(ballast);
-            await Wait.Until("writes are taken again", async () => await WriteAsync(client) == 0, cluster.LogsAsync);
-            Assert.Equal(written + 1, await CountAsync(cluster));
-            await cluster.Manager.DisposeAsync();
-        }
-        finally
+        await new FaultReport(c, "full").NamesActiveAsync(c.Manager, Kind.DiskFull);
+        await c.CreateAsync("work", "exec sleep 100000");
+        await c.RunsAsync("work", 1);
+        await RestartAsync(c);
+        Assert.Equal(written, await CountAsync(c));
+
+        await Brokers.OkAsync(c, "config", "full", "retention.ms=1000");
+        using WireClient client = await WireClient.ConnectAsync(Brokers.AddressOf(c.Manager));
+        await Wait.Until("writes are taken again", async () => await WriteAsync(client) == 0, c.LogsAsync);
+        await new FaultReport(c, "full").IsHealthyAsync();
+        await c.RemoveAsync("work");
+    }
+
+    [Fact]
+    public async Task That_another_program_has_filled_to_the_last_byte_survives_a_restart_and_is_freed_by_deleting_a_topic()
+    {
+        await using var c = new SkepCluster();
+        await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Folder, "disk"), megabytes: 100);
+        using WireClient filler = await StartAsync(c, ["--streams-dir", Path.Combine(disk.Path, "records")]);
+        int written = await FillAsync(filler);
+        await disk.FillAsync();
+
+        await RestartAsync(c);
+        Assert.Equal(written, await CountAsync(c));
+
+        await Brokers.OkAsync(c, "delete", "full");
+        await Brokers.OkAsync(c, "create", "full");
+        using WireClient client = await WireClient.ConnectAsync(Brokers.AddressOf(c.Manager));
+        await Wait.Until("writes are taken again", async () => await WriteAsync(client) == 0, c.LogsAsync);
+    }
+
+    [Fact]
+    public async Task On_which_the_broker_cannot_start_keeps_only_the_broker_waiting()
+    {
+        await using var c = new SkepCluster();
+        await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Folder, "disk"), megabytes: 100);
+        await disk.FillAsync();
+
+        await c.FoundAsync([.. Brokers.Flags(), "--streams-dir", Path.Combine(disk.Path, "records")]);
+
+        await Wait.Until("the log names the disk", () => c.Manager.Log.Contains("The broker cannot start", StringComparison.Ordinal));
+        await c.OkAsync("node", "ls");
+        disk.Free();
+        await Brokers.ServeAsync(c, 1);
+    }
+
+    private static async Task<WireClient> StartAsync(SkepCluster cluster, string[] flags)
+    {
+        await cluster.FoundAsync([.. Brokers.Flags(), .. flags]);
+        await Brokers.ServeAsync(cluster, 1);
+        await Brokers.OkAsync(cluster, "create", "full", "--config", "segment.bytes=10000000");
+        return await WireClient.ConnectAsync(Brokers.AddressOf(cluster.Manager));
+    }
+
+    private static async Task<int> FillAsync(WireClient client)
+    {
+        int written = 0;
+        short error;
+        while ((error = await WriteAsync(client)) == 0)
         {
-            await Shell.RunAsync("umount", ["--lazy", disk]);
+            Assert.InRange(++written, 1, DiskMb);
         }
+
+        Assert.Equal(KafkaError.StorageError, error);
+        Assert.InRange(written, 30, DiskMb);
+        return written;
+    }
+
+    private static async Task RestartAsync(SkepCluster cluster)
+    {
+        cluster.Manager.Signal(Posix.Terminate);
+        Assert.Equal(0, await cluster.Manager.EndedAsync());
+        cluster.Manager.Start();
+        await Wait.Until("the broker serves", async () => (await Brokers.CtlAsync(cluster, null, "ls")).Exit == 0, cluster.LogsAsync);
     }
 
     private static async Task<short> WriteAsync(WireClient client)

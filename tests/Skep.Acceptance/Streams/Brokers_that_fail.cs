@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Text.Json;
 using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
@@ -7,7 +5,6 @@ namespace Skep.Acceptance.Streams;
 /// <summary>Three brokers under steady writes of a real client, of which some die, freeze or lose their disk.</summary>
 public sealed class Brokers_that_fail
 {
-    private const int Rate = 1_000;
     private const int Kill = 9;
     private const int Freeze = 19;
     private const int Thaw = 18;
@@ -17,8 +14,7 @@ public sealed class Brokers_that_fail
     {
         await using SkepCluster c = await Brokers.StartAsync(3);
         await Brokers.OkAsync(c, "create", "storm");
-        await using var storm = Storm.Start(c, "storm", seconds: 12);
-        await storm.BegunAsync();
+        await using StormClient storm = await StormClient.StartAsync(Brokers.AllOf(c), "storm");
         foreach (Daemon daemon in c.Daemons)
         {
             await daemon.KillAsync();
@@ -27,9 +23,7 @@ public sealed class Brokers_that_fail
             await InSyncAsync(c, "storm");
         }
 
-        StormResult result = await storm.EndAsync();
-        Assert.Equal((0, 0, 0), (result.Lost, result.Twice, result.Disordered));
-        Assert.Equal(result.Sent, result.Acknowledged);
+        await storm.EndAsync();
     }
 
     [Fact]
@@ -37,15 +31,13 @@ public sealed class Brokers_that_fail
     {
         await using SkepCluster c = await Brokers.StartAsync(3);
         await Brokers.OkAsync(c, "create", "frost");
-        await using var storm = Storm.Start(c, "frost", seconds: 8);
-        await storm.BegunAsync();
+        await using StormClient storm = await StormClient.StartAsync(Brokers.AllOf(c), "frost");
         Daemon leader = c.Daemons[1];
         leader.Signal(Freeze);
         await Wait.Until("others lead",
             async () => (await AskOthersAsync(c, leader, "why", "frost")).Contains("does not answer", StringComparison.Ordinal));
         leader.Signal(Thaw);
-        StormResult result = await storm.EndAsync();
-        Assert.Equal((0, 0, 0), (result.Lost, result.Twice, result.Disordered));
+        await storm.EndAsync();
         await InSyncAsync(c, "frost");
     }
 
@@ -76,7 +68,7 @@ public sealed class Brokers_that_fail
     }
 
     [Fact]
-    public async Task Let_no_command_take_a_topic_for_empty_while_its_new_leader_does_not_know_the_high_watermark()
+    public async Task Let_no_command_take_a_topic_for_empty_while_too_few_replicas_are_in_sync()
     {
         await using SkepCluster c = await Brokers.StartAsync(3);
         await Brokers.OkAsync(c, "create", "unsure", "--config", "min.insync.replicas=3");
@@ -89,12 +81,14 @@ public sealed class Brokers_that_fail
         c.Daemons[0].Start();
         c.Daemons[1].Start();
         await Wait.Until(
-            "the new leader is named as the reason",
+            "the record is read, or the new leader is named as the reason",
             async () =>
             {
-                Said refused = await Brokers.CtlAsync(c, null, "consume", "unsure");
-                Assert.Equal(255, refused.Exit);
-                return refused.Errors.Contains("records may be missing: unsure, partition 0: the leader is new", StringComparison.Ordinal);
+                // The high watermark is stored a moment after the acknowledgement.
+                Said read = await Brokers.CtlAsync(c, null, "consume", "unsure");
+                Assert.True(read.Exit == 255 || read.Ok == "kept\n", "the topic looks empty");
+                return read.Exit == 0
+                    || read.Errors.Contains("records may be missing: unsure, partition 0: the leader is new", StringComparison.Ordinal);
             },
             c.LogsAsync);
 
@@ -137,41 +131,4 @@ public sealed class Brokers_that_fail
     private static async Task<string> AskOthersAsync(SkepCluster cluster, Daemon frozen, params string[] arguments) =>
         await cluster.OkAsync(
         ["streams", .. arguments, "--server", string.Join(',', cluster.Daemons.Where(d => d != frozen).Select(Brokers.AddressOf))]);
-
-    private sealed record StormResult(int Sent, int Acknowledged, int Lost, int Twice, int Disordered);
-
-    // The client that writes and then reads everything.
-    private sealed class Storm(Process process) : IAsyncDisposable
-    {
-        private static readonly JsonSerializerOptions Names = new(JsonSerializerDefaults.Web);
-
-        public static Storm Start(SkepCluster cluster, string topic, int seconds)
-        {
-            string script = Path.Combine(AppContext.BaseDirectory, "Streams", "clients", "storm.py");
-            var start = new ProcessStartInfo("/usr/bin/python3", [script, Brokers.AllOf(cluster), topic, $"{seconds}", $"{Rate}"])
-            {
-                RedirectStandardOutput = true,
-            };
-            return new Storm(Process.Start(start)!);
-        }
-
-        public async Task BegunAsync() =>
-            Assert.Equal("begun", await process.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken));
-
-        public async Task<StormResult> EndAsync()
-        {
-            string said = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-            return JsonSerializer.Deserialize<StormResult>(said, Names)!;
-        }
-
-        public async ValueTask DisposeAsync()
-        {
-            if (!process.HasExited)
-            {
-                process.Kill();
-                await process.WaitForExitAsync();
-            }
-            process.Dispose();
-        }
-    }
 }

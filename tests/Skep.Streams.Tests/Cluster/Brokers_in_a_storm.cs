@@ -32,6 +32,19 @@ public sealed class Brokers_in_a_storm
         Assert.Equal(logs[0], logs[1]);
     }
 
+    /// <summary>eng/plant-faults.sh shows that the simulation finds them.</summary>
+    [Fact]
+    public void Can_be_given_each_planted_fault()
+    {
+        static string Folder([System.Runtime.CompilerServices.CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
+        string[][] edits = [.. File.ReadLines(Path.Combine(Folder(), "planted-faults.tsv")).Select(static l => l.Split('\t'))
+            .Where(static fields => fields.Length > 1)];
+
+        Assert.NotEmpty(edits);
+        Assert.All(edits, static edit => Assert.Contains(
+            edit[2], File.ReadAllText(Path.Combine(Folder(), "../../../src/Skep.Streams", edit[1])), StringComparison.Ordinal));
+    }
+
     private static void Run(SimulatedCluster cluster)
     {
         cluster.Create([1, 2, 3]);

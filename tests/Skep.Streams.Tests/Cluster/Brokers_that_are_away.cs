@@ -47,17 +47,22 @@ public sealed class Brokers_that_are_away
     });
 
     [Fact]
-    public void A_leader_that_its_followers_cannot_reach_resigns_and_says_so() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    public void A_leader_that_its_followers_cannot_reach_resigns_until_they_can() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
     {
+        cluster[1].IsFirewalled = true;
         ModelPartition partition = cluster.Create([1, 2, 3]);
-        partition.Write(3);
-
-        cluster.Network.Block(cluster[2].Machine, cluster[1].Machine);
-        cluster.Network.Block(cluster[3].Machine, cluster[1].Machine);
 
         partition.Write(1, withinSeconds: 10);
-        cluster.Until("it is reported", () => cluster.Reports(1, Kind.UnreachableLeader), seconds: 15);
-        cluster.Heal();
+
+        Assert.True(cluster.Reports(2, Kind.UnreachableLeader));
+        for (int second = 0; second < 30; second++)
+        {
+            cluster.Scheduler.Run(1);
+            partition.Write(1, withinSeconds: 1);
+        }
+
+        cluster[1].IsFirewalled = false;
+        cluster.Until("it leads again", () => partition.State.Leader == 1);
         partition.CheckAllReplicas();
     });
 

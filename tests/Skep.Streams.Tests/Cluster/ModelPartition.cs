@@ -102,6 +102,11 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         Assert.InRange(replica.EndOf(epoch, -1).Epoch, 0, epoch);
     });
 
+    public void Move(params int[] target) => cluster.Managers.Propose(new()
+    {
+        Move = new() { Partition = new() { Topic = Streams.Metadata.Wire.Bytes(id.Topic) }, Target = { target } },
+    });
+
     public void DeleteRecords() => AtALeader(replica =>
     {
         long before = replica.Start + Random.NextInt64(((replica.HighWatermark - replica.Start) / 4) + 1);

@@ -22,6 +22,8 @@ internal sealed class Network
 
     public void Heal() => _blocked.Clear();
 
+    public bool Connects(SimulatedProcess one, SimulatedProcess other) => Passes(one, other) && Passes(other, one);
+
     public (End<T> Client, End<T> Server) Connect<T>(SimulatedProcess client, SimulatedProcess server)
         where T : class
     {
@@ -30,7 +32,7 @@ internal sealed class Network
         TimeSpan lastGood = _scheduler.Now;
         _connections.Add(() =>
         {
-            bool isGood = !client.DiedSilently && !server.DiedSilently && Passes(client, server) && Passes(server, client);
+            bool isGood = !client.DiedSilently && !server.DiedSilently && Connects(client, server);
             lastGood = isGood ? _scheduler.Now : lastGood;
             if (_scheduler.Now - lastGood > Keepalive || (isGood && (client.IsDead || server.IsDead)))
             {

@@ -19,6 +19,9 @@ internal sealed class SimulatedBroker(SimulatedCluster cluster, int id)
 
     public SimulatedProcess Process { get; private set; } = null!;
 
+    /// <summary>Whether other brokers cannot connect to this one.</summary>
+    public bool IsFirewalled { get; set; }
+
     /// <summary>null while no process runs.</summary>
     public LocalBroker? Broker { get; private set; }
 
@@ -114,7 +117,7 @@ internal sealed class SimulatedBroker(SimulatedCluster cluster, int id)
     private async Task<Stream> AcceptAsync(SimulatedProcess client)
     {
         await Task.Yield();
-        if (Broker is not { } broker)
+        if (Broker is not { } broker || IsFirewalled || !cluster.Network.Connects(client, Process))
         {
             throw new IOException("connection refused");
         }

@@ -1,6 +1,3 @@
-using Skep.Streams.Metadata;
-using Skep.V1;
-
 namespace Skep.Streams.Tests.Cluster;
 
 /// <summary>
@@ -42,6 +39,8 @@ internal sealed class Storm(SimulatedCluster cluster)
 
     private T Any<T>(IReadOnlyList<T> choices) => choices[Random.Next(choices.Count)];
 
+    private int[] AnyThree() => [.. cluster.Brokers.Select(static b => b.Id).OrderBy(_ => Random.Next()).Take(3)];
+
     private void Recover()
     {
         if (Random.Next(3) == 0)
@@ -78,21 +77,12 @@ internal sealed class Storm(SimulatedCluster cluster)
             9 => ($"cannot receive from {to}", () => cluster.Network.Block(to, from)),
             10 => ("has a full disk", () => broker.Disk.BallastBytes += broker.Disk.Room.FreeBytes - (Random.Next(2) * 300_000)),
             11 => ("has I/O errors", () => broker.Disk.HasFailed = true),
-            12 or 13 => ($"sees {partition.Id} move", () => Move(partition)),
+            12 or 13 => ($"sees {partition.Id} move", () => partition.Move(AnyThree())),
             _ => ("sees corruption", Corrupt),
         };
         cluster.Log.Note($"{broker.Machine} {fault.What}");
         fault.Do();
     }
-
-    private void Move(ModelPartition partition) => cluster.Managers.Propose(new StreamsCommand
-    {
-        Move = new MovePartition
-        {
-            Partition = new PartitionKey { Topic = Wire.Bytes(partition.Id.Topic) },
-            Target = { cluster.Brokers.Select(static b => b.Id).OrderBy(_ => Random.Next()).Take(3) },
-        },
-    });
 
     private void Corrupt()
     {

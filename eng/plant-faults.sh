@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# eng/plant-faults.sh [TEXT]: checks the simulation of streams. It plants each fault of planted-faults.tsv, or those with TEXT in their
+# name, in a copy of the sources, and prints the test and the seed that find it. It fails if a fault goes unnoticed.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+git ls-files -z --cached --others --exclude-standard | xargs -0 cp --parents -t "$work"
+cd "$work"
+shopt -u patsub_replacement 2>/dev/null || true
+
+build() { dotnet build -c Release -v q -p:UseSharedCompilation=true -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false "$@" >build.log; }
+build tests/Skep.Streams.Tests || { cat build.log; exit 1; }
+cp -a src/Skep.Streams sound
+tests=tests/Skep.Streams.Tests/bin/Release/net10.0 missed=0 name=
+
+try() {
+  [[ -n $name && $name == *"${1:-}"* ]] || return 0
+  build src/Skep.Streams --no-restore --no-dependencies --no-incremental || { cat build.log; exit 1; }
+  cp src/Skep.Streams/bin/Release/net10.0/Skep.Streams.dll "$tests"
+  if "$tests/Skep.Streams.Tests" -noColor -stopOnFail -namespace Skep.Streams.Tests.Cluster >test.log 2>&1 </dev/null; then
+    echo "MISSED  $name"
+    missed=$((missed + 1))
+  else
+    echo "found   $name"
+    grep -m 1 -A 1 -F '[FAIL]' test.log | sed -E 's/^ *(Skep.Streams.Tests.Cluster.|System.InvalidOperationException : )?/          /' | cut -c -170
+  fi
+}
+
+while IFS= read -r line; do
+  case $line in
+    '#'*) ;;
+    '') try "$@" ;;
+    $'\t'*)
+      IFS=$'\t' read -r file text replacement <<<"$line"
+      source=$(<"src/Skep.Streams/$file")
+      [[ $source == *"$text"* ]] || { echo "$file does not have '$text': update planted-faults.tsv" >&2; exit 1; }
+      printf '%s\n' "${source/"$text"/"$replacement"}" >"src/Skep.Streams/$file"
+      ;;
+    *) name=$line; cp -a sound/. src/Skep.Streams ;;
+  esac
+done < <(cat tests/Skep.Streams.Tests/Cluster/planted-faults.tsv; echo)
+[ "$missed" = 0 ]

@@ -98,7 +98,13 @@ internal sealed partial class PartitionLog
         (LogPlace end, int cuts) = (End, Cuts);
         _journal!.Note(this, kind, end, () =>
         {
+            // If truncated segments came back after a crash, a salvage could take them for a part of what follows.
             DeleteFiles(gone);
+            if (gone.Length > 0)
+            {
+                Disk.SyncFolder();
+            }
+
             lock (Gate)
             {
                 if (cuts == Cuts)

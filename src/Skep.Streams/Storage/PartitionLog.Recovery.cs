@@ -227,9 +227,11 @@ internal sealed partial class PartitionLog
             onDisk.Add(segment);
         }
 
+        // Skep 0.2.0 may have left truncated records at the end of a segment, which the next one replaces.
+        long? NextAfter(long segment) => onDisk.GetViewBetween(segment + 1, long.MaxValue).Min is > 0 and var next ? next : null;
         if (_segments is [.., var last])
         {
-            ReadOn(last, skipsCorruption);
+            ReadOn(last, skipsCorruption, NextAfter(last.BaseOffset));
         }
         else if (End.Offset == 0 && onDisk.Count > 0 && skipsCorruption)
         {
@@ -242,7 +244,7 @@ internal sealed partial class PartitionLog
             {
                 var segment = new LogSegment(baseOffset);
                 _segments.Add(segment);
-                ReadOn(segment, skipsCorruption);
+                ReadOn(segment, skipsCorruption, NextAfter(baseOffset));
                 if (segment.Length == 0)
                 {
                     Forget(segment);
@@ -313,12 +315,14 @@ internal sealed partial class PartitionLog
     }
 
     // Takes the sound batches that the last segment's file has after its length.
-    private void ReadOn(LogSegment segment, bool skipsCorruption)
+    private void ReadOn(LogSegment segment, bool skipsCorruption, long? endOffset = null)
     {
         _isReadOn = true;
         IDiskFile file = FileOf(segment);
         using var scanner = new BatchScanner(file, file.LengthBytes, segment.Length, Math.Max(End.Offset, segment.BaseOffset))
         {
+            EndOffset = endOffset,
+
             // Epochs never fall. One that is above the next batch's is corrupt, unless that one is.
             HasRightEpoch = (batch, next) => batch.Epoch >= LastEpoch && !(next < batch.Epoch && next >= LastEpoch && next >= 0)
                 && !(batch.BaseOffset < _expected.Offset && batch.Epoch > _expected.Epoch && skipsCorruption),

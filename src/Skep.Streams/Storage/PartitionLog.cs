@@ -233,6 +233,7 @@ internal sealed partial class PartitionLog
             if (file.LengthBytes > segment.Length)
             {
                 file.Truncate(segment.Length);
+                file.Sync();
             }
 
             segment.IsTrimmed = true;
@@ -262,6 +263,7 @@ internal sealed partial class PartitionLog
 
         if (_segments is [.., var full])
         {
+            TrimOnce(full, FileOf(full));
             SaveIndex(full);
             _indexes.Remove(full);
             if (_isLazy)

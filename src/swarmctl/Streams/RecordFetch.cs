@@ -72,6 +72,13 @@ internal static class RecordFetch
                 {
                     throw new IOException(KafkaErrors.Text(partition.ErrorCode));
                 }
+                if (partition.ErrorCode == KafkaError.StorageError)
+                {
+                    throw new IOException(
+                        $"{topic.Name}, partition {partition.Index}: the records at offset {next[partition.Index]} are unavailable; "
+                        + $"see swarmctl streams why {topic.Name}");
+                }
+
                 isEmpty &= partition.Records is not { Length: > 0 };
                 yield return partition;
             }

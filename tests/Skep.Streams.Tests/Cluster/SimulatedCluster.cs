@@ -63,7 +63,7 @@ internal sealed class SimulatedCluster
         {
             string states = string.Join('\n', cluster.Partitions.Select(static p => p.Describe()));
             throw new InvalidOperationException(
-                $"seed {seed}: {e.Message}\n{cluster.Log.Unexpected}\n{states}\n{string.Join('\n', cluster.Log.Lines.TakeLast(150))}", e);
+                $"seed {seed}: {e.Message}\n{cluster.Log.Unexpected}\n{states}\n{string.Join('\n', cluster.Log.Lines)}", e);
         }
     }
 
@@ -77,6 +77,7 @@ internal sealed class SimulatedCluster
         Managers.Propose(new StreamsCommand { Create = new() { Topic = topic, Partitions = { new Replicas { Brokers = { replicas } } } } });
         Until("the topic is created", () => replicas.All(r => this[r].Broker?.Find(id) is not null));
         Partitions.Add(new ModelPartition(this, id));
+        Trace(Partitions[^1], null);
         return Partitions[^1];
     }
 
@@ -109,5 +110,16 @@ internal sealed class SimulatedCluster
 
             broker.Start();
         }
+    }
+
+    private void Trace(ModelPartition partition, PartitionState? known)
+    {
+        if (partition.State.Version != known?.Version)
+        {
+            Log.Note(partition.Describe());
+        }
+
+        PartitionState state = partition.State;
+        Scheduler.After(TimeSpan.FromMilliseconds(20), null, () => Trace(partition, state));
     }
 }

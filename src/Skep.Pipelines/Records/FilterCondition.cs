@@ -80,7 +80,9 @@ internal sealed partial class FilterCondition
         }
 
         string value = UnquotedValue(ref text, whole);
-        string[] items = NumberList().IsMatch(value) ? value.Split(',', StringSplitOptions.TrimEntries) : [value];
+        string[] items = comparison[0] is '=' or '!' or '<' or '>' && NumberList().IsMatch(value)
+            ? value.Split(',', StringSplitOptions.TrimEntries)
+            : [value];
         return new FilterCondition(
             new JsonPath(field), comparison.TrimEnd(), [.. items.Select(static i => new FilterValue(i, isQuoted: false))], value);
     }
@@ -113,15 +115,15 @@ internal sealed partial class FilterCondition
     [GeneratedRegex(@"^-?[0-9]+(\.[0-9]+)?(\s*,\s+-?[0-9]+(\.[0-9]+)?)+$")]
     private static partial Regex NumberList();
 
-    [GeneratedRegex(@"^[^\s,]+(\s*,\s+[^\s,]+)+$|^[\[(]?[0-9]+(\s*[,|]\s*[0-9]+)+[\])]?$")]
+    [GeneratedRegex(@"^[\[(]?[0-9]+(\s*[,|]\s*[0-9]+)+[\])]?$")]
     private static partial Regex OtherList();
 
-    [GeneratedRegex(@"^[0-9]+\.\.[0-9]+$|^[0-9](xx|XX)$|^\*[^*]+$|^[^*]+\*$")]
+    [GeneratedRegex(@"^[0-9]+\.\.[0-9]+$|^[0-9](xx|XX)$")]
     private static partial Regex RangeOrWildcard();
 
     private string? ProblemOf(string value)
     {
-        string? advice = OtherList().IsMatch(value) ? "write a list as 500, 502 or as \"GET\", \"POST\""
+        string? advice = IsEquality && OtherList().IsMatch(value) ? "write a list as 500, 502 or as \"GET\", \"POST\""
             : IsEquality && RangeOrWildcard().IsMatch(value) ? "there are no ranges or wildcards: use <, >, starts with or ends with"
             : null;
         return advice is null ? null : $"{value} would be compared as one text; {advice}. For this very text, write \"{value}\"";

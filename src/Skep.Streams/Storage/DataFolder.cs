@@ -90,7 +90,7 @@ internal sealed class DataFolder : IDisposable
     {
         DiskSpace? space = null;
         var watched = new WatchedDisk(disk, () => space?.NoteFull(), onFailure);
-        space = new DiskSpace(watched, options.Measure);
+        space = new DiskSpace(watched, () => watched.Call(options.Measure));
         return new DataFolder(new LogContext(watched, space, options.Time), options);
     }
 

@@ -174,7 +174,7 @@ internal sealed partial class PartitionLog
         using (BatchScanner scanner = Scan(segment, index, index.Latest, verifies: false))
         {
             index.Cut(scanner.Position + 1);
-            long maxTimestamp = index.LatestMaxTimestamp;
+            long maxTimestamp = index.MaxTimestampBefore(scanner.Position);
             while (scanner.Next(out StoredBatch batch))
             {
                 index.Add((int)(batch.BaseOffset - segment.BaseOffset), batch.Position, maxTimestamp);

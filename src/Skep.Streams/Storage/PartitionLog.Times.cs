@@ -26,17 +26,27 @@ internal sealed partial class PartitionLog
     /// <param name="limit">Records at this offset and after it do not count.</param>
     public (long Offset, long Timestamp)? FindLatest(long limit)
     {
-        LogSegment[] segments = [.. WithPatches().OrderByDescending(static s => s.MaxTimestamp)];
-        if (segments is [{ MaxTimestamp: >= 0 and var bound }, ..] && FindTime(bound, limit) is { } known)
+        // The time that an index has may be that of a record which was deleted or truncated since.
+        foreach (bool trustsIndexes in (ReadOnlySpan<bool>)[true, false])
         {
-            return known;
+            long latest = LatestTime(limit, trustsIndexes);
+            if (latest >= 0 && FindTime(latest, limit) is { } found)
+            {
+                return found;
+            }
         }
 
-        // The record with a segment's latest time may be deleted, truncated or not committed yet.
+        return null;
+    }
+
+    private long LatestTime(long limit, bool trustsIndexes)
+    {
         long latest = -1;
-        foreach (LogSegment segment in segments.TakeWhile(s => s.MaxTimestamp > latest))
+        foreach (LogSegment segment in WithPatches().OrderByDescending(static s => s.MaxTimestamp).TakeWhile(s => s.MaxTimestamp > latest))
         {
-            using BatchScanner scanner = Scan(segment, IndexOf(segment), default, verifies: true);
+            SegmentIndex index = IndexOf(segment);
+            using BatchScanner scanner = Scan(segment, index, trustsIndexes ? index.Before(limit - segment.BaseOffset) : default, true);
+            latest = scanner.Position > 0 ? Math.Max(latest, index.MaxTimestampBefore(scanner.Position)) : latest;
             while (scanner.Next(out StoredBatch batch) && batch.EndOffset <= limit)
             {
                 if (batch.MaxTimestamp > latest && batch.EndOffset > Start)
@@ -47,7 +57,7 @@ internal sealed partial class PartitionLog
             }
         }
 
-        return latest >= 0 ? FindTime(latest, limit) : null;
+        return latest;
     }
 
     private LogSegment[] WithPatches() => [.. _segments.Where(static s => s.Length > 0), .. _patches];

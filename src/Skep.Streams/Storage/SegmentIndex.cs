@@ -39,8 +39,9 @@ internal sealed class SegmentIndex
     /// <summary>The last entry of all.</summary>
     public (int Offset, long Position) Latest => Last(static _ => true);
 
-    /// <summary>The latest time of a record before the last entry.</summary>
-    public long LatestMaxTimestamp => _entries.Count == 0 ? long.MinValue : _entries[^1].MaxTimestamp;
+    /// <summary>The latest time of a record before the entry at a byte.</summary>
+    public long MaxTimestampBefore(long position) =>
+        _entries.FindLastIndex(e => e.Position <= position) is >= 0 and var at ? _entries[at].MaxTimestamp : long.MinValue;
 
     /// <summary>Forgets what lies at a byte or behind it.</summary>
     public void Cut(long position) => _entries.RemoveAll(e => e.Position >= position);

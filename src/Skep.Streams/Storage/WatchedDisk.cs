@@ -56,7 +56,8 @@ internal sealed class WatchedDisk(IDisk disk, Action onFull, Action<Exception> o
         return 0;
     });
 
-    private T Call<T>(Func<T> call)
+    /// <summary>Runs a call on the directory, and notices its errors.</summary>
+    public T Call<T>(Func<T> call)
     {
         ThrowIfFailed();
         try

@@ -17,6 +17,7 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
 
     private const string Default = "127.0.0.1:9092";
     private const short MetadataVersion = 12;
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(10);
 
@@ -281,8 +282,9 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
             }
             try
             {
-                return await ProbeAsync(
-                    await BrokerConnection.ConnectAsync(server[..colon].Trim('[', ']'), port, _found?.Via, Tls(), Login(), ct), ct);
+                BrokerConnection connection =
+                    await BrokerConnection.ConnectAsync(server[..colon].Trim('[', ']'), port, _found?.Via, Tls(), Login(), ct);
+                return await ProbeAsync(connection, hasOthers: given.Contains(','), ct);
             }
             catch (IOException e)
             {
@@ -294,15 +296,19 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
             + "(`swarmd --streams 9092`)? Name another with --server or $SWARM_STREAMS");
     }
 
-    private async Task<BrokerConnection> ProbeAsync(BrokerConnection connection, CancellationToken ct)
+    // A broker that is frozen, starting or has a failed disk accepts connections, and serves nothing.
+    private async Task<BrokerConnection> ProbeAsync(BrokerConnection connection, bool hasOthers, CancellationToken ct)
     {
         try
         {
-            if (RequestTimeout is { } timeout)
+            TimeSpan usual = RequestTimeout ?? connection.Timeout;
+            if (RequestTimeout is not null || hasOthers)
             {
-                connection.Timeout = timeout;
+                connection.Timeout = RequestTimeout ?? ProbeTimeout;
                 await connection.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, MetadataVersion, ct);
             }
+
+            connection.Timeout = usual;
             return connection;
         }
         catch (IOException)

@@ -1,4 +1,5 @@
 using Skep.Acceptance.Harness;
+using Skep.Acceptance.Managers.Storms;
 
 namespace Skep.Acceptance.Streams;
 
@@ -36,6 +37,29 @@ internal static class Brokers
         await cluster.ReachableAsync(managers);
         await ServeAsync(cluster, managers);
         return cluster;
+    }
+
+    /// <summary>Starts three managers that are brokers, each in a network namespace of its own.</summary>
+    /// <param name="c">A cluster at the first address of the network.</param>
+    /// <param name="network">The namespaces.</param>
+    /// <param name="more">Further flags for the node with an index.</param>
+    public static async Task StartInAsync(SkepCluster c, StormNetwork network, Func<int, string[]> more)
+    {
+        string[] Flags(int i) =>
+            ["--streams", $"{network.AddressOf(i)}:9092", "--streams-insecure", "--listen-metrics", "127.0.0.1:9100", .. more(i)];
+        c.AddIn(network.WrapperOf(0), "node-1", ["--listen-control-api", c.Socket, "--listen-remote-api", c.Address, .. Flags(0)]).Start();
+        await c.AnswersAsync();
+        string token = await c.ManagerTokenAsync();
+        for (int i = 1; i < 3; i++)
+        {
+            c.AddIn(network.WrapperOf(i), $"node-{i + 1}",
+            [
+                "--join-addr", c.Address, "--join-token", token, "--listen-control-api", Path.Combine(c.Folder, $"node-{i + 1}.sock"),
+                "--listen-remote-api", $"{network.AddressOf(i)}:4242", .. Flags(i),
+            ]).Start();
+        }
+
+        await c.ReachableAsync(3);
     }
 
     /// <summary>Waits until so many brokers take copies.</summary>

@@ -65,7 +65,7 @@ public sealed class Replicas_on_bad_disks
 
         await new FaultReport(c, Topic).NamesActiveAsync(leader, Kind.DiskFailed);
         await Brokers.ProduceAsync(c, Topic, ["after"]);
-        Assert.Equal([.. Written, "after"], await ReadAsync(c));
+        Assert.Equal(Written.Append("after"), await ReadAsync(c));
         await c.ReachableAsync(3);
     }
 

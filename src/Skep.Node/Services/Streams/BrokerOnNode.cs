@@ -4,6 +4,7 @@ using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using Skep.Identity;
 using Skep.Identity.Tls;
+using Skep.Linux;
 using Skep.Node.Addresses;
 using Skep.Streams;
 using Skep.Streams.Brokers;
@@ -13,10 +14,30 @@ namespace Skep.Node.Services.Streams;
 /// <summary>The broker on this node, where <c>--streams</c> asks for one. Any node can have one, manager or not.</summary>
 internal sealed partial class BrokerOnNode : IAsyncDisposable
 {
-    private readonly StreamsBroker _broker;
-    private readonly IDisposable _metrics;
+    private const int EIO = 5;
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
 
-    private BrokerOnNode(StreamsBroker broker) => (_broker, _metrics) = (broker, broker.StartMetrics());
+    private readonly StreamsBrokerOptions _options;
+    private readonly ILoggerFactory _logs;
+    private readonly ILogger _logger;
+    private readonly TimeProvider _time;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _retrying = Task.CompletedTask;
+    private (StreamsBroker Broker, IDisposable Metrics)? _running;
+
+    private BrokerOnNode(StreamsBrokerOptions options, ILoggerFactory logs, TimeProvider time)
+    {
+        (_options, _logs, _logger, _time) = (options, logs, logs.CreateLogger<BrokerOnNode>(), time);
+        try
+        {
+            Open();
+        }
+        catch (IOException e) when ((e is DiskException disk ? disk.Errno : e.HResult) is Libc.ENOSPC or Libc.EDQUOT or EIO)
+        {
+            // The rest of the node does not depend on this disk.
+            _retrying = RetryAsync(e);
+        }
+    }
 
     /// <summary>Starts the broker.</summary>
     /// <returns>null where the flags ask for none.</returns>
@@ -60,13 +81,7 @@ internal sealed partial class BrokerOnNode : IAsyncDisposable
         };
         try
         {
-            var broker = new StreamsBroker(how, time, logs);
-            ILogger logger = logs.CreateLogger<BrokerOnNode>();
-            string advertised = how.AdvertisedHost is { } host
-                ? $"clients on other machines are told {host}:{advertisedPort ?? broker.Endpoint.Port}"
-                : "only this machine's clients reach it";
-            LogServes(logger, broker.Endpoint, advertised);
-            return new BrokerOnNode(broker);
+            return new BrokerOnNode(how, logs, time);
         }
         catch (SocketException e)
         {
@@ -79,10 +94,50 @@ internal sealed partial class BrokerOnNode : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
-        _metrics.Dispose();
-        return _broker.DisposeAsync();
+        await _stopping.CancelAsync();
+        await _retrying;
+        _stopping.Dispose();
+        if (_running is var (broker, metrics))
+        {
+            metrics.Dispose();
+            await broker.DisposeAsync();
+        }
+    }
+
+    private void Open()
+    {
+        var broker = new StreamsBroker(_options, _time, _logs);
+        _running = (broker, broker.StartMetrics());
+        string advertised = _options.AdvertisedHost is { } host
+            ? $"clients on other machines are told {host}:{_options.AdvertisedPort ?? broker.Endpoint.Port}"
+            : "only this machine's clients reach it";
+        LogServes(_logger, broker.Endpoint, advertised);
+    }
+
+    private async Task RetryAsync(Exception error)
+    {
+        while (true)
+        {
+            bool isFull = error is DiskException { IsFull: true } or IOException { HResult: Libc.ENOSPC or Libc.EDQUOT };
+            LogNotStarted(_logger, _options.Folder, error.Message, isFull ? "Free some space" : "Fix that, and restart swarmd");
+            await Task.Delay(isFull ? RetryPause : Timeout.InfiniteTimeSpan, _time, _stopping.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            try
+            {
+                if (!_stopping.IsCancellationRequested)
+                {
+                    Open();
+                }
+
+                return;
+            }
+            catch (Exception e)
+            {
+                error = e;
+            }
+        }
     }
 
     private static string HostOf(IPEndPoint listen)
@@ -90,6 +145,9 @@ internal sealed partial class BrokerOnNode : IAsyncDisposable
         string advertised = LocalAddress.Advertise(listen);
         return advertised[..advertised.LastIndexOf(':')];
     }
+
+    [LoggerMessage(EventId = 2632, Level = LogLevel.Error, Message = "The broker cannot start in {Directory}: {Reason}. {Advice}")]
+    private static partial void LogNotStarted(ILogger logger, string directory, string reason, string advice);
 
     [LoggerMessage(EventId = 2631, Level = LogLevel.Information, Message = "Kafka clients are served on {Address}; {Advertised}")]
     private static partial void LogServes(ILogger logger, IPEndPoint address, string advertised);

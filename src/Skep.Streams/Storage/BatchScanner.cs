@@ -119,10 +119,13 @@ internal sealed class BatchScanner(IDiskFile file, long length, long position, l
         long after = batch.Position + batch.Length;
         bool hasNext = TryHeader(after, out StoredBatch next);
         long? following = hasNext ? next.BaseOffset : after == length ? EndOffset : null;
-        bool hasRightOffset = batch.BaseOffset == NextOffset
-            || (batch.BaseOffset > NextOffset
-                ? following is null ? hasSkipped : batch.EndOffset <= following // a corrupt offset would overlap the next batch
-                : batch.Position == 0 && (following is null || following == batch.EndOffset)); // the log starts within this batch
+
+        // After corrupt bytes, only the next batch confirms an offset. A gap is real unless the batch overlaps the next one, as it would
+        // with a corrupt offset. And a log may start within its first batch.
+        bool hasRightOffset = hasSkipped ? following == batch.EndOffset
+            : batch.BaseOffset == NextOffset || (batch.BaseOffset > NextOffset
+                ? batch.EndOffset <= following
+                : batch.Position == 0 && (following is null || following == batch.EndOffset));
         if (!hasRightOffset || !HasRightEpoch(batch, hasNext && next.BaseOffset == batch.EndOffset ? next.Epoch : null))
         {
             return false;

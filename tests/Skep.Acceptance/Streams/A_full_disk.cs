@@ -57,7 +57,9 @@ public sealed class A_full_disk
 
         await c.FoundAsync([.. Brokers.Flags(), "--streams-dir", Path.Combine(disk.Path, "records")]);
 
-        await Wait.Until("the log names the disk", () => c.Manager.Log.Contains("The broker cannot start", StringComparison.Ordinal));
+        await Wait.Until(
+            "the log names the disk",
+            () => Task.FromResult(c.Manager.Log.Contains("The broker cannot start", StringComparison.Ordinal)), c.LogsAsync);
         await c.OkAsync("node", "ls");
         disk.Free();
         await Brokers.ServeAsync(c, 1);

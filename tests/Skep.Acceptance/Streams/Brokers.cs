@@ -62,6 +62,20 @@ internal static class Brokers
         await c.ReachableAsync(3);
     }
 
+    /// <summary>Creates a topic with three replicas, as soon as the brokers in the namespaces serve.</summary>
+    public static Task CreateInAsync(SkepCluster cluster, StormNetwork network, string topic, params string[] flags) => Wait.Until(
+        "three brokers take replicas",
+        async () => (await CtlInAsync(network, ["create", topic, "--replicas", "3", .. flags])).Exit == 0
+            || (await CtlInAsync(network, "describe", topic)).Exit == 0, // the response was lost
+        cluster.LogsAsync);
+
+    /// <summary>Runs <c>swarmctl streams</c> at the broker in the first namespace.</summary>
+    public static Task<Said> CtlInAsync(StormNetwork network, params string[] arguments)
+    {
+        string[] all = [.. network.WrapperOf(0), Programs.Swarmctl, "streams", .. arguments, "--server", $"{network.AddressOf(0)}:9092"];
+        return Shell.RunAsync(all[0], all[1..]);
+    }
+
     /// <summary>Waits until so many brokers take copies.</summary>
     public static async Task ServeAsync(SkepCluster cluster, int brokers)
     {

@@ -33,10 +33,7 @@ public sealed class Brokers_in_a_storm
         await using SmallDisk disk0 = await MountAsync(c, 0), disk1 = await MountAsync(c, 1), disk2 = await MountAsync(c, 2);
         SmallDisk[] disks = [disk0, disk1, disk2];
         await Brokers.StartInAsync(c, network, i => ["--streams-dir", Path.Combine(disks[i].Path, "records")]);
-        await Wait.Until(
-            "three brokers take replicas",
-            async () => (await StreamsAsync(network, 0, "create", Topic, "--replicas", "3", "--config", "segment.ms=300")).Exit == 0,
-            c.LogsAsync);
+        await Brokers.CreateInAsync(c, network, Topic, "--config", "segment.ms=300");
         var report = new FaultReport(c, Topic) { Wrapper = network.WrapperOf(0) };
         await using StormClient client = await StormClient.StartAsync(Brokers.AllOf(c), Topic, network.WrapperOf(0));
 
@@ -93,13 +90,6 @@ public sealed class Brokers_in_a_storm
     private static Task<SmallDisk> MountAsync(SkepCluster c, int node) => SmallDisk.MountAsync(Path.Combine(c.Folder, $"disk-{node}"), 100);
 
     private static string Records(SmallDisk disk) => Path.Combine(disk.Path, "records");
-
-    private static Task<Said> StreamsAsync(StormNetwork network, int node, params string[] arguments)
-    {
-        string[] all =
-            [.. network.WrapperOf(node), Programs.Swarmctl, "streams", .. arguments, "--server", $"{network.AddressOf(node)}:9092"];
-        return Shell.RunAsync(all[0], all[1..]);
-    }
 
     // A producer has at most five requests in flight, so ten new segments on a broker show that writes are acknowledged.
     private static Task WritesContinueAsync(SmallDisk[] disks, int node)

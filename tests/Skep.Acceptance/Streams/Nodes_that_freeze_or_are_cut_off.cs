@@ -46,24 +46,8 @@ public sealed class Nodes_that_freeze_or_are_cut_off
     {
         await using StormNetwork network = await StormNetwork.CreateAsync(3);
         await using var c = new SkepCluster(network.AddressOf(0));
-        string[] Flags(int i) => ["--streams", $"{network.AddressOf(i)}:9092", "--streams-insecure", "--listen-metrics", "127.0.0.1:9100"];
-        c.AddIn(network.WrapperOf(0), "node-1", ["--listen-control-api", c.Socket, "--listen-remote-api", c.Address, .. Flags(0)]).Start();
-        await c.AnswersAsync();
-        string token = await c.ManagerTokenAsync();
-        for (int i = 1; i < 3; i++)
-        {
-            c.AddIn(network.WrapperOf(i), $"node-{i + 1}",
-            [
-                "--join-addr", c.Address, "--join-token", token, "--listen-control-api", Path.Combine(c.Folder, $"node-{i + 1}.sock"),
-                "--listen-remote-api", $"{network.AddressOf(i)}:4242", .. Flags(i),
-            ]).Start();
-        }
-        await c.ReachableAsync(3);
-        Task<Said> StreamsAsync(params string[] arguments) =>
-            RunAsync(network.WrapperOf(0), null, [Programs.Swarmctl, "streams", .. arguments, "--server", Brokers.AddressOf(c.Manager)]);
-        await Wait.Until(
-            "three brokers take replicas",
-            async () => (await StreamsAsync("create", Topic, "--partitions", $"{Partitions}", "--replicas", "3")).Exit == 0, c.LogsAsync);
+        await Brokers.StartInAsync(c, network, static _ => []);
+        await Brokers.CreateInAsync(c, network, Topic, "--partitions", $"{Partitions}");
         var whole = new FaultReport(c, Topic) { Wrapper = network.WrapperOf(0) };
         await whole.IsHealthyAsync();
         await WritesResumeAsync(c, network.WrapperOf(0), c.Manager, "before");
@@ -78,7 +62,7 @@ public sealed class Nodes_that_freeze_or_are_cut_off
 
         await network.HealAsync();
         await whole.IsHealthyAsync();
-        HasProbes((await StreamsAsync("consume", Topic)).Ok, "before", "cut off");
+        HasProbes((await Brokers.CtlInAsync(network, "consume", Topic)).Ok, "before", "cut off");
     }
 
     // Each partition gets a producer of its own that starts when the fault does. A frozen broker closes no connection, so

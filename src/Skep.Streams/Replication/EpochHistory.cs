@@ -74,12 +74,11 @@ public sealed class EpochHistory
     /// </summary>
     /// <param name="epoch">The batch's epoch.</param>
     /// <param name="offset">Its first offset.</param>
-    /// <param name="gapEnd">The offset of the next record that the log has.</param>
     /// <returns>Whether the batch fits between the records around it.</returns>
-    internal bool TryBackdate(int epoch, long offset, long gapEnd)
+    internal bool TryBackdate(int epoch, long offset)
     {
         int known = Before(offset + 1);
-        if (epoch <= known || epoch > Before(gapEnd + 1))
+        if (epoch <= known || epoch > Before(long.MaxValue))
         {
             return epoch == known;
         }

@@ -61,7 +61,7 @@ internal sealed partial class PartitionLog
         LogSegment? segment = SegmentAt(range.From) is >= 0 and var at ? _segments[at] : null;
         while (RecordBatch.TryReadHeader(batches[length..], out _) && RecordBatch.TryRead(batches[length..], out RecordBatch batch)
             && batch.BaseOffset == to && batch.LastOffset < range.To && batch.LastOffset >= range.From && batch.IsIntact
-            && !Placeholder.Is(batch) && Epochs.TryBackdate(batch.LeaderEpoch, batch.BaseOffset, range.To))
+            && !Placeholder.Is(batch) && Epochs.TryBackdate(batch.LeaderEpoch, batch.BaseOffset))
         {
             if (Producers.Knows(batch.ProducerId))
             {

@@ -107,6 +107,7 @@ internal sealed class Storm(SimulatedCluster cluster)
         else if (Random.Next(5) == 0)
         {
             cluster.Log.Note($"{_unreliable.Machine} loses {name}");
+            _unreliable.Disk.Files.CrashIn = null;
             _unreliable.Disk.Files.Delete(name);
             _unreliable.Disk.Files.SyncFolder();
         }

@@ -36,7 +36,7 @@ internal sealed class Ours : IContender
         Brokers = string.Join(',', ports.Select(static p => $"127.0.0.1:{p}"));
     }
 
-    public string Name => "Skep";
+    public string Name { get; private init; } = "";
 
     public string Brokers { get; }
 
@@ -44,12 +44,12 @@ internal sealed class Ours : IContender
 
     public ManagerGroup Group => _group;
 
-    public static async Task<Ours> StartAsync(LoadProgram load, int brokers = 3)
+    public static async Task<Ours> StartAsync(LoadProgram load, int brokers = 3, string? earlierBuild = null)
     {
         int[] ports = [.. Enumerable.Range(0, brokers).Select(static _ => ManagerGroup.FreePort())];
         ManagerGroup group = await ManagerGroup.StartAsync(
-            brokers, i => ["--streams", $"{ports[i]}", "--streams-peers", $"127.0.0.1:{ManagerGroup.FreePort()}"]);
-        var ours = new Ours(group, load, ports);
+            brokers, i => ["--streams", $"{ports[i]}", "--streams-peers", $"127.0.0.1:{ManagerGroup.FreePort()}"], programs: earlierBuild);
+        var ours = new Ours(group, load, ports) { Name = earlierBuild is null ? "Skep" : "before" };
         await ours.WholeAsync();
         return ours;
     }

@@ -18,7 +18,10 @@ internal static class Tables
     {
         await using Ours ours = await Ours.StartAsync(load);
         await using Nats nats = await Nats.StartAsync(load);
-        IContender[] contenders = [ours, nats];
+        await using Ours? before = Environment.GetEnvironmentVariable("SKEP_EARLIER_BIN") is { Length: > 0 } earlier
+            ? await Ours.StartAsync(load, earlierBuild: earlier)
+            : null;
+        IContender[] contenders = before is null ? [ours, nats] : [ours, before, nats];
         var results = new Dictionary<(string, string), List<(LoadResult Result, double Cpu)>>();
         for (int round = 0; round <= rounds; round++)
         {
@@ -26,30 +29,31 @@ internal static class Tables
             {
                 foreach (IContender contender in round % 2 == 0 ? contenders : contenders.Reverse())
                 {
-                    double before = contender.CpuSeconds;
+                    double used = contender.CpuSeconds;
                     LoadResult result = await contender.ProduceAsync(how with { Seconds = round == 0 ? 1 : seconds });
                     if (round > 0)
                     {
                         // The first round warms both up.
                         results.TryAdd((row, contender.Name), []);
-                        results[(row, contender.Name)].Add((result, contender.CpuSeconds - before));
+                        results[(row, contender.Name)].Add((result, contender.CpuSeconds - used));
                     }
                 }
             }
         }
-        Console.WriteLine($"{"three copies",-28} {"",6} {"records/s",12} {"p50 ms",9} {"p99 ms",9} {"CPU s/M",9} {"ratio",8}  target");
+        Console.WriteLine($"{"three copies",-28} {"",6} {"records/s",12} {"p50 ms",9} {"p99 ms",9} {"CPU s/M",9} {"Skep / it (range)",20}  target");
         foreach ((string row, Load how, string target) in Rows)
         {
             double Rate(string name) => Machine.Median(results[(row, name)].Select(static r => r.Result.PerSecond));
-            foreach (string name in (string[])["Skep", "NATS"])
+            foreach (string name in contenders.Select(static c => c.Name))
             {
                 List<(LoadResult Result, double Cpu)> all = results[(row, name)];
-                string ratio = name == "Skep" ? $"{Rate("Skep") / Rate("NATS"):0.0}" : "";
+                double[] ratios = [.. results[(row, "Skep")].Zip(all, static (a, b) => a.Result.PerSecond / b.Result.PerSecond)];
+                string ratio = name == "Skep" ? "" : $"{Machine.Median(ratios):0.00} ({ratios.Min():0.00}-{ratios.Max():0.00})";
                 Console.WriteLine(
                     $"{row,-28} {name,6} {Rate(name),12:0} {Machine.Median(all.Select(static r => r.Result.P50 / 1e3)),9:0.00} "
                     + $"{Machine.Median(all.Select(static r => r.Result.P99 / 1e3)),9:0.00} "
-                    + $"{Machine.Median(all.Select(static r => r.Cpu / r.Result.Count * 1e6)),9:0.00} {ratio,8}  "
-                    + (name == "Skep" ? target : ""));
+                    + $"{Machine.Median(all.Select(static r => r.Cpu / r.Result.Count * 1e6)),9:0.00} {ratio,20}  "
+                    + (name == "NATS" ? target : ""));
             }
             LoadResult alone = await load.RunAsync(
                 "produce", "mock", "t", $"{how.Bytes}", $"{how.LingerMs}", $"{how.BatchBytes}", "5", $"{how.Outstanding}", "0", "1", "1");

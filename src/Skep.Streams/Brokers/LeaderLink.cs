@@ -26,6 +26,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
     private readonly MoveThrottle _throttle;
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<PartitionId, Replica> _replicas = [];
+    private readonly ConcurrentDictionary<Replica, bool> _paused = [];
     private readonly CancellationTokenSource _ending = new();
     private readonly Task _running;
     private volatile Asker? _asker;
@@ -175,8 +176,14 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 
     private async Task AskLaterAsync(Replica replica, TimeSpan pause)
     {
+        if (!_paused.TryAdd(replica, true))
+        {
+            return;
+        }
+
         // A delay of less than a millisecond would end at once, and this method would call itself.
         await Task.Delay(pause + TimeSpan.FromMilliseconds(1), _broker.Time);
+        _paused.TryRemove(replica, out _);
         Ask(replica);
         Outgoing.Send();
     }

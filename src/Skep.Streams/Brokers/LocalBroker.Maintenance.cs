@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Skep.Streams.Metadata;
 using Skep.Streams.Storage;
 using Skep.V1;
@@ -12,6 +13,7 @@ internal sealed partial class LocalBroker
     private static readonly TimeSpan TickPeriod = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan DiskPeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxTickTime = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan RetentionPeriod = TimeSpan.FromSeconds(30);
 
     private readonly ITimer[] _timers;
@@ -24,6 +26,26 @@ internal sealed partial class LocalBroker
     private bool _wasFull;
     private bool _isRecovering;
     private bool _hasStopped;
+
+    // When the running tick began; 0 while none runs.
+    private long _tickBegan;
+    private long _loggedStuck;
+
+    /// <inheritdoc/>
+    bool IManagersListener.IsStuck
+    {
+        get
+        {
+            long began = Volatile.Read(ref _tickBegan);
+            bool isStuck = began != 0 && Time.GetElapsedTime(began) > MaxTickTime;
+            if (isStuck && Interlocked.Exchange(ref _loggedStuck, began) != began)
+            {
+                LogStuck(_logger, Folder);
+            }
+
+            return isStuck;
+        }
+    }
 
     /// <summary>Records an exception after which a part of the broker carries on. Errors of the disk have their own faults.</summary>
     public void NoteError(string part, Exception error)
@@ -39,7 +61,12 @@ internal sealed partial class LocalBroker
         var scrubber = new Scrubber(() => _replicas.Values, _options.ScrubBytesPerSecond, () => (int)(Self?.Epoch ?? 0));
         return
         [
-            Every(TickPeriod, "the broker's timer", Tick),
+            Every(TickPeriod, "the broker's timer", () =>
+            {
+                Volatile.Write(ref _tickBegan, Time.GetTimestamp());
+                Try("the broker's timer", this, static broker => broker.Tick());
+                Volatile.Write(ref _tickBegan, 0);
+            }),
             Every(DiskPeriod, "retention", WatchDisk),
             Every(Scrubber.Period, "the scrubber", () => scrubber.Step(Now)),
         ];
@@ -242,4 +269,8 @@ internal sealed partial class LocalBroker
         report.HighWatermarks.AddRange(ListHighWatermarks());
         Managers.Send(new BrokerMessage { Disk = report });
     }
+
+    [LoggerMessage(EventId = 2654, Level = LogLevel.Error,
+        Message = "The disk of {Directory} does not respond: this broker sends no heartbeats until it does, so that others lead")]
+    private static partial void LogStuck(ILogger logger, string directory);
 }

@@ -36,8 +36,15 @@ internal sealed class ManagersConnection : IDisposable
     /// <returns>false if the queue is full, because the manager does not read.</returns>
     public bool Send(BrokerMessage message) => _queue.Writer.TryWrite(message);
 
-    public void StartHeartbeats() => _heartbeats = _time.CreateTimer(
-        static me => ((ManagersConnection)me!).Send(new BrokerMessage { Alive = true }), this, HeartbeatPeriod, HeartbeatPeriod);
+    public void StartHeartbeats(Func<bool> isAlive) => _heartbeats = _time.CreateTimer(
+        _ =>
+        {
+            if (isAlive())
+            {
+                Send(new BrokerMessage { Alive = true });
+            }
+        },
+        null, HeartbeatPeriod, HeartbeatPeriod);
 
     public void StopHeartbeats() => _heartbeats?.Dispose();
 

@@ -17,6 +17,9 @@ internal interface IManagersListener
     /// <summary>Whether the broker's disk has failed, so that it only reports its faults.</summary>
     bool HasFailed { get; }
 
+    /// <summary>Whether the broker has been waiting for its disk for long, so that the managers are to give it up.</summary>
+    bool IsStuck { get; }
+
     /// <summary>The managers have registered the broker. It forgets what they said before that.</summary>
     /// <returns>Whether this is a new start, so that the managers are to be told when it is stored.</returns>
     bool OnStarted(BrokerIdentity self);
@@ -83,7 +86,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
 
     /// <summary>Sends a message, if there is a connection.</summary>
     /// <returns>Whether there is one.</returns>
-    public bool Send(BrokerMessage message) => _out?.Send(message) ?? false;
+    public bool Send(BrokerMessage message) => !_listener.IsStuck && _out?.Send(message) == true;
 
     /// <summary>Connects again, so that the managers hear the broker's start as it is now.</summary>
     public void Reconnect() => _connection?.Abort();
@@ -196,13 +199,22 @@ internal sealed partial class ManagersLink : IAsyncDisposable
             return;
         }
 
-        onStarted();
-        if (!start.HasFailed && _listener.OnStarted(new BrokerIdentity(started.Broker, started.Epoch, started.ClusterId)))
+        try
         {
-            connection.Send(new BrokerMessage { Serving = started.Epoch });
+            if (!start.HasFailed && _listener.OnStarted(new BrokerIdentity(started.Broker, started.Epoch, started.ClusterId)))
+            {
+                connection.Send(new BrokerMessage { Serving = started.Epoch });
+            }
+        }
+        catch (IOException e) when (!_listener.HasFailed)
+        {
+            // Each registration is a command in the managers' log.
+            await Task.Delay(MaxStartTimeout, _time, ct);
+            throw new IOException($"its epoch cannot be stored: {e.Message}", e);
         }
 
-        connection.StartHeartbeats();
+        onStarted();
+        connection.StartHeartbeats(() => !_listener.IsStuck);
         _out = connection;
         SendAgain();
         while (start.HasFailed == _listener.HasFailed)

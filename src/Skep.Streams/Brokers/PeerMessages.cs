@@ -81,6 +81,7 @@ internal static class PeerMessages
             writer.Int64(request.LogStart);
             writer.Int64(request.HighWatermark);
             writer.Boolean(request.WantsVerification);
+            writer.Boolean(request.IsFull);
         }
     }
 
@@ -92,6 +93,8 @@ internal static class PeerMessages
             LogStart = isVersion1 ? long.MaxValue : reader.Int64(),
             HighWatermark = isVersion1 ? long.MaxValue : reader.Int64(),
             WantsVerification = isVersion1 || reader.Boolean(),
+            IsFull = !isVersion1 && reader.Boolean(),
+            IsVersion1 = isVersion1,
         });
 
     /// <summary>Writes an answer without its records, which follow.</summary>

@@ -86,7 +86,7 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
         foreach (int other in state.Replicas.Where(r => r != broker.Self?.Id).OrderBy(r => r != state.Leader))
         {
             Broker? known = broker.Metadata.Brokers.GetValueOrDefault(other);
-            if (known is { Record.IsAlive: true, Start.Level: >= StreamsLevel.Second })
+            if (known is null or { Record.IsAlive: true, Start.Level: >= StreamsLevel.Second })
             {
                 outcome = await TryCopyAsync(replica, state.LeaderEpoch, other, ranges) ? outcome : MissingState.Repairing;
             }
@@ -97,6 +97,9 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
             }
         }
 
+        outcome = replica.MatchedState is { } now && now.LeaderEpoch == state.LeaderEpoch && now.Replicas.All(state.Replicas.Contains)
+            ? outcome
+            : MissingState.Repairing;
         foreach (MissingRange range in ranges)
         {
             // A verdict stands until another attempt has heard from all live replicas.

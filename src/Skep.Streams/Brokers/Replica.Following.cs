@@ -70,6 +70,7 @@ internal sealed partial class Replica
                 LogStart = _log.SyncedStart,
                 HighWatermark = _isMatched ? HighWatermark : -1,
                 WantsVerification = _wantsVerification,
+                IsFull = _log.Space.IsFull,
             };
         }
     }
@@ -108,7 +109,7 @@ internal sealed partial class Replica
 
             (_isMatched, _leaderWatermark) = (true, answer.HighWatermark);
             _log.Delete(leader.LogStart);
-            TimeSpan? pause = records.IsEmpty ? null : Store(leader, records);
+            TimeSpan? pause = !records.IsEmpty ? Store(leader, records) : leader.HasMore && _log.Space.IsFull ? RefusalPause : null;
             _log.Commit(answer.HighWatermark);
             IsCopying = pause is null && leader.HasMore && State is { IsMoving: true } state && !state.InSync.Contains(_self!.Id)
                 && !state.Before.Contains(_self.Id);

@@ -40,7 +40,7 @@ internal sealed partial class Replica
             }
 
             Commit();
-            if (answer.Result == ReplicaResult.Records && request.End >= End && hasDeleted)
+            if (answer.Result == ReplicaResult.Records && (request.End >= End || AwaitsRepair(request)) && hasDeleted)
             {
                 _followers[request.Broker] = (link, request);
                 return;
@@ -97,9 +97,14 @@ internal sealed partial class Replica
                 return answer;
             }
 
+            if (request.IsFull)
+            {
+                return answer with { HasMore = true };
+            }
+
             _isUsed = true;
             reading = Begin(request.End, End);
-            if (_log.MissingAt(request.End) is { } missing)
+            if (!AwaitsRepair(request) && _log.MissingAt(request.End) is { } missing)
             {
                 // The follower continues after the range, and looks for its records as this replica does.
                 length = Placeholder.Bytes;
@@ -110,6 +115,10 @@ internal sealed partial class Replica
         length = Read(reading, buffer, request.WantsVerification, out long next);
         return answer with { HasMore = next < reading.Limit };
     }
+
+    // If a follower of Skep 0.2.0 led with a placeholder, consumers would skip records that another replica has.
+    private bool AwaitsRepair(ReplicaRequest request) =>
+        request.IsVersion1 && _log.MissingAt(request.End) is { State: not MissingState.Lost };
 
     // The start that all in-sync replicas have on disk.
     private long LowWatermark(PartitionState state) =>

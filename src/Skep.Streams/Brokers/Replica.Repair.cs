@@ -182,6 +182,7 @@ internal sealed partial class Replica
         long? result = change(_log, argument);
         _needsTick = true;
         MoreToRead?.Invoke();
+        SendToFollowers();
         if (wasUnfit != IsUnfit)
         {
             AskLeader();

@@ -123,6 +123,13 @@ internal sealed class BrokerSession : IDisposable
     private async Task BeginAsync(string nodeId, BrokerStart start)
     {
         Broker? known = _managers.Metadata.Brokers.Values.FirstOrDefault(b => b.NodeId == nodeId);
+        if (start.Level < StreamsLevel.Second && _managers.Metadata.Defaults.Given.Count > 0)
+        {
+            throw new RpcException(new Status(
+                StatusCode.FailedPrecondition,
+                "this broker would ignore the cluster's streams defaults, and delete records too early: upgrade Skep on this node"));
+        }
+
         if (start.HasFailed)
         {
             // It stays connected, so that the status can say what has happened to it.

@@ -17,6 +17,12 @@ public sealed record ReplicaRequest(int Broker, long BrokerEpoch, int LeaderEpoc
 
     /// <summary>Whether the leader must verify checksums. A follower that does so itself asks for that only after a wrong one.</summary>
     internal bool WantsVerification { get; init; } = true;
+
+    /// <summary>Whether its disk is full, so that it takes no records.</summary>
+    internal bool IsFull { get; init; }
+
+    /// <summary>Whether it is of Skep 0.2.0, and cannot repair a placeholder.</summary>
+    internal bool IsVersion1 { get; init; }
 }
 
 /// <summary>What a leader answers.</summary>

@@ -57,7 +57,7 @@ internal sealed partial class PartitionLog
             return null;
         }
 
-        (long from, long to, int length) = (first.BaseOffset, first.BaseOffset, 0);
+        (long from, long to, int length, long latest) = (first.BaseOffset, first.BaseOffset, 0, long.MinValue);
         LogSegment? segment = SegmentAt(range.From) is >= 0 and var at ? _segments[at] : null;
         while (RecordBatch.TryReadHeader(batches[length..], out _) && RecordBatch.TryRead(batches[length..], out RecordBatch batch)
             && batch.BaseOffset == to && batch.LastOffset < range.To && batch.LastOffset >= range.From && batch.IsIntact
@@ -71,7 +71,7 @@ internal sealed partial class PartitionLog
 
             segment?.MaxTimestamp = Math.Max(segment.MaxTimestamp, batch.MaxTimestamp);
             segment?.RetentionTimestamp = Math.Max(segment.RetentionTimestamp, batch.MaxTimestamp);
-            (to, length) = (batch.LastOffset + 1, length + batch.Bytes.Length);
+            (to, length, latest) = (batch.LastOffset + 1, length + batch.Bytes.Length, Math.Max(latest, batch.MaxTimestamp));
         }
 
         if (length == 0)
@@ -82,12 +82,12 @@ internal sealed partial class PartitionLog
         (LogPlace Place, long Length)? rest = null;
         if (segment is not null && range.Bytes is var (place, room) && place.Offset == from && length <= room)
         {
-            Overwrite(segment, place.Position, batches[..length]);
+            Overwrite(segment, place, batches[..length], latest);
             rest = (place with { Offset = to, Position = place.Position + length }, room - length);
         }
         else
         {
-            var patch = new LogSegment(from, to) { Length = length, MaxTimestamp = segment?.MaxTimestamp ?? long.MaxValue };
+            var patch = new LogSegment(from, to) { Length = length, MaxTimestamp = latest };
             Disk.Replace(patch.FileName(Id), batches[..length]);
             _patches.FindAll(p => p.BaseOffset == from && p.PatchEnd == to).ForEach(Forget);
             _patches.Add(patch);
@@ -100,13 +100,13 @@ internal sealed partial class PartitionLog
         return to;
     }
 
-    private void Overwrite(LogSegment segment, long position, ReadOnlySpan<byte> batches)
+    private void Overwrite(LogSegment segment, LogPlace place, ReadOnlySpan<byte> batches, long maxTimestamp)
     {
-        // The index lacks the times of these records.
-        _indexes.Remove(segment);
+        // The stored index lacks the times of these records.
+        IndexOf(segment).NoteRepair((int)(place.Offset - segment.BaseOffset), place.Position, maxTimestamp, segment.MaxTimestamp);
         Disk.DeleteIfExists(LogSegment.IndexName(segment.FileName(Id)));
         IDiskFile file = FileOf(segment);
-        file.Write(position, batches);
+        file.Write(place.Position, batches);
         file.Sync();
         Disk.SyncFolder();
     }

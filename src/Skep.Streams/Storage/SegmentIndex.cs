@@ -27,6 +27,27 @@ internal sealed class SegmentIndex
         }
     }
 
+    /// <summary>Notes batches that have replaced corrupt bytes.</summary>
+    /// <param name="offset">The offset of their first record, less the segment's.</param>
+    /// <param name="position">Their first byte.</param>
+    /// <param name="maxTimestamp">Their latest time.</param>
+    /// <param name="ofSegment">The latest time in the segment.</param>
+    public void NoteRepair(int offset, long position, long maxTimestamp, long ofSegment)
+    {
+        int later = _entries.FindLastIndex(e => e.Position <= position) + 1;
+        if (later == 0 || _entries[later - 1].Position < position)
+        {
+            // A time that is too late only makes a lookup begin earlier.
+            _entries.Insert(later, new Entry(offset, (int)position, later < _entries.Count ? _entries[later].MaxTimestamp : ofSegment));
+            later++;
+        }
+
+        for (; later < _entries.Count; later++)
+        {
+            _entries[later] = _entries[later] with { MaxTimestamp = Math.Max(_entries[later].MaxTimestamp, maxTimestamp) };
+        }
+    }
+
     /// <summary>The last entry before a byte.</summary>
     public (int Offset, long Position) BeforePosition(long position) => Last(e => e.Position < position);
 

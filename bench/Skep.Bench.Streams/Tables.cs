@@ -40,7 +40,8 @@ internal static class Tables
                 }
             }
         }
-        Console.WriteLine($"{"three copies",-28} {"",6} {"records/s",12} {"p50 ms",9} {"p99 ms",9} {"CPU s/M",9} {"Skep / it (range)",20}  target");
+        Console.WriteLine(
+            $"{"three copies",-28} {"",6} {"records/s",12} {"p50 ms",9} {"p99 ms",9} {"CPU s/M",9} {"Skep / it (range)",20}  target");
         foreach ((string row, Load how, string target) in Rows)
         {
             double Rate(string name) => Machine.Median(results[(row, name)].Select(static r => r.Result.PerSecond));

@@ -70,7 +70,7 @@ public sealed class StreamsBroker : IAsyncDisposable
     public Task Failure => _broker.Failure;
 
     /// <summary>Publishes the broker's metrics until the result is disposed of.</summary>
-    public IDisposable StartMetrics() => new Monitoring.BrokerMetrics(_broker);
+    public IDisposable StartMetrics() => new BrokerMetrics(_broker);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

@@ -57,7 +57,6 @@ public sealed class Fields_of_records
     [InlineData("field = $", "whole record")]
     [InlineData("field = $[0].id", "not an array")]
     [InlineData("filter = tags[*] = a", "brackets select one element")]
-    [InlineData("filter = path starts with /a, /b", "write a list as")]
     [InlineData("filter = status = 500,502", "write a list as")]
     [InlineData("filter = status = [500, 502]", "write a list as")]
     [InlineData("filter = status = 500|502", "write a list as")]

@@ -10,7 +10,6 @@ using Skep.Store;
 using Skep.Store.Groups;
 using Skep.Store.Members;
 using Skep.Streams.Managers;
-using Skep.Streams.Monitoring;
 using Skep.Streams.Overview;
 using Skep.V1;
 

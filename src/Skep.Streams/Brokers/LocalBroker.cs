@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Skep.Linux;
 using Skep.Streams.Access;
@@ -250,7 +251,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         {
             if (!ReferenceEquals(before.Find(topic.Id), topic))
             {
-                Learn(topic);
+                Learn(topic, before.Find(topic.Id));
             }
         }
 
@@ -311,11 +312,12 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         }
     }
 
-    private void Learn(Topic topic)
+    private void Learn(Topic topic, Topic? before)
     {
+        ImmutableArray<PartitionState> known = ReferenceEquals(before?.Settings, topic.Settings) ? before.Partitions : [];
         for (int i = 0; i < topic.Partitions.Length; i++)
         {
-            if (topic.Partitions[i].Replicas.Contains(Self!.Id))
+            if ((i >= known.Length || !ReferenceEquals(known[i], topic.Partitions[i])) && topic.Partitions[i].Replicas.Contains(Self!.Id))
             {
                 var id = new PartitionId(topic.Id, i);
                 Replica replica = _replicas.GetOrAdd(id, static (id, me) => new Replica(me._folder.Get(id), () => me.Now), this);

@@ -35,6 +35,7 @@ internal interface IManagersListener
 internal sealed partial class ManagersLink : IAsyncDisposable
 {
     private const int MostWaiting = 10_000;
+    private const int MaxChangesAtOnce = 1_000;
 
     // The managers send a heartbeat every 400 ms, and give a broker up after 4 s. By then it has reached them through another manager.
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(1.5);
@@ -69,6 +70,10 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     private Task _running = Task.CompletedTask;
     private StreamsMetadata _metadata = StreamsMetadata.Empty;
     private long _lastCall;
+
+    // The number of the last change that the broker has not applied yet, and whether more must come before it can.
+    private long? _unseen;
+    private bool _isPartial;
 
     /// <param name="connect">Connects to a manager, another one after each failure.</param>
     /// <param name="listener">The broker.</param>
@@ -217,9 +222,17 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         connection.StartHeartbeats(() => !_listener.IsStuck);
         _out = connection;
         SendAgain();
-        while (start.HasFailed == _listener.HasFailed)
+        (_unseen, _isPartial) = (null, false);
+        for (int taken = 1; start.HasFailed == _listener.HasFailed; taken++)
         {
-            Take(await connection.ReceiveAsync(started.SendsHeartbeats ? MaxSilence : Timeout.InfiniteTimeSpan));
+            // Changes that come in a burst are applied together.
+            Task<ManagersMessage> next = connection.ReceiveAsync(started.SendsHeartbeats ? MaxSilence : Timeout.InfiniteTimeSpan);
+            if (!next.IsCompletedSuccessfully || taken % MaxChangesAtOnce == 0)
+            {
+                ApplyMetadata();
+            }
+
+            Take(await next);
         }
     }
 
@@ -246,21 +259,27 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         }
     }
 
+    private void ApplyMetadata()
+    {
+        if (_unseen is { } number && !_isPartial)
+        {
+            _unseen = null;
+            _listener.OnMetadata(_metadata);
+            Outgoing.Send();
+            Send(new BrokerMessage { Seen = number });
+        }
+    }
+
     private void Take(ManagersMessage message)
     {
         switch (message.MessageCase)
         {
             case ManagersMessage.MessageOneofCase.Records:
                 _metadata = _metadata.With(message.Records);
-                if (!message.Records.IsPart)
-                {
-                    _listener.OnMetadata(_metadata);
-                    Outgoing.Send();
-                    Send(new BrokerMessage { Seen = message.Records.Number });
-                }
-
+                (_unseen, _isPartial) = (message.Records.Number, message.Records.IsPart);
                 break;
             case ManagersMessage.MessageOneofCase.Answer:
+                ApplyMetadata();
                 if (_calls.TryGetValue(message.Answer.Id, out PendingCall? call))
                 {
                     call.Answer.TrySetResult(message.Answer.Body.Memory);
@@ -268,6 +287,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
 
                 break;
             case ManagersMessage.MessageOneofCase.Stopped:
+                ApplyMetadata();
                 _stopped.TrySetResult();
                 break;
             default:

@@ -57,7 +57,8 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
         foreach (FaultKey gone in before.Except(now))
         {
             broker.Faults.Resolve(gone, now.Any(n => n.From < gone.To && gone.From < n.To) ? null
-                : broker.Find(replica.Id) != replica || gone.To <= replica.Start || gone.From >= replica.End ? "they were deleted"
+                : broker.Find(replica.Id) != replica ? "this broker no longer has the replica"
+                : gone.To <= replica.Start || gone.From >= replica.End ? "they were deleted"
                 : "they were copied from another replica");
         }
 
@@ -65,7 +66,7 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
         {
             broker.Faults.Raise(fault, fault.Kind switch
             {
-                Kind.LostRecords => "no replica has them, so consumers skip them; the segment's file is kept",
+                Kind.LostRecords => "all replicas were asked, and the segment's file is kept",
                 Kind.UnavailableRecords => $"no live replica has them, and {_obstacles.GetValueOrDefault(replica)}",
                 _ => $"found in {broker.Folder}",
             });

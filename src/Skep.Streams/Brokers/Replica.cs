@@ -17,6 +17,7 @@ internal sealed partial class Replica
 
     // A proposal that has changed nothing may have been lost.
     private static readonly TimeSpan ProposalTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxProposalTimeout = TimeSpan.FromSeconds(4);
 
     private readonly PartitionLog _log;
     private readonly Func<TimeSpan> _clock;
@@ -27,7 +28,7 @@ internal sealed partial class Replica
     private PartitionLeader? _leader;
     private PartitionFollower? _follower;
     private TimeSpan _flushed;
-    private (SetChange Change, TimeSpan Time)? _proposed;
+    private (SetChange Change, TimeSpan Time, int Count)? _proposed;
 
     // An end that the log had at a time, until it is synced.
     private (long End, TimeSpan Since) _syncing;
@@ -268,15 +269,21 @@ internal sealed partial class Replica
 
             _log.StoreCommitted();
             _needsTick = change is not null || !IsAtRest;
-            if (change is null || (_proposed is var (last, time) && now - time < ProposalTimeout && last.Version == change.Version
-                && last.InSync.SequenceEqual(change.InSync)))
-            {
-                return null;
-            }
-
-            _proposed = (change, now);
-            return change;
+            return change is not null && IsDue(change, now) ? change : null;
         }
+    }
+
+    private bool IsDue(SetChange change, TimeSpan now)
+    {
+        int count = _proposed is var (last, _, sent) && last.Version == change.Version && last.InSync.SequenceEqual(change.InSync)
+            ? sent : 0;
+        if (count > 0 && now - _proposed!.Value.Time < Backoff.After(count, ProposalTimeout, MaxProposalTimeout))
+        {
+            return false;
+        }
+
+        _proposed = (change, now, count + 1);
+        return true;
     }
 
     /// <summary>The disk has become full, or has space again.</summary>

@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Grpc.Core;
 using Skep.Raft;
 using Skep.Streams.Metadata;
+using Skep.Streams.Storage;
 using Skep.V1;
 
 namespace Skep.Streams.Managers;
@@ -9,11 +11,13 @@ namespace Skep.Streams.Managers;
 /// <summary>A broker's connection to the managers' leader: the broker registers, says that it is alive, and hears of changes.</summary>
 internal sealed class BrokerSession : IDisposable
 {
-    private const int MostWaiting = 4096;
+    // Each partition of a broker that returns is a change of its own.
+    private const int MostWaiting = 65_536;
     private const int MostRecords = 5_000;
 
     private readonly StreamsService _managers;
     private readonly Channel<ManagersMessage> _out = Channel.CreateBounded<ManagersMessage>(MostWaiting);
+    private readonly ConcurrentDictionary<PartitionId, bool> _proposing = [];
     private readonly CancellationTokenSource _ending;
     private Action _unfollow = static () => { };
     private readonly Lock _gate = new();
@@ -187,7 +191,7 @@ internal sealed class BrokerSession : IDisposable
 
                 break;
             case BrokerMessage.MessageOneofCase.InSync:
-                _ = ProposeAsync(new StreamsCommand { InSync = message.InSync });
+                _ = ChangeInSyncAsync(message.InSync);
                 break;
             case BrokerMessage.MessageOneofCase.Call:
                 _ = AnswerAsync(message.Call);
@@ -215,6 +219,18 @@ internal sealed class BrokerSession : IDisposable
             or OperationCanceledException)
         {
             // The broker asks again, or connects to another leader.
+        }
+    }
+
+    // A leader repeats its proposal until it hears of a change. With thousands of partitions, repetitions would bury the log.
+    private async Task ChangeInSyncAsync(InSyncChange change)
+    {
+        var partition = new PartitionId(Wire.Id(change.Topic), change.Index);
+        if (_managers.Metadata.Find(partition.Topic)?.Partitions.ElementAtOrDefault(change.Index)?.Version == change.Version
+            && _proposing.TryAdd(partition, true))
+        {
+            await ProposeAsync(new StreamsCommand { InSync = change });
+            _proposing.TryRemove(partition, out _);
         }
     }
 

@@ -1,5 +1,4 @@
 using Skep.Streams.Metadata;
-using Skep.Streams.Overview;
 using Skep.V1;
 
 namespace Skep.Streams.Monitoring;
@@ -20,7 +19,7 @@ internal static class ClusterCounts
         {
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
-                PartitionHealth health = TopicList.HealthOf(topic, i);
+                PartitionHealth health = topic.HealthOf(i);
                 counts.Partitions++;
                 counts.OfflinePartitions += health == PartitionHealth.Offline ? 1u : 0;
                 counts.UnderMinIsrPartitions += health == PartitionHealth.UnderMinInSync ? 1u : 0;

@@ -37,7 +37,7 @@ internal static class PartitionTexts
     }
 
     private static string Unclean(StreamsMetadata metadata, Topic topic, int index) =>
-        $"Otherwise, {(topic.Partitions[index].Replicas.Any(metadata.IsAlive) ? "" : "start any broker with a replica, and ")}elect "
+        $"As a last resort, {(topic.Partitions[index].Replicas.Any(metadata.IsAlive) ? "" : "start any broker with a replica, and ")}elect "
         + (metadata.Level >= StreamsLevel.Second ? "the live replica with the longest log" : "the first live replica")
         + $" and lose the records that it lacks: swarmctl streams elect {topic.Name} --partition {index} --unclean";
 

@@ -1,5 +1,4 @@
 using Skep.Streams.Metadata;
-using Skep.Streams.Overview;
 using Skep.V1;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
 
@@ -135,7 +134,7 @@ internal sealed class StreamsFindings(
     }
 
     private IEnumerable<Found> Partitions(IEnumerable<Topic> topics, bool namesTopic) => topics
-        .SelectMany(static t => t.Partitions.Select((_, i) => (Topic: t, Index: i, Health: TopicList.HealthOf(t, i))))
+        .SelectMany(static t => t.Partitions.Select((_, i) => (Topic: t, Index: i, Health: t.HealthOf(i))))
         .Where(static p => p.Health != PartitionHealth.Healthy)
         .OrderByDescending(static p => p.Health)
         .Select(p => new Found(

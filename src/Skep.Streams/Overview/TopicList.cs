@@ -27,27 +27,18 @@ internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int,
             return null;
         }
 
-        List<int> found = [.. Indexes(topic).Where(i => paging.MatchesAll || paging.Matches($"{i}", WireNames.Of(HealthOf(topic, i))))];
+        List<int> found = [.. Indexes(topic).Where(i => paging.MatchesAll || paging.Matches($"{i}", WireNames.Of(topic.HealthOf(i))))];
         return new()
         {
-            Rows = { paging.Page(found.OrderByDescending(i => HealthOf(topic, i))).Select(i => Row(topic, i)) },
+            Rows = { paging.Page(found.OrderByDescending(i => topic.HealthOf(i))).Select(i => Row(topic, i)) },
             Total = (uint)found.Count,
             Topic = Row(topic),
         };
     }
 
-    /// <summary>The health of a partition.</summary>
-    public static PartitionHealth HealthOf(Topic topic, int index) => topic.Partitions[index] switch
-    {
-        { Leader: PartitionState.NoLeader } => PartitionHealth.Offline,
-        var p when p.InSync.Length >= p.Copies => PartitionHealth.Healthy,
-        var p when p.HasEnoughInSync(topic.MinInSync(index)) => PartitionHealth.UnderReplicated,
-        _ => PartitionHealth.UnderMinInSync,
-    };
-
     private static IEnumerable<int> Indexes(Topic topic) => Enumerable.Range(0, topic.Partitions.Length);
 
-    private static PartitionHealth WorstOf(Topic topic) => Indexes(topic).Select(i => HealthOf(topic, i)).DefaultIfEmpty().Max();
+    private static PartitionHealth WorstOf(Topic topic) => Indexes(topic).Select(i => topic.HealthOf(i)).DefaultIfEmpty().Max();
 
     private TopicRow Row(Topic topic) => new()
     {
@@ -55,7 +46,7 @@ internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int,
         Health = WorstOf(topic),
         Partitions = (uint)topic.Partitions.Length,
         ReplicationFactor = (uint)(topic.Partitions.FirstOrDefault()?.Copies ?? 0),
-        TroubledPartitions = (uint)Indexes(topic).Count(i => HealthOf(topic, i) != PartitionHealth.Healthy),
+        TroubledPartitions = (uint)Indexes(topic).Count(i => topic.HealthOf(i) != PartitionHealth.Healthy),
         MovingPartitions = (uint)topic.Partitions.Count(static p => p.IsMoving),
         SizeBytes = Indexes(topic).Sum(i => SizeOf(topic, i)),
         Settings = { topic.Settings.Given },
@@ -67,7 +58,7 @@ internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int,
         return new()
         {
             Index = index,
-            Health = HealthOf(topic, index),
+            Health = topic.HealthOf(index),
             Leader = partition.Leader,
             Replicas = { partition.Replicas },
             InSync = { partition.InSync },

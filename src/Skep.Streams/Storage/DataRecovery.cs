@@ -45,7 +45,7 @@ internal sealed class DataRecovery
         {
             if (!log.EndReplay([.. files[log.Id]], salvagesAll, skipsCorruption))
             {
-                Note(DataDamage.Certain, $"the last segments of {log.Id} were corrupt or missing");
+                Note(DataDamage.Certain, $"recently written segments were corrupt or missing, among the files {log.Id}.*");
             }
         }
     }

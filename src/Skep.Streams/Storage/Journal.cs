@@ -23,6 +23,7 @@ internal sealed class Journal : IDisposable
     private JournalRound _writing = new();
     private HashSet<string> _unsynced = [];
     private volatile bool _isEnding;
+    private volatile bool _wantsCheckpoint;
 
     /// <param name="disk">The data directory.</param>
     /// <param name="files">The journal's files.</param>
@@ -136,12 +137,16 @@ internal sealed class Journal : IDisposable
         }
     }
 
-    /// <summary>Has the journal go on in another file, if there are segments to delete.</summary>
+    /// <summary>Has the next <see cref="EndFile"/> lead to a checkpoint.</summary>
+    public void WantCheckpoint() => _wantsCheckpoint = true;
+
+    /// <summary>Has the journal go on in another file, if there are segments to delete or a checkpoint is wanted.</summary>
     public void EndFile()
     {
         lock (_gate)
         {
-            _filling.EndsFile |= _doomed.Count > 0;
+            _filling.EndsFile |= _doomed.Count > 0 || _wantsCheckpoint;
+            _wantsCheckpoint = false;
         }
 
         _wake?.Signal();

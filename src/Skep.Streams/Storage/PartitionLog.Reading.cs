@@ -175,8 +175,10 @@ internal sealed partial class PartitionLog
         {
             index.Cut(scanner.Position + 1);
             long maxTimestamp = index.MaxTimestampBefore(scanner.Position);
-            while (scanner.Next(out StoredBatch batch))
+            for (long expected = scanner.NextOffset; scanner.Next(out StoredBatch batch); expected = batch.EndOffset)
             {
+                // Missing records are taken to be as late as the next batch, so that a lookup by time does not begin after them.
+                maxTimestamp = batch.BaseOffset > expected ? Math.Max(maxTimestamp, batch.MaxTimestamp) : maxTimestamp;
                 index.Add((int)(batch.BaseOffset - segment.BaseOffset), batch.Position, maxTimestamp);
                 maxTimestamp = Math.Max(maxTimestamp, batch.MaxTimestamp);
             }

@@ -275,10 +275,11 @@ internal sealed partial class PartitionLog
         {
             for (long offset = Math.Max(from, Start); offset < Math.Min(to, End.Offset);)
             {
-                // After a patch, the range may continue. After a batch that is sound in its segment, the scrubber takes over.
+                // A repair in place proceeds in order, so what it has left is at the end.
                 LogView? view = null;
                 Space.WithReserve(() => view = Find(offset, verifies: true));
-                offset = view?.EndOffset ?? MissingAt(offset)!.To;
+                offset = view is not { } sound ? MissingAt(offset)!.To
+                    : Math.Max(offset + 1, sound.Place.Segment < 0 ? sound.EndOffset : Math.Min(sound.EndOffset, to) - 1);
             }
         }
 

@@ -91,6 +91,9 @@ internal sealed partial class PartitionLog
             Disk.Replace(patch.FileName(Id), batches[..length]);
             _patches.FindAll(p => p.BaseOffset == from && p.PatchEnd == to).ForEach(Forget);
             _patches.Add(patch);
+
+            // Its epochs count only once they are in the partition list.
+            _journal!.WantCheckpoint();
         }
 
         int index = _missing.IndexOf(range);

@@ -14,7 +14,7 @@ internal static class Placeholder
 
     public static bool Is(in RecordBatch batch) => batch is { Count: 0, ProducerId: -1, MaxTimestamp: -1 };
 
-    /// <summary>Writes a placeholder for the offsets from <paramref name="from"/> up to <paramref name="to"/>, or the first 2³¹.</summary>
+    /// <summary>Writes a placeholder for a range of at most 2³¹ offsets.</summary>
     public static void Write(Span<byte> batch, long from, long to, int leaderEpoch)
     {
         batch = batch[..Bytes];

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using System.Net;
 using Grpc.Core;
 using Skep.V1;
-using Swarmctl.Nodes.Adding;
 
 namespace Swarmctl.Connection;
 
@@ -27,14 +27,14 @@ internal static class ServerDiscovery
             var client = new StreamsOverview.StreamsOverviewClient(control.Invoker);
             BrokerRow[] brokers =
                 [.. (await client.BrokersAsync(new() { Limit = Skep.Api.Paging.MaxLimit }, cancellationToken: token)).Rows];
-            string? node = brokers.All(b => b.Address == brokers[0].Address && JoinOffer.IsOnlyHere(b.Address))
+            string? node = brokers.All(b => b.Address == brokers[0].Address && IsLocal(b.Address))
                 ? null
                 : await ControlConnection.NodeIdAsync(control.Socket, token);
             IEnumerable<string> addresses =
                 brokers.OrderBy(static b => !b.Alive).ThenBy(b => b.NodeId != node).Select(static b => b.Address);
 
             // An advertised address may not be reachable from the broker's own machine.
-            return brokers.Any(b => b.NodeId == node && b.Alive && !JoinOffer.IsOnlyHere(b.Address))
+            return brokers.Any(b => b.NodeId == node && b.Alive && !IsLocal(b.Address))
                 ? addresses.Append(fallback)
                 : addresses;
         },
@@ -48,9 +48,15 @@ internal static class ServerDiscovery
         static async (control, token) =>
         {
             var client = new CoordinationOverview.CoordinationOverviewClient(control.Invoker);
-            return (await client.StatusAsync(new(), cancellationToken: token)).Addresses.OrderBy(static a => !JoinOffer.IsOnlyHere(a));
+            return (await client.StatusAsync(new(), cancellationToken: token)).Addresses.OrderBy(static a => !IsLocal(a));
         },
         ct);
+
+    /// <summary>Whether an address is a loopback or wildcard address, which means something else on each machine.</summary>
+    public static bool IsLocal(string address) =>
+        address.StartsWith("localhost:", StringComparison.OrdinalIgnoreCase)
+        || (IPEndPoint.TryParse(address, out IPEndPoint? point)
+            && (IPAddress.IsLoopback(point.Address) || point.Address.Equals(IPAddress.Any) || point.Address.Equals(IPAddress.IPv6Any)));
 
     private static async Task<FoundServers> FindAsync(
         ParseResult flags, string fallback, Func<ControlConnection, CancellationToken, Task<IEnumerable<string>>> ask, CancellationToken ct)

@@ -6,7 +6,6 @@ using Skep.Api;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
-using Swarmctl.Nodes.Adding;
 using Swarmctl.Streams;
 
 namespace Swarmctl.Pipelines;
@@ -21,7 +20,7 @@ internal static class PipelineConnection
     public static async Task HandOnAsync(
         Session s, StreamsRun streams, string pipeline, string group, ProcessSpec process, Placement placement, CancellationToken ct)
     {
-        bool isOnlyHere = streams.Servers.Split(',', StringSplitOptions.TrimEntries).All(JoinOffer.IsOnlyHere);
+        bool isOnlyHere = streams.Servers.Split(',', StringSplitOptions.TrimEntries).All(ServerDiscovery.IsLocal);
         string? cluster = (await s.Control.ListClustersAsync(new(), cancellationToken: ct)).Clusters.FirstOrDefault()?.Id;
         if ((isOnlyHere || !streams.HasServerFlag) && (await streams.MetadataAsync([], ct)).ClusterId == cluster)
         {

@@ -108,6 +108,26 @@ public sealed class Brokers_that_are_away
         Assert.Equal(partition.End, partition.ConsumeAll());
     });
 
+    [Fact]
+    public void One_that_returns_to_many_partitions_costs_slow_managers_one_command_each() => SimulatedCluster.ForSeeds(1, 3, cluster =>
+    {
+        const int Partitions = 300;
+        var topic = new TopicInfo { Id = Wire.Bytes(new Guid(9, 0, 0, new byte[8])), Name = "many" };
+        IEnumerable<Replicas> replicas = Enumerable.Range(0, Partitions).Select(static _ => new Replicas { Brokers = { 1, 2, 3 } });
+        cluster.Managers.Propose(new StreamsCommand { Create = new() { Topic = topic, Partitions = { replicas } } });
+        cluster[3].Kill();
+        cluster.Scheduler.Run(6);
+        cluster.Managers.CommitTime = TimeSpan.FromSeconds(1.2);
+        int before = cluster.Managers.Commands;
+
+        cluster[3].Start();
+
+        cluster.Until(
+            "all are in sync", () => cluster.Managers.Metadata.Find("many")!.Partitions.All(static p => p.InSync.Length == 3));
+        cluster.Scheduler.Run(3);
+        Assert.InRange(cluster.Managers.Commands - before, Partitions, Partitions + 20);
+    });
+
     private static ModelPartition DieOneByOne(SimulatedCluster cluster, params (string, string)[] settings)
     {
         ModelPartition partition = cluster.Create([1, 2, 3], settings);

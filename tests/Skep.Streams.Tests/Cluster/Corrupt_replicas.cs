@@ -155,6 +155,43 @@ public sealed class Corrupt_replicas
         cluster.Until("it is reported", () => cluster.Reports(1, Kind.CorruptJournal, isResolved: true));
     });
 
+    [Fact]
+    public void Know_after_a_restart_what_an_interrupted_repair_has_left() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = Filled(cluster);
+        string name = cluster[2].Segments().First(
+            n => RecordBatch.TryReadHeader(cluster[2].Disk.Files.Content(n), out BatchHeader h)
+                && h.Length < cluster[2].Disk.Files.Content(n).Length);
+        RecordBatch.TryRead(cluster[2].Disk.Files.Content(name), out RecordBatch first);
+        byte[] repaired = first.Bytes.ToArray();
+        cluster[2].Stop();
+        cluster[2].Disk.Files.Delete(name);
+        cluster[2].Start();
+        cluster[2].Kill();
+        cluster[2].Disk.Files.Spoil(name, _ => repaired);
+
+        cluster[2].Start();
+
+        cluster.Until("the rest is repaired", () => cluster.Reports(2, Kind.CorruptRecords, isResolved: true), seconds: 2);
+        partition.CheckAllReplicas();
+    });
+
+    [Fact]
+    public void Answer_no_lookup_by_time_with_a_record_after_a_corrupt_one() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3], ("segment.bytes", "100000"));
+        partition.HasTimestamps = true;
+        partition.Write(20);
+        cluster.Scheduler.Run(0.5);
+        Array.ForEach(cluster.Brokers, static b => b.Stop());
+        Array.ForEach(cluster.Brokers, static b => b.Flip(b.Segments()[0], 9));
+        cluster.Heal();
+        cluster.Scheduler.Run(0.5);
+        SimulatedBroker leader = cluster[partition.State.Leader];
+
+        leader.Process.Run(() => Assert.Equal(KafkaError.OffsetNotAvailable, leader.Broker!.Find(partition.Id)!.FindOffset(0, -1).Error));
+    });
+
     private static ModelPartition Filled(SimulatedCluster cluster)
     {
         ModelPartition partition = cluster.Create([1, 2, 3], ("segment.bytes", "1000"));

@@ -141,7 +141,8 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         cluster[State.Leader].Process.Run(() => CheckTimes(leader));
     }
 
-    public string Describe() => $"topic{id.Topic.ToByteArray()[0]}: leader {State.Leader} in epoch {State.LeaderEpoch}, replicas [{string.Join(',', State.Replicas)}], "
+    public string Describe() => $"topic{id.Topic.ToByteArray()[0]}: leader {State.Leader} in epoch {State.LeaderEpoch}, "
+        + $"replicas [{string.Join(',', State.Replicas)}], "
         + $"in sync [{string.Join(',', State.InSync)}], eligible [{string.Join(',', State.Eligible)}], "
         + $"suspect [{string.Join(',', State.Suspect)}], model to {End}, last error {LastError}; "
         + string.Join("; ", cluster.Brokers.Select(b => b.Broker?.Find(id) is { } r

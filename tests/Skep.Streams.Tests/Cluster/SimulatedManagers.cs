@@ -33,6 +33,11 @@ internal sealed class SimulatedManagers
 
     public Manager Leader { get; private set; }
 
+    public TimeSpan CommitTime { get; set; } = TimeSpan.FromMilliseconds(3);
+
+    /// <summary>How many commands the log has.</summary>
+    public int Commands => _log.Count;
+
     public StreamsMetadata Metadata => Leader.Service.Metadata;
 
     public IEnumerable<SimulatedProcess> Processes => _managers.Select(static m => m.Process);
@@ -90,7 +95,7 @@ internal sealed class SimulatedManagers
 
         private async Task AppendAsync(ReadOnlyMemory<byte> command, CancellationToken ct)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(3), Process.Time, CancellationToken.None);
+            await Task.Delay(_group.CommitTime, Process.Time, CancellationToken.None);
             if (_group.Leader != this)
             {
                 throw new NotLeaderException(leader: null);

@@ -13,7 +13,8 @@ public sealed class Groups_and_partitions
     public async Task A_group_is_shown_whatever_its_assignments_hold(string type, string command)
     {
         using var broker = new ScriptedBroker(new ScriptedPartition("a", "b"));
-        var member = new DescribedMember { ClientId = "worker", ClientHost = "/10.0.0.1", Assignment = "\0\0\0\u0009connect-1"u8.ToArray() };
+        var member =
+            new DescribedMember { ClientId = "worker", ClientHost = "/10.0.0.1", Assignment = "\0\0\0\u0009connect-1"u8.ToArray() };
         broker.Responses[ApiKeys.ListGroups] = () => new ListGroupsResponse { Groups = [new ListedGroup { GroupId = "workers" }] };
         broker.Responses[ApiKeys.FindCoordinator] = () => new FindCoordinatorResponse { NodeId = 1 };
         broker.Responses[ApiKeys.OffsetFetch] = () => new OffsetFetchResponse();

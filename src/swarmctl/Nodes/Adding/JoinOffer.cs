@@ -1,4 +1,3 @@
-using System.Net;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.V1;
@@ -46,16 +45,10 @@ internal sealed record JoinOffer(string ClusterId, IReadOnlyList<string> Address
     {
         List<ManagerMember> members = [.. status.Members.Where(static m => m.Address.Length > 0)
             .OrderByDescending(static m => m.Leader).ThenByDescending(static m => m.Reachable)];
-        List<string> addresses = [.. members.Select(static m => m.Address).Where(static a => !IsOnlyHere(a))];
+        List<string> addresses = [.. members.Select(static m => m.Address).Where(static a => !ServerDiscovery.IsLocal(a))];
         return addresses.Count > 0 ? addresses : throw new UserException(
             $"the managers are known at {string.Join(", ", members.Select(static m => m.Address))}, which other machines cannot reach. "
             + "Name an address that they can: --join-addr 10.0.0.1:4242; or start the manager with --advertise-remote-api 10.0.0.1:4242 "
             + "and --listen-remote-api 0.0.0.0:4242");
     }
-
-    /// <summary>Whether an address means another machine on each of them.</summary>
-    internal static bool IsOnlyHere(string address) =>
-        address.StartsWith("localhost:", StringComparison.OrdinalIgnoreCase)
-        || (IPEndPoint.TryParse(address, out IPEndPoint? point)
-            && (IPAddress.IsLoopback(point.Address) || point.Address.Equals(IPAddress.Any) || point.Address.Equals(IPAddress.IPv6Any)));
 }

@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
-using Skep.Streams.Brokers;
+using Skep.Streams.Monitoring;
 using Skep.V1;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
 
-namespace Skep.Streams.Monitoring;
+namespace Skep.Streams.Brokers;
 
 /// <summary>The metrics of a broker. All but the durations of requests are read only when somebody collects them.</summary>
 internal sealed class BrokerMetrics : IDisposable

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
-using Skep.Streams.Managers;
+using Skep.Streams.Monitoring;
 
-namespace Skep.Streams.Monitoring;
+namespace Skep.Streams.Managers;
 
 /// <summary>The streams metrics of a manager. They are read only when somebody collects them.</summary>
 public sealed class ManagerMetrics : IDisposable

@@ -127,7 +127,8 @@ public sealed class Findings_about_streams
         string text = Of(state).OfTopic(state.Find("orders")!).Single(static f => f.Kind == "offline").Text;
         Assert.Contains(advice, text, StringComparison.Ordinal);
         Assert.EndsWith(
-            "As a last resort, elect the live replica with the longest log and lose the records that it lacks: swarmctl streams elect orders "
+            "As a last resort, elect the live replica with the longest log "
+            + "and lose the records that it lacks: swarmctl streams elect orders "
             + "--partition 0 --unclean",
             text,
             StringComparison.Ordinal);

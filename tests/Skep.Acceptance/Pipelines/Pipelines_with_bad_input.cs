@@ -40,16 +40,16 @@ public sealed class Pipelines_with_bad_input
         Assert.DoesNotContain("pipeline-users", left, StringComparison.Ordinal);
     }
 
-    // The broker does not unpack what it stores, and takes it.
+    // The broker accepts the batch, but it expands to more than an eighth of the pipeline's memory.
     private static async Task ProduceDamagedAsync(string broker, string topic, int records)
     {
         const short Zstd = 4, Version = 9;
         var batch = new RecordBatchBuilder();
         for (int i = 0; i < records; i++)
         {
-            batch.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), null, "{}"u8.ToArray());
+            batch.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), null, new byte[30_000_000]);
         }
-        var partition = new ProducePartition { Records = batch.Build(Zstd) };
+        var partition = new ProducePartition { Records = batch.Build(Zstd, static r => BatchCodec.Compress(KafkaCompression.Zstd, r)) };
         using WireClient client = await WireClient.ConnectAsync(broker);
         ProduceResponse answer = await client.AskAsync<ProduceResponse>(
             Version,

@@ -37,6 +37,7 @@ public sealed class Brokers_in_a_storm
         var report = new FaultReport(c, Topic) { Wrapper = network.WrapperOf(0) };
         await using StormClient client = await StormClient.StartAsync(Brokers.AllOf(c), Topic, network.WrapperOf(0));
 
+        async Task<string> StateAsync() => $"{client.State}\n{await report.WhyAsync()}\n{await c.LogsAsync()}";
         int unreliable = random.Next(Nodes);
         Fault[] faults = [.. Enum.GetValues<Fault>(), Fault.FlippedBits, Fault.Kill];
         random.Shuffle(faults);
@@ -44,7 +45,7 @@ public sealed class Brokers_in_a_storm
         {
             int node = random.Next(Nodes), other = (node + 1 + random.Next(Nodes - 1)) % Nodes;
             TestContext.Current.TestOutputHelper.WriteLine($"{fault} at node {node + 1}");
-            await WritesContinueAsync(disks, other);
+            await WritesContinueAsync(disks[other], StateAsync);
             Daemon[] stopped = fault == Fault.KillAll ? [.. c.Daemons] : fault == Fault.Kill ? [c.Daemons[node]] : [];
             await Task.WhenAll(stopped.Select(static d => d.KillAsync()));
             switch (fault)
@@ -70,7 +71,7 @@ public sealed class Brokers_in_a_storm
             }
 
             Array.ForEach(fault == Fault.KillAll ? stopped : [], static d => d.Start());
-            await WritesContinueAsync(disks, other);
+            await WritesContinueAsync(disks[other], StateAsync);
             Array.ForEach(fault == Fault.Kill ? stopped : [], static d => d.Start());
             c.Daemons[node].Signal(Posix.Continue);
             disks[node].Free();
@@ -92,10 +93,10 @@ public sealed class Brokers_in_a_storm
     private static string Records(SmallDisk disk) => Path.Combine(disk.Path, "records");
 
     // A producer has at most five requests in flight, so ten new segments on a broker show that writes are acknowledged.
-    private static Task WritesContinueAsync(SmallDisk[] disks, int node)
+    private static Task WritesContinueAsync(SmallDisk disk, Func<Task<string>> state)
     {
-        int before = StoredRecords.Segments(Records(disks[node])).Length;
-        return Wait.Until("writes continue", () => StoredRecords.Segments(Records(disks[node])).Length >= before + 10);
+        int before = StoredRecords.Segments(Records(disk)).Length;
+        return Wait.Until("writes continue", () => Task.FromResult(StoredRecords.Segments(Records(disk)).Length >= before + 10), state);
     }
 
     private static void FlipBits(string directory, Random random)

@@ -9,6 +9,8 @@ internal sealed class StormClient(Process process) : IAsyncDisposable
     private const int Rate = 1_000;
     private static readonly JsonSerializerOptions Names = new(JsonSerializerDefaults.Web);
 
+    public string State => process.HasExited ? $"the client has exited with {process.ExitCode}" : "the client runs";
+
     /// <param name="servers">The brokers.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="wrapper">What runs the client in a network namespace.</param>

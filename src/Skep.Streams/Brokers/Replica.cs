@@ -163,7 +163,8 @@ internal sealed partial class Replica
     /// <param name="acks">-1: all in-sync replicas must have it; 1: this broker; 0: nobody.</param>
     /// <param name="expires">When the wait for them is over.</param>
     /// <param name="result">Is told, perhaps before this returns.</param>
-    public void Append(Memory<byte> batch, short acks, TimeSpan expires, Acknowledgement result)
+    /// <param name="mayBeDeposed">Whether the broker is cut off from the managers, so that another one may lead by now.</param>
+    public void Append(Memory<byte> batch, short acks, TimeSpan expires, Acknowledgement result, bool mayBeDeposed = false)
     {
         lock (_log.Gate)
         {
@@ -195,6 +196,10 @@ internal sealed partial class Replica
                 case SequenceResult.Repeated:
                     result.BaseOffset = known;
                     Wait(known + read.Count, acks, expires, result);
+                    return;
+                case SequenceResult.OutOfOrder when mayBeDeposed:
+                    // The batches in between may have gone to a new leader, and clients give up for good when told of a gap.
+                    result.End(KafkaError.LeaderNotAvailable, "this broker is cut off from the managers, and may not be the leader");
                     return;
                 case SequenceResult.OutOfOrder:
                     result.End(KafkaError.OutOfOrderSequence,

@@ -57,7 +57,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
         call.Done();
     }
 
-    private static void Append(
+    private void Append(
         Replica replica, Topic topic, ProducePartition partition, short acks, short version, long nowMs, TimeSpan expires, ProducePart part)
     {
         // The frame is this connection's own, so offsets and times are written where the client's bytes are.
@@ -75,7 +75,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
             part.BrokerTimeMs = nowMs;
         }
 
-        replica.Append(records, acks, expires, part);
+        replica.Append(records, acks, expires, part, mayBeDeposed: !broker.Managers.IsConnected);
     }
 
     // A request is answered when all its partitions are.

@@ -2,8 +2,8 @@
 // NATS does not. "Client" is what the client alone can do, with brokers that librdkafka plays itself. All write below $TMPDIR, which is to
 // be on a real disk. Needs: apt-get install gcc libc6-dev librdkafka-dev nats-server
 //
-//   rates       records a second, latency and the servers' processor time; also of the build in SKEP_EARLIER_BIN, if that is set
-//   pace        from producer to consumer at 1,000 records a second
+//   rates       records per second, latency and the servers' processor time; also of the build in SKEP_EARLIER_BIN, if that is set
+//   pace        from producer to consumer at 1,000 records per second
 //   read        a topic from its start
 //   gap         a partition's leader killed under writes: the longest time without an acknowledgement; 20 rounds by default
 //   freeze      the same with SIGSTOP; 5 rounds by default

@@ -10,33 +10,40 @@ namespace Swarmctl.Connection;
 /// </summary>
 internal static class VersionedChange
 {
+    // The managers write to objects too: a node whose role changes gets several new versions within milliseconds.
+    private const int MaxAttempts = 10;
+
     /// <param name="read">Reads the object's current state.</param>
     /// <param name="version">Gets the version from an object.</param>
     /// <param name="change">Sends the change for this state; returns the changed object.</param>
     /// <param name="isMade">Whether the object already is what the last attempt asked for; false if that cannot be determined.</param>
     public static async Task<T> MakeAsync<T>(Func<Task<T>> read, Func<T, Version?> version, Func<T, Task<T>> change, Func<T, bool> isMade)
     {
-        T before = await read().ConfigureAwait(false);
-        try
+        for (int attempt = 1; ; attempt++)
         {
-            return await change(before).ConfigureAwait(false);
-        }
-        catch (RpcException e) when (e.Status.Detail.Contains("update out of sequence", StringComparison.Ordinal))
-        {
-            return await change(await read().ConfigureAwait(false)).ConfigureAwait(false);
-        }
-        catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable)
-        {
-            T now = await read().ConfigureAwait(false);
-            if (Equals(version(now), version(before)))
+            T before = await read().ConfigureAwait(false);
+            try
             {
-                return await change(now).ConfigureAwait(false);
+                return await change(before).ConfigureAwait(false);
             }
-            if (isMade(now))
+            catch (RpcException e) when (
+                attempt < MaxAttempts && e.Status.Detail.Contains("update out of sequence", StringComparison.Ordinal))
             {
-                return now;
+                // Nothing was changed, so the next attempt starts from the current version.
             }
-            throw;
+            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable)
+            {
+                T now = await read().ConfigureAwait(false);
+                if (Equals(version(now), version(before)))
+                {
+                    return await change(now).ConfigureAwait(false);
+                }
+                if (isMade(now))
+                {
+                    return now;
+                }
+                throw;
+            }
         }
     }
 }

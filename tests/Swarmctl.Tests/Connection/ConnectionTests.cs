@@ -70,7 +70,7 @@ public sealed class ConnectionTests : IAsyncDisposable
     {
         await _manager.StartAsync();
         _manager.Control.AddService(1, "3.0.5", "");
-        _manager.Control.AnswerStale(2);
+        _manager.Control.AnswerStale(10);
         (await _manager.RunAsync("service", "update", "redis", "--force")).Fails("rpc error: code = Unknown desc = update out of sequence");
     }
 }

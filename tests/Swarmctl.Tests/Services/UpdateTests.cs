@@ -50,15 +50,15 @@ public sealed class UpdateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_version_that_somebody_else_changed_is_read_again_once()
+    public async Task A_version_that_somebody_else_changed_is_read_again_for_up_to_ten_attempts()
     {
-        _manager.Control.AnswerStale(1);
+        _manager.Control.AnswerStale(9);
         (await RunAsync("--replicas 4")).Succeeds();
-        Assert.Equal(2, _manager.Control.Changes.Count);
+        Assert.Equal(10, _manager.Control.Changes.Count);
 
-        _manager.Control.AnswerStale(2);
+        _manager.Control.AnswerStale(10);
         (await RunAsync("--replicas 5")).Fails("rpc error: code = Unknown desc = update out of sequence");
-        Assert.Equal(4, _manager.Control.Changes.Count);
+        Assert.Equal(20, _manager.Control.Changes.Count);
     }
 
     [Fact]

@@ -87,7 +87,7 @@ public sealed class Warnings_of_missing_room : IAsyncLifetime
     [Fact]
     public async Task A_refused_change_has_no_warning()
     {
-        _manager.Control.AnswerStale(2);
+        _manager.Control.AnswerStale(10);
 
         Assert.DoesNotContain("Warning", (await RunAsync("service scale redis=8")).Errors, StringComparison.Ordinal);
     }

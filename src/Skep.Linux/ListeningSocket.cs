@@ -22,7 +22,8 @@ public static class ListeningSocket
                 socket.DualMode = true;
             }
 
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
+            // Bind sets SO_REUSEADDR, so a restart need not wait for old connections. .NET's option ReuseAddress must stay off: it also
+            // sets SO_REUSEPORT, with which a second process can listen on the same port and gets some of the clients.
             socket.Bind(address);
             socket.Listen(Backlog);
             return socket;

@@ -16,7 +16,6 @@ internal sealed class DemoBackend(string name, string place) : IDisposable
         Namespaces.Start(place, () =>
         {
             var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
             socket.Bind(new IPEndPoint(IPAddress.Any, Port));
             socket.Listen(256);
             _listener = socket;

@@ -1,0 +1,35 @@
+using System.Net.Sockets;
+using Skep.Acceptance.Harness;
+
+namespace Skep.Acceptance.Refusals;
+
+public sealed class Ports_of_another_cluster
+{
+    private static readonly string[] Listeners =
+        ["--streams", "--streams-peers", "--coordination", "--offers", "--console", "--listen-metrics"];
+
+    [Fact]
+    public async Task Are_refused_by_name_and_a_restart_takes_its_own_at_once()
+    {
+        await using SkepCluster c = await SkepCluster.StartAsync(workers: 0, flags: [.. Listeners.SelectMany(f => new[] { f, Free() })]);
+        string[] all = [.. Listeners, "--listen-remote-api"];
+        foreach (string taken in all)
+        {
+            IEnumerable<string> flags = all.SelectMany(f => new[] { f, f == taken ? c.Manager.Flag(f) : Free() });
+            Daemon second = c.Add($"second{taken}", ["--listen-control-api", Path.Combine(c.Folder, "second.sock"), .. flags]).Start();
+
+            Assert.Equal(1, await second.EndedAsync());
+            Assert.Matches($"(?i)Error: .*{taken} {c.Manager.Flag(taken)}.*in use", second.Log);
+        }
+
+        // The daemon's ends of these connections outlive it in the kernel.
+        TcpClient[] clients = [.. Listeners.Select(f => new TcpClient("127.0.0.1", new Uri($"tcp://{c.Manager.Flag(f)}").Port))];
+        await c.Manager.KillAsync();
+        c.Manager.Start();
+        await c.AnswersAsync();
+        await c.WrittenAsync(() => c.OkAsync("streams", "create", "orders", "--server", c.Manager.Flag("--streams")));
+        Array.ForEach(clients, client => client.Dispose());
+    }
+
+    private static string Free() => $"127.0.0.1:{SkepCluster.FreePort()}";
+}

@@ -1,0 +1,41 @@
+using System.Globalization;
+using System.Text;
+
+namespace Skep.Linux;
+
+/// <summary>This process's command line, which every user of the machine can read in <c>/proc</c>.</summary>
+public static unsafe class OwnArguments
+{
+    // arg_start and arg_end are the fields 48 and 49 of /proc/self/stat. The third field is the first one after the name.
+    private const int StartField = 48 - 3;
+
+    /// <summary>Overwrites a secret there with asterisks. The arguments that .NET gave to the program are copies, and keep it.</summary>
+    public static void Hide(string? secret)
+    {
+        if (string.IsNullOrEmpty(secret))
+        {
+            return;
+        }
+
+        byte[] bytes = Encoding.UTF8.GetBytes(secret);
+        Span<byte> rest = InMemory();
+        while (rest.IndexOf(bytes) is >= 0 and int at)
+        {
+            rest.Slice(at, bytes.Length).Fill((byte)'*');
+            rest = rest[(at + bytes.Length)..];
+        }
+    }
+
+    // Empty where the addresses are not given, as under an emulator.
+    private static Span<byte> InMemory()
+    {
+        const string Stat = "/proc/self/stat";
+        string text = File.Exists(Stat) ? File.ReadAllText(Stat) : "";
+        string[] fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return fields.Length > StartField + 1
+            && nuint.TryParse(fields[StartField], CultureInfo.InvariantCulture, out nuint start) && start > 0
+            && nuint.TryParse(fields[StartField + 1], CultureInfo.InvariantCulture, out nuint end) && end > start
+            ? new Span<byte>((void*)start, (int)(end - start))
+            : [];
+    }
+}

@@ -11,7 +11,7 @@ public sealed record OffersOptions
     /// <summary>The cluster's id.</summary>
     public required string ClusterId { get; init; }
 
-    /// <summary>Where it listens; null if nowhere. Beyond the loopback every request needs a login.</summary>
+    /// <summary>Where it listens; null if nowhere.</summary>
     public IPEndPoint? Listen { get; init; }
 
     /// <summary>The name or address by which frameworks reach it.</summary>
@@ -29,8 +29,19 @@ public sealed record OffersOptions
     /// <summary>Checks a name and a password from an address, and throws an <c>RpcException</c> if they are wrong.</summary>
     public required Func<string, string, string, Task<Person>> LogIn { get; init; }
 
+    /// <summary>Tells whether a user of the cluster has a role below that of its administrator.</summary>
+    public required Func<bool> HasRestrictedUsers { get; init; }
+
     /// <summary>How it reaches its own coordination service, to publish the leader's address; null if it has none.</summary>
     public Func<CoordinationClientOptions>? Coordination { get; init; }
+
+    internal bool IsLoopback => Listen is not null && IPAddress.IsLoopback(Listen.Address);
+
+    /// <summary>
+    /// Whether every request needs a login. The loopback is trusted only while all tasks are administrators' tasks. The peer's user id
+    /// would not tell a task from the operator: agents run as root, and relay published ports to any port of the loopback.
+    /// </summary>
+    internal bool RequiresLogin() => !IsLoopback || HasRestrictedUsers();
 }
 
 /// <summary>Who leads, as one manager knows it.</summary>

@@ -26,15 +26,23 @@ public sealed class OffersService : IAsyncDisposable
     public OffersService(ClusterStore store, SharedFleet fleet, OffersOptions options, TimeProvider time, ILoggerFactory logs)
     {
         ILogger logger = logs.CreateLogger<OffersService>();
-        _loop = new(store, fleet, () => new(NewMaster(options), options.Listen is not null, options.AllowsRoot), time, logger);
+        var logins = new Logins(options, time, logger);
+        _loop = new(
+            store,
+            fleet,
+            () => new(NewMaster(options), options.Listen is not null, options.AllowsRoot, options.RequiresLogin),
+            time,
+            logger);
         Frameworks = new FrameworksService(_loop);
         Loops = options is { Listen: not null, Coordination: { } coordination }
             ? [_loop, new MasterZnode(coordination, () => _loop.Books?.Options.Info, time, logger)]
             : [_loop];
-        _server = options.Listen is null ? null : new OffersServer(options, new MasterSite(_loop, options, time), logs);
+        _server = options.Listen is null ? null : new OffersServer(options, new MasterSite(_loop, options, logins, time), logs);
         _meter.CreateObservableGauge("skep.offers.open", () => _loop.Books?.Allocator.OfferCount ?? 0, description: "Offers that are out");
         _meter.CreateObservableCounter(
             "skep.offers.launched_tasks", () => _loop.Books?.LaunchedTasks ?? 0, description: "Tasks launched at this leader");
+        _meter.CreateObservableCounter(
+            "skep.offers.loopback_refusals", () => logins.RefusedOnLoopback, description: "Requests on the loopback that lacked a login");
     }
 
     /// <summary>The loops to run while this manager leads.</summary>

@@ -27,12 +27,13 @@ internal sealed class OffersOnManager : INodeService
 
     private readonly ServiceContext _node;
     private readonly OffersService _offers;
+    private readonly RestrictedUsers _restrictedUsers;
     private (ulong Member, string NodeId)? _leader;
 
     /// <exception cref="NodeStartException">A flag is wrong.</exception>
     public OffersOnManager(ServiceContext node, BasicLogins logins)
     {
-        _node = node;
+        (_node, _restrictedUsers) = (node, new(node.Store.Store));
         ParseResult flags = node.Options.ServiceFlags;
         var options = new OffersOptions
         {
@@ -40,6 +41,7 @@ internal sealed class OffersOnManager : INodeService
             AllowsRoot = node.Options.AllowRootTasks,
             Leader = Leader,
             LogIn = logins.CheckAsync,
+            HasRestrictedUsers = _restrictedUsers.Exist,
             Coordination = CoordinationFlags.Listen(flags) is { } coordination ? () => OwnCoordination(coordination) : null,
         };
         if (OffersFlags.Listen(flags) is { } listen)
@@ -90,7 +92,11 @@ internal sealed class OffersOnManager : INodeService
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _offers.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _offers.DisposeAsync().ConfigureAwait(false);
+        _restrictedUsers.Dispose();
+    }
 
     private OffersLeader Leader()
     {

@@ -13,7 +13,8 @@ namespace Skep.Offers.Core;
 /// <param name="Info">What frameworks are told about the master. Its id differs for each leadership.</param>
 /// <param name="IsServed">Whether this leader has a port for frameworks. Without one, nobody's time to subscribe again runs.</param>
 /// <param name="AllowsRoot">Whether containers may run as root.</param>
-internal sealed record MasterOptions(MasterInfo Info, bool IsServed, bool AllowsRoot);
+/// <param name="RequiresLogin">Tells whether its port currently refuses frameworks that do not log in.</param>
+internal sealed record MasterOptions(MasterInfo Info, bool IsServed, bool AllowsRoot, Func<bool> RequiresLogin);
 
 /// <summary>The state that the parts of the master share.</summary>
 internal sealed class Books(MasterOptions options, SharedFleet fleet, Random random, ILogger logger)
@@ -31,6 +32,9 @@ internal sealed class Books(MasterOptions options, SharedFleet fleet, Random ran
 
     /// <summary>The time for people.</summary>
     public DateTimeOffset Now { get; set; }
+
+    /// <summary>Whether a framework has subscribed without a login, and cannot do so again.</summary>
+    public bool IsLockedOut(Framework framework) => options.IsServed && framework.Stored.Login.Length == 0 && options.RequiresLogin();
 
     public Allocator Allocator { get; } = new(options.Info.Id, random);
 

@@ -4,7 +4,7 @@ using Skep.V1;
 namespace Skep.Offers.Core;
 
 /// <summary>Who makes a request, and what that allows.</summary>
-/// <param name="Person">The user who has logged in; null on a loopback port, which needs no login.</param>
+/// <param name="Person">The user who has logged in; null where the loopback requires no login.</param>
 internal sealed record Caller(Person? Person)
 {
     public static readonly Caller Local = new((Person?)null);

@@ -130,6 +130,7 @@ internal sealed class Offering(Books books)
         framework.IsRemoved ? $"it was removed: {framework.Stored.RemovedBecause}"
         : framework.Stream is not null ? "it gets no offers, because it does not read its events"
         : !books.Options.IsServed ? "it cannot subscribe, because the leader runs without --offers"
+        : books.IsLockedOut(framework) ? "it must log in to subscribe again, and its tasks are kept until then: see swarmctl user add"
         : $"it is not subscribed, and is removed with its tasks in {Math.Max(0, framework.EndsAtMs - books.NowMs) / 1000} s";
 
     private string Explain(Framework framework, Client client, RoleLedger roles)

@@ -30,4 +30,17 @@ internal static partial class OffersLog
     [LoggerMessage(
         EventId = 9506, Level = LogLevel.Warning, Message = "Frameworks cannot find this leader by zk://: {Why}. It tries again")]
     public static partial void NotPublished(this ILogger logger, string why);
+
+    [LoggerMessage(
+        EventId = 9508,
+        Level = LogLevel.Warning,
+        Message = "A request to --offers from the local port {Port} is refused ({Count} so far, logged once per minute): {Why}")]
+    public static partial void RefusedOnLoopback(this ILogger logger, int port, long count, string why);
+
+    [LoggerMessage(
+        EventId = 9509,
+        Level = LogLevel.Warning,
+        Message = "Framework {Id} has lost its stream and must log in to subscribe again. Its tasks are kept until it does, or until "
+            + "swarmctl framework teardown is run")]
+    public static partial void LockedOut(this ILogger logger, string id);
 }

@@ -63,6 +63,10 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
             info.Id = info.Id is { Value.Length: > 0 } ? info.Id : MesosId.Of(NewId());
             books.Frameworks[info.Id.Value] = framework = new(new() { Login = caller.Name, CreatedAt = books.Now.ToTimestamp() }, info);
         }
+        else if (framework.Stored.Login.Length == 0 && caller.Person is not null)
+        {
+            Store(framework, new(framework.Stored) { Login = caller.Name });
+        }
         Disconnect(framework, "Framework failed over");
         (info.User, info.Checkpoint) = (framework.Info.User, framework.Info.Checkpoint);
         (framework.Stream, framework.IsRecovered, framework.EndsAtMs) = (stream, false, long.MaxValue);
@@ -104,7 +108,20 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
             Disconnect(framework, null);
             framework.EndsAtMs = books.NowMs + TimeoutMs(framework);
             Announce(framework, isNew: false);
-            books.Logger.Disconnected(framework.Id, framework.Info.FailoverTimeout);
+            if (books.IsLockedOut(framework))
+            {
+                books.Logger.LockedOut(framework.Id);
+            }
+            else
+            {
+                books.Logger.Disconnected(framework.Id, framework.Info.FailoverTimeout);
+            }
+        }
+
+        // Giving a user a role must not kill the tasks of frameworks, so the timeout does not run while one is locked out.
+        if (framework.EndsAtMs != long.MaxValue && books.IsLockedOut(framework))
+        {
+            framework.EndsAtMs = books.NowMs + Math.Max(TimeoutMs(framework), RecoveryMs);
         }
         if (framework.EndsAtMs <= books.NowMs)
         {
@@ -183,9 +200,15 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
         };
     }
 
-    /// <summary>Whether a framework is the caller's. Users cannot take over each other's.</summary>
+    /// <summary>
+    /// Whether the caller may act as a framework. Users cannot take over each other's. One that subscribed without a login continues as the
+    /// user that its principal names, or as an operator of the cluster. A loopback without logins may act as any.
+    /// </summary>
     public static bool IsOwner(Caller caller, Framework framework) =>
-        string.Equals(caller.Name, framework.Stored.Login, StringComparison.OrdinalIgnoreCase);
+        caller.Person is null
+        || (framework.Stored.Login is { Length: > 0 } login
+            ? caller.Name.Equals(login, StringComparison.OrdinalIgnoreCase)
+            : caller.IsOperator || caller.Name.Equals(framework.Info.Principal, StringComparison.OrdinalIgnoreCase));
 
     private void Apply(Framework framework, Subscribe call, bool isNew)
     {

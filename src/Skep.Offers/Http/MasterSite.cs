@@ -9,14 +9,13 @@ namespace Skep.Offers.Http;
 internal sealed class MasterSite
 {
     private readonly OffersOptions _options;
-    private readonly Logins _logins;
     private readonly SchedulerEndpoint _scheduler;
     private readonly OperatorEndpoints _operators;
 
-    public MasterSite(OffersLoop loop, OffersOptions options, TimeProvider time)
+    public MasterSite(OffersLoop loop, OffersOptions options, Logins logins, TimeProvider time)
     {
-        (_options, _logins) = (options, new Logins(options));
-        (_scheduler, _operators) = (new(loop, _logins, time), new(loop, _logins, time));
+        _options = options;
+        (_scheduler, _operators) = (new(loop, logins, time), new(loop, logins, time));
     }
 
     public async Task AnswerAsync(HttpContext http)
@@ -47,7 +46,7 @@ internal sealed class MasterSite
         {
             throw new CallRefusedException(403, "requests of web pages are refused: leave out the header Origin");
         }
-        if (_logins.IsLoopback && host is not ("" or "localhost") && !IPAddress.TryParse(host, out _))
+        if (_options.IsLoopback && host is not ("" or "localhost") && !IPAddress.TryParse(host, out _))
         {
             throw new CallRefusedException(403, "a loopback port is asked by its address or as localhost");
         }

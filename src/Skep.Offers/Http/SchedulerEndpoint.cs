@@ -100,7 +100,9 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
             {
                 Caller current = await logins.CallerAsync(http).ConfigureAwait(false);
                 current.RequireRoles(Framework.RolesOf(framework?.Info ?? call.FrameworkInfo));
-                return Heartbeat;
+                return framework is null || Subscriptions.IsOwner(current, framework)
+                    ? Heartbeat
+                    : throw new CallRefusedException(401, "the framework has another principal");
             }
         }
         finally

@@ -19,6 +19,10 @@ internal static class StoredAccounts
 
     public static bool HasAdministrator(IStoreView view) => Stored.All(view).Any(static a => a.Value.Person.Grants.Any(Administers));
 
+    /// <summary>Whether a resource is the account of a user who has a role, and does not administer the whole cluster.</summary>
+    public static bool IsRestricted(Docker.Swarmkit.V1.Resource resource) =>
+        Stored.Read(resource)?.Value.Person.Grants is { Count: > 0 } grants && !grants.Any(Administers);
+
     /// <summary>Gives a user a password, and ends the sessions that the former one began.</summary>
     public static void SetPassword(WriteTransaction tx, string name, PasswordHash password)
     {

@@ -98,6 +98,26 @@ public sealed class Subscriptions_of_frameworks
     }
 
     [Fact]
+    public void Keep_the_tasks_while_a_required_login_locks_them_out()
+    {
+        TestFramework f = _c.Subscribe(change: info => info.FailoverTimeout = 0);
+        f.Launch("t");
+
+        _c.RequiresLogin = true;
+        f.Stream.CutOff();
+        _c.Advance(1_000);
+        _c.ElectLeader();
+        _c.Advance(1_000);
+        Assert.Equal(TaskState.Running, _c.TaskOf("t").DesiredState);
+
+        _c.RequiresLogin = false;
+        _c.Advance(59);
+        Assert.Equal(TaskState.Running, _c.TaskOf("t").DesiredState);
+        _c.Advance(1);
+        Assert.Equal(TaskState.Shutdown, _c.TaskOf("t").DesiredState);
+    }
+
+    [Fact]
     public void Find_their_tasks_at_a_new_leader_even_without_a_failover_timeout()
     {
         TestFramework f = _c.Subscribe(change: info => info.FailoverTimeout = 0);

@@ -26,6 +26,8 @@ public abstract class ServedCluster(bool asksForLogins) : IAsyncLifetime
 
     protected OffersLeader Leader { get; set; } = new(IsSelf: true);
 
+    protected bool HasRestrictedUsers { get; set; }
+
     public async ValueTask InitializeAsync()
     {
         await Store.UpdateAsync(tx => tx.Create(A.Node("n1")));
@@ -36,12 +38,15 @@ public abstract class ServedCluster(bool asksForLogins) : IAsyncLifetime
             Listen = new(IPAddress.Loopback, port),
             Leader = () => Leader,
             LogIn = LogInAsync,
+            HasRestrictedUsers = () => HasRestrictedUsers,
         };
         var scheduler = new Scheduler(Store, fleet, time, NullLogger<Scheduler>.Instance);
-        var loop = new OffersLoop(Store, fleet, () => new(new() { Id = "m", Ip = 0, Port = 1 }, true, false), time, NullLogger.Instance);
 
         // The site is told of an address beyond the loopback, though the server listens on the loopback.
-        var site = new MasterSite(loop, asksForLogins ? options with { Listen = new(IPAddress.Any, port) } : options, time);
+        OffersOptions ofSite = asksForLogins ? options with { Listen = new(IPAddress.Any, port) } : options;
+        var loop = new OffersLoop(
+            Store, fleet, () => new(new() { Id = "m", Ip = 0, Port = 1 }, true, false, ofSite.RequiresLogin), time, NullLogger.Instance);
+        var site = new MasterSite(loop, ofSite, new(ofSite, time, NullLogger.Instance), time);
         var server = new OffersServer(options, site, NullLoggerFactory.Instance);
         _parts.AddRange([loop, scheduler, server]);
         loop.Start();

@@ -45,6 +45,8 @@ internal sealed class LittleCluster
 
     public ClusterStore Store { get; }
 
+    public bool RequiresLogin { get; set; }
+
     public SharedFleet Fleet { get; private set; } = null!;
 
     public Master Master { get; private set; } = null!;
@@ -62,7 +64,7 @@ internal sealed class LittleCluster
         Fleet = new();
         RestartScheduler();
         Fleet.TryJoin(static () => { });
-        var options = new MasterOptions(new() { Id = $"master{++_names}", Ip = 0, Port = 5050 }, isServed, _allowsRoot);
+        var options = new MasterOptions(new() { Id = $"master{++_names}", Ip = 0, Port = 5050 }, isServed, _allowsRoot, () => RequiresLogin);
         var books = new Books(options, Fleet, _random, NullLogger.Instance);
         SetTime(books);
         (Master, _forMaster) = Store.LoadAndSubscribe(stored => new Master(books, stored));

@@ -78,7 +78,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
         _description = await _describer.DescribeAsync(ct);
         using var displays = new TaskDisplays(Path.Combine(options.Folder, "displays"), options.Time, logger);
         await using var worker = new Worker(store, executor, _reports, displays, () => _description, options.Time, logger);
-        await using var connections = new ConnectionListener(worker, options.Time, logger);
+        await using var connections = new ConnectionListener(worker, executor, options.Time, logger);
         worker.Resume();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _leaving.Token);
         try

@@ -22,6 +22,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Roles;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
+using Skep.Manager.Volumes;
 using Skep.Manager.Watch;
 using Skep.Manager.Why;
 using Skep.Store;
@@ -95,6 +96,7 @@ public sealed class ManagerParts : IAsyncDisposable
         LogBroker = new LogBrokerService(hub);
         Logs = new LogsService(hub);
         Connections = new TaskConnectionsService(connections, bytesOf, time);
+        Volumes = new VolumesService(store, new NodeVolumes(connections, time).DeleteAsync, time, logs.CreateLogger<VolumesService>());
         Watch = new WatchService(store);
         Attachments = new ResourceAllocatorService(store, time);
         Membership = new RaftMembershipService(store, members, roster, awaited, reach, logs.CreateLogger<RaftMembershipService>());
@@ -142,6 +144,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Shows and sets the roles' shares.</summary>
     public SharesService Shares { get; }
+
+    /// <summary>Lists, releases and removes local volumes.</summary>
+    public VolumesService Volumes { get; }
 
     /// <summary>Lists objects and their history in pages.</summary>
     public ListsService Lists { get; }

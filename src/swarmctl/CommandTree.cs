@@ -21,6 +21,7 @@ using Swarmctl.Streams;
 using Swarmctl.Tasks;
 using Swarmctl.Top;
 using Swarmctl.Users;
+using Swarmctl.Volumes;
 using Swarmctl.WebConsole;
 
 namespace Swarmctl;
@@ -51,6 +52,7 @@ internal static class CommandTree
         ("task", () => TaskCommands.All(ServiceLogs.OfTasks())),
         ("top", UsageCommand.Make),
         ("user", UserCommands.All),
+        ("volume", VolumeCommands.All),
         ("completion", () => CompletionCommand.Make("swarmctl")),
         ("manual", () => ManualCommand.Make(new Manual("swarmctl", 1, Version), Build)),
         ("version", VersionCommand),

@@ -40,6 +40,11 @@ public static class ImageTar
     /// <summary>Why no image can be made here; null when it can.</summary>
     public static string? WhyNot => File.Exists("/bin/busybox") ? null : "there is no /bin/busybox (Debian: busybox-static)";
 
+    /// <summary>The directory of an installed PostgreSQL server; null if there is none.</summary>
+    public static string? PostgresHome => Directory.Exists("/usr/lib/postgresql")
+        ? Directory.GetDirectories("/usr/lib/postgresql").Order().LastOrDefault(static home => File.Exists($"{home}/bin/postgres"))
+        : null;
+
     /// <summary>A shell and its tools.</summary>
     public static void Busybox(Stream tar)
     {
@@ -78,6 +83,35 @@ public static class ImageTar
         foreach (string library in Libraries("/usr/bin/redis-server").Union(Libraries("/usr/bin/redis-cli")))
         {
             AddFile(writer, library, library.TrimStart('/'));
+        }
+    }
+
+    /// <summary>
+    /// Debian's PostgreSQL server and psql in /bin, with the libraries they need, and the shell. The user <c>nobody</c> may write to /data.
+    /// </summary>
+    public static void Postgres(Stream tar)
+    {
+        string home = PostgresHome ?? throw new InvalidOperationException("there is no PostgreSQL server (Debian: postgresql)");
+        string shared = $"/usr/share/postgresql/{Path.GetFileName(home)}";
+        using var writer = new TarWriter(tar, TarEntryFormat.Pax, leaveOpen: true);
+        AddBusybox(writer);
+        writer.WriteEntry(new PaxTarEntry(TarEntryType.Directory, "data/")
+        {
+            Uid = 65534,
+            Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute,
+        });
+        string[] binaries = [$"{home}/bin/postgres", $"{home}/bin/initdb", $"{home}/bin/psql"];
+        IEnumerable<string> files = binaries.Concat(binaries.SelectMany(Libraries))
+            .Concat([$"{home}/lib/plpgsql.so", $"{home}/lib/dict_snowball.so", "/usr/share/zoneinfo/UTC"])
+            .Concat(Directory.EnumerateFiles(shared, "*", SearchOption.AllDirectories).Where(File.Exists));
+        foreach (string file in files.Distinct())
+        {
+            AddFile(writer, file, file.TrimStart('/'));
+        }
+
+        foreach (string binary in binaries)
+        {
+            writer.WriteEntry(new PaxTarEntry(TarEntryType.SymbolicLink, "bin/" + Path.GetFileName(binary)) { LinkName = binary });
         }
     }
 

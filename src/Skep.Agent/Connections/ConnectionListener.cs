@@ -12,7 +12,7 @@ namespace Skep.Agent.Connections;
 /// Carries connections from people to this node's tasks. Each has a connection to the manager of its own, so that a person who reads
 /// nothing holds up neither the others nor the node's heartbeats.
 /// </summary>
-internal sealed class ConnectionListener(Worker worker, TimeProvider time, ILogger logger) : IAsyncDisposable
+internal sealed class ConnectionListener(Worker worker, IExecutor executor, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     private const int MaxConnections = 250;
 
@@ -101,8 +101,26 @@ internal sealed class ConnectionListener(Worker worker, TimeProvider time, ILogg
         }
     }
 
+    private async Task<ConnectionEnd> RemoveVolumeAsync(string name)
+    {
+        try
+        {
+            await executor.RemoveVolumeAsync(name, _stopping.Token);
+            return new ConnectionEnd();
+        }
+        catch (TaskTemporaryException e)
+        {
+            return new ConnectionEnd { Error = e.Message };
+        }
+    }
+
     private async Task<ConnectionEnd> CarryAsync(ConnectionRequest request, ClientFrames client, IClientStreamWriter<TaskFrame> answers)
     {
+        if (request.KindCase == ConnectionRequest.KindOneofCase.RemoveVolume)
+        {
+            return await RemoveVolumeAsync(request.RemoveVolume);
+        }
+
         TaskManager? task = worker.Managers.FirstOrDefault(m => m.Current.Id == request.TaskId);
         if (task is not { Controller: { } controller, Current.Status.State: TaskState.Running })
         {

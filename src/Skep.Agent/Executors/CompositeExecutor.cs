@@ -66,6 +66,9 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
     }
 
     /// <inheritdoc/>
+    public Task RemoveVolumeAsync(string name, CancellationToken ct) => Task.WhenAll(executors.Select(e => e.RemoveVolumeAsync(name, ct)));
+
+    /// <inheritdoc/>
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {
         ArgumentNullException.ThrowIfNull(task);

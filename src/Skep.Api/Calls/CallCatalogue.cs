@@ -105,6 +105,11 @@ public static class CallCatalogue
         .. ((string[])["Shares/List", "Shares/Set", "Shares/Remove", "Frameworks/List", "Frameworks/Inspect", "Frameworks/Teardown"])
             .Select(static m => new CallRule(Skep + m, Access.Managers, Answerer.Leader)),
 
+        // Local volumes.
+        .. Reads("Volumes", "List", "Inspect"),
+        new(Skep + "Volumes/Release", Access.Managers, Answerer.Leader),
+        new(Skep + "Volumes/Remove", Access.Managers, Answerer.Leader),
+
         // Rows that are ready to show.
         .. Reads("Lists", "Services", "Tasks", "Nodes", "Secrets", "Configs", "Networks", "History"),
         .. Reads("StreamsOverview", "Brokers", "Topics", "Partitions", "Groups", "Status"),

@@ -75,6 +75,19 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         return connection;
     }
 
+    /// <summary>Sends an agent a request of the leader's own; null if the agent does not listen, or too many are open.</summary>
+    internal TaskConnection? TryOpen(string nodeId, ConnectionRequest request, PipeWriter response)
+    {
+        request.Id = Ids.New();
+        lock (_gate)
+        {
+            return _open.Count < MaxConnections
+                && _agents.TryGetValue(nodeId, out Channel<ConnectionRequest>? agent) && agent.Writer.TryWrite(request)
+                ? _open[request.Id] = new(request, nodeId, response, Time.GetUtcNow())
+                : null;
+        }
+    }
+
     /// <summary>Who looks at the windows of which task.</summary>
     internal IReadOnlyList<Viewer> Viewers()
     {

@@ -1,4 +1,7 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Volumes;
+using Skep.Scheduling;
+using Skep.Store;
 using TaskStatus = Docker.Swarmkit.V1.TaskStatus;
 
 namespace Skep.Manager.Scheduling;
@@ -10,6 +13,9 @@ namespace Skep.Manager.Scheduling;
 /// <param name="Given">The generic resources it gets.</param>
 internal sealed record Decision(SwarmTask Task, Node? Node, TaskStatus Status, IReadOnlyList<GenericResource> Given)
 {
+    /// <summary>Why the task waits, if a volume is the reason.</summary>
+    public VolumeWait? Volume { get; init; }
+
     /// <summary>A place for the task.</summary>
     public static Decision Assign(SwarmTask task, Node node, IReadOnlyList<GenericResource> given) =>
         new(task, node, new() { State = TaskState.Assigned, Message = "scheduler assigned task to node" }, given);
@@ -25,6 +31,23 @@ internal sealed record Decision(SwarmTask Task, Node? Node, TaskStatus Status, I
     /// <summary>The task is no longer wanted and was never placed, so nobody else will end it.</summary>
     public static Decision ShutDown(SwarmTask task) =>
         new(task, null, new(task.Status) { State = TaskState.Shutdown, Err = "" }, []);
+
+    /// <summary>Writes the decision, with the records of the task's volumes.</summary>
+    /// <returns>False, without a change, if the decision no longer holds.</returns>
+    public bool TryWrite(WriteTransaction tx, Google.Protobuf.WellKnownTypes.Timestamp now)
+    {
+        if (tx.Get<SwarmTask>(Task.Id) is not { } task || task.Meta.Version.Index != Task.Meta.Version.Index)
+        {
+            return false;
+        }
+        if (Node is { } seen
+            && (tx.Get<Node>(seen.Id)?.Meta.Version.Index != seen.Meta.Version.Index || !StoredVolumes.TryAssign(tx, task, seen, now)))
+        {
+            return false;
+        }
+        tx.Update(Apply(task, now));
+        return true;
+    }
 
     /// <summary>The task as it is to be written.</summary>
     public SwarmTask Apply(SwarmTask stored, Google.Protobuf.WellKnownTypes.Timestamp now)

@@ -6,7 +6,7 @@ namespace Skep.Manager.Scheduling;
 /// Places the groups of one round of the scheduler. The role with the lowest share goes next, and no role goes beyond its room. Within a
 /// role, the groups keep their order. Pure.
 /// </summary>
-internal sealed class FairPlacement(Fleet fleet, Placer placer, DateTimeOffset now)
+internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement volumes, DateTimeOffset now)
 {
     // A turn gives a role this part of the cluster, or one task. Each turn looks at all nodes, so turns cannot be single tasks.
     private const double SharePerTurn = 0.005;
@@ -48,13 +48,31 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, DateTimeOffset n
         int waiting = group.Tasks.Count - group.Done;
         int wanted = isAlone ? waiting : (int)Math.Clamp(SharePerTurn / each.ShareOf(fleet.Roles.Total), 1, waiting);
         int allowed = Math.Min(wanted, fleet.Roles.RoomFor(group.Role).Holds(each));
-        int placed = placer.Place(group.Asked, group.Tasks.GetRange(group.Done, allowed), now, Placed);
+        TaskRequirements asked = group.Asked.With(volumes.TiesOf(group.Tasks[0]));
+        int placed = Place(asked, group.Tasks.GetRange(group.Done, allowed));
         group.Done += placed;
         if (placed < wanted)
         {
-            Left.Add((group.Asked, group.Tasks[group.Done..], placed == allowed ? fleet.Roles.Shortage(group.Role, each) : null));
+            Left.Add((asked, group.Tasks[group.Done..], placed == allowed ? fleet.Roles.Shortage(group.Role, each) : null));
         }
         return placed == wanted && placed < waiting;
+    }
+
+    // A task that volumes concern is alone in its group.
+    private int Place(TaskRequirements asked, List<SwarmTask> tasks)
+    {
+        if (tasks is not [var task] || !volumes.Concerns(task))
+        {
+            return placer.Place(asked, tasks, now, Placed);
+        }
+        VolumeTies preferred = asked.Volumes.IsEmpty ? volumes.PreferenceOf(task) : VolumeTies.None;
+        if ((preferred.IsEmpty || placer.Place(asked.With(preferred), tasks, now, Placed) == 0)
+            && placer.Place(asked, tasks, now, Placed) == 0)
+        {
+            return 0;
+        }
+        volumes.Claim(task, fleet[Placed[^1].Number].Node);
+        return 1;
     }
 
     private sealed record Group(string Role, List<SwarmTask> Tasks)

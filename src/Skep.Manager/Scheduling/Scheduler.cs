@@ -1,9 +1,12 @@
+using System.Diagnostics.Metrics;
 using System.Threading.Channels;
-using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
+using Skep.Api;
 using Skep.Manager.Loops;
+using Skep.Manager.Volumes;
 using Skep.Store;
+using Skep.V1;
 
 namespace Skep.Manager.Scheduling;
 
@@ -15,17 +18,25 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
     protected override async Task RunAsync(CancellationToken ct)
     {
         shared.BeginLoading();
-        (SchedulerCore core, StoreSubscription subscription) = store.LoadAndSubscribe(SchedulerCore.From);
+        var adopter = new VolumeAdopter(store, Logger);
+        (SchedulerCore core, StoreSubscription subscription) = store.LoadAndSubscribe(view =>
+        {
+            adopter.Load(view);
+            return SchedulerCore.From(view);
+        });
+        using var meter = new Meter("Skep");
+        meter.CreateObservableGauge(
+            "skep.volumes.waiting_tasks", () => core.WaitingForVolumes, description: "Tasks that wait for the node of a volume");
         using (subscription)
         {
             shared.Set(core.Fleet);
             try
             {
                 var debounce = new Debounce(Time);
-                await RoundAsync(core, debounce, ct).ConfigureAwait(false);
-                while (await NextRoundAsync(core, subscription.Commits, debounce, ct).ConfigureAwait(false))
+                await RoundAsync(core, adopter, debounce, ct).ConfigureAwait(false);
+                while (await NextRoundAsync(core, adopter, subscription.Commits, debounce, ct).ConfigureAwait(false))
                 {
-                    await RoundAsync(core, debounce, ct).ConfigureAwait(false);
+                    await RoundAsync(core, adopter, debounce, ct).ConfigureAwait(false);
                 }
             }
             finally
@@ -36,7 +47,8 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
     }
 
     // Notes changes until a round is due. False when the subscription has ended.
-    private async Task<bool> NextRoundAsync(SchedulerCore core, ChannelReader<StoreCommit> commits, Debounce debounce, CancellationToken ct)
+    private async Task<bool> NextRoundAsync(
+        SchedulerCore core, VolumeAdopter adopter, ChannelReader<StoreCommit> commits, Debounce debounce, CancellationToken ct)
     {
         while (true)
         {
@@ -48,7 +60,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
                 {
                     foreach (StoreChange change in commit.Changes)
                     {
-                        again |= core.Note(change, now);
+                        again |= core.Note(change, now) | adopter.Note(change);
                     }
                 }
                 shared.NoteChange();
@@ -90,9 +102,13 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
         }
     }
 
-    private async Task RoundAsync(SchedulerCore core, Debounce debounce, CancellationToken ct)
+    private async Task RoundAsync(SchedulerCore core, VolumeAdopter adopter, Debounce debounce, CancellationToken ct)
     {
         debounce.Clear();
+        foreach (StoredVolume volume in await adopter.RunAsync(Time.GetUtcNow().ToTimestamp(), ct).ConfigureAwait(false))
+        {
+            core.Volumes.PutRecord(volume);
+        }
         if (core.Waiting == 0)
         {
             return;
@@ -117,13 +133,18 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
         double decidingMs = Time.GetElapsedTime(started).TotalMilliseconds;
         var now = Timestamp.FromDateTimeOffset(Time.GetUtcNow());
         var stale = new List<Decision>();
+        var forVolumes = new List<Decision>();
         await store.BatchAsync(
             decisions,
             (tx, decision) =>
             {
-                if (!TryWrite(tx, decision, now))
+                if (!decision.TryWrite(tx, now))
                 {
                     stale.Add(decision);
+                }
+                else if (decision.Volume is not null)
+                {
+                    forVolumes.Add(decision);
                 }
             },
             ct).ConfigureAwait(false);
@@ -136,21 +157,8 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
             // What made them stale is among the changes that wait to be noted.
             debounce.Touch();
         }
+        forVolumes.ForEach(d => LogWaitsForVolume(Logger, ObjectNames.ServiceAndSlot(d.Task), d.Volume!.Summary, d.Volume.Mend));
         LogRound(Logger, decisions.Count, stale.Count, decidingMs);
-    }
-
-    private static bool TryWrite(WriteTransaction tx, Decision decision, Timestamp now)
-    {
-        if (tx.Get<SwarmTask>(decision.Task.Id) is not { } task || task.Meta.Version.Index != decision.Task.Meta.Version.Index)
-        {
-            return false;
-        }
-        if (decision.Node is { } seen && (tx.Get<Node>(seen.Id) is not { } node || node.Meta.Version.Index != seen.Meta.Version.Index))
-        {
-            return false;
-        }
-        tx.Update(decision.Apply(task, now));
-        return true;
     }
 
     [LoggerMessage(
@@ -158,4 +166,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
         Level = LogLevel.Debug,
         Message = "Scheduler wrote {Count} decisions made in {DecidingMs} ms; {Stale} of them no longer held and are made again")]
     private static partial void LogRound(ILogger logger, int count, int stale, double decidingMs);
+
+    [LoggerMessage(EventId = 1120, Level = LogLevel.Warning, Message = "Task {Task} waits: {Reason}. {Advice}")]
+    private static partial void LogWaitsForVolume(ILogger logger, string task, string reason, string advice);
 }

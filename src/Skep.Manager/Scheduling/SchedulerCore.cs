@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Shares;
+using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
@@ -23,6 +24,12 @@ internal sealed class SchedulerCore
 
     /// <summary>The nodes and what is on them.</summary>
     public Fleet Fleet { get; } = new();
+
+    /// <summary>The records of volumes.</summary>
+    public VolumePlacement Volumes { get; } = new();
+
+    /// <summary>How many tasks the last round left waiting for the node of a volume.</summary>
+    public int WaitingForVolumes { get; private set; }
 
     /// <summary>How many tasks wait.</summary>
     public int Waiting => _unassigned.Count + _preassigned.Count;
@@ -54,6 +61,7 @@ internal sealed class SchedulerCore
         if (Waiting == 0)
         {
             Fleet.Unplaced = [];
+            WaitingForVolumes = 0;
         }
         return matters && Waiting > 0;
     }
@@ -67,17 +75,22 @@ internal sealed class SchedulerCore
         {
             DecidePreassigned(task, decisions, bound);
         }
-        var placement = new FairPlacement(Fleet, _placer, now);
+        Volumes.BeginRound();
+        var placement = new FairPlacement(Fleet, _placer, Volumes, now);
         placement.Run(Groups(decisions));
         foreach (Placed p in placement.Placed)
         {
             _unassigned.Remove(p.Task.Id);
             decisions.Add(Decision.Assign(p.Task, Fleet[p.Number].Node, p.Given));
         }
+        int forVolumes = 0;
         foreach ((TaskRequirements asked, List<SwarmTask> tasks, RoleShortage? shortage) in placement.Left)
         {
-            Explain(tasks, shortage?.Status ?? NoSuitableNode.Of(asked, Fleet.Nodes).ToString(), decisions);
+            VolumeWait? volume = shortage is null ? VolumeWait.Of(asked, StateOf) : null;
+            forVolumes += volume is null ? 0 : tasks.Count;
+            Explain(tasks, shortage?.Status ?? volume?.Status ?? NoSuitableNode.Of(asked, Fleet.Nodes).ToString(), decisions, volume);
         }
+        WaitingForVolumes = forVolumes;
         Fleet.Unplaced =
         [
             .. bound.GroupBy(static u => (u.Asked.ServiceId, u.LacksRoomInCluster))
@@ -116,7 +129,11 @@ internal sealed class SchedulerCore
                 Fleet.PutNode(node);
                 return true;
             case Service service:
-                return Fleet.Roles.SetRoleOf(service.Id, isRemoved ? RolePaths.None : RolePaths.Of(service.Spec?.Annotations));
+                return Fleet.Roles.SetRoleOf(service.Id, isRemoved ? RolePaths.None : RolePaths.Of(service.Spec?.Annotations))
+                    | Volumes.PutService(service.Id, isRemoved ? null : service.Spec);
+            case Resource resource when StoredVolumes.Kind.Read(resource) is (_, StoredVolume volume):
+                Volumes.PutRecord(isRemoved ? new() { Name = volume.Name } : volume);
+                return true;
             case Resource resource when StoredShares.Roles.Read(resource) is (_, RoleSetting role):
                 Fleet.Roles.Set(role.Name, isRemoved ? null : role);
                 return true;
@@ -160,6 +177,8 @@ internal sealed class SchedulerCore
         Enqueue(task);
         return !onlyTheReasonChanged;
     }
+
+    private NodeState? StateOf(string nodeId) => Fleet.NumberOf(nodeId) is >= 0 and var number ? Fleet[number] : null;
 
     private bool IsWaiting(string taskId) => _unassigned.ContainsKey(taskId) || _preassigned.ContainsKey(taskId);
 
@@ -210,7 +229,7 @@ internal sealed class SchedulerCore
     // the update would wait for ever.
     private IEnumerable<List<SwarmTask>> Groups(List<Decision> decisions)
     {
-        var groups = new Dictionary<(SpecKey Key, TaskSpec? Spec), List<SwarmTask>>();
+        var groups = new Dictionary<(SpecKey Key, TaskSpec? Spec, string? Alone), List<SwarmTask>>();
         foreach (SwarmTask task in _unassigned.Values)
         {
             if (!NodeState.IsActive(task))
@@ -218,7 +237,8 @@ internal sealed class SchedulerCore
                 decisions.Add(Decision.ShutDown(task));
                 continue;
             }
-            (SpecKey, TaskSpec?) key = (SpecKey.Of(task), task.SpecVersion is null ? task.Spec : null);
+            (SpecKey, TaskSpec?, string?) key =
+                (SpecKey.Of(task), task.SpecVersion is null ? task.Spec : null, Volumes.Concerns(task) ? task.Id : null);
             if (!groups.TryGetValue(key, out List<SwarmTask>? group))
             {
                 groups[key] = group = [];
@@ -233,16 +253,18 @@ internal sealed class SchedulerCore
             .Select(g => (Group: g, Oldest: g.Min(t => t.Meta?.CreatedAt?.ToDateTimeOffset() ?? default)))
             .OrderBy(g => g.Oldest)
             .GroupBy(g => g.Group[0].ServiceId.Length > 0 ? g.Group[0].ServiceId : g.Group[0].Id)
-            .SelectMany(service => service.OrderByDescending(g => g.Oldest), (_, g) => g.Group.OrderBy(t => t.Slot).ToList());
+            .SelectMany(
+                service => service.OrderByDescending(g => g.Oldest).ThenBy(g => g.Group[0].Slot),
+                (_, g) => g.Group.OrderBy(t => t.Slot).ToList());
     }
 
-    private static void Explain(IEnumerable<SwarmTask> tasks, string why, List<Decision> decisions)
+    private static void Explain(IEnumerable<SwarmTask> tasks, string why, List<Decision> decisions, VolumeWait? volume = null)
     {
         foreach (SwarmTask task in tasks)
         {
             if (task.Status.Err != why)
             {
-                decisions.Add(Decision.Wait(task, why));
+                decisions.Add(Decision.Wait(task, why) with { Volume = volume });
             }
         }
     }

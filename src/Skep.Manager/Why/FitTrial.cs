@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
+using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
@@ -56,7 +57,7 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
                 task.Networks.Add(new NetworkAttachment { Network = network });
             }
         }
-        return new(service, present, TaskRequirements.Of(task), now);
+        return new(service, present, TaskRequirements.Of(task).With(store.Read(view => StoredVolumes.TiesOf(view, service))), now);
     }
 
     /// <summary>Tries the spec with what is free at this moment.</summary>

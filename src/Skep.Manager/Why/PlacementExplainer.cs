@@ -15,6 +15,10 @@ internal static class PlacementExplainer
     /// <param name="nodes">The nodes it may run on, with their used resources.</param>
     public static Reason Explain(TaskRequirements task, IReadOnlyList<NodeState> nodes)
     {
+        if (ForVolume(task, nodes) is { } waiting)
+        {
+            return waiting;
+        }
         if (nodes.Count == 0)
         {
             return new()
@@ -50,6 +54,27 @@ internal static class PlacementExplainer
             Mend = first.Mend,
             Filters = { filters },
         };
+    }
+
+    /// <summary>Explains why a task waits for the node of a volume; null if it does not.</summary>
+    public static Reason? ForVolume(TaskRequirements task, IReadOnlyCollection<NodeState> nodes)
+    {
+        if (VolumeWait.Of(task, id => nodes.FirstOrDefault(n => n.Node.Id == id)) is not { } wait
+            || (task.Volumes.Held.Count == 0 && nodes.Any(n => Feasibility.Fits(task, n))))
+        {
+            return null;
+        }
+        FilterExplanation? lack = wait.Node is null ? null : Explain(wait.Failure, task, [wait.Node]);
+        string summary = lack is null ? wait.Summary : $"{wait.Summary}: {lack.Summary}";
+        string mend = lack is null ? wait.Mend : $"{lack.Mend} {wait.Mend}";
+        var filter = new FilterExplanation
+        {
+            Filter = NameOf(FeasibilityFilters.Volume),
+            Nodes = (uint)nodes.Count,
+            Summary = summary,
+            Mend = mend,
+        };
+        return new() { Kind = Reason.Types.Kind.NoNode, Summary = summary, Mend = mend, Filters = { filter } };
     }
 
     /// <summary>Explains why a task's role may not have it.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
@@ -31,7 +32,8 @@ internal sealed class PlacementFixes
     /// <summary>Tries the service as it is, to compare changes with.</summary>
     public PlacementFixes(Service service, WhySnapshot cluster, ClusterStore store)
     {
-        (_service, _cluster, _store, _asked) = (service, cluster, store, TaskRequirements.Of(service));
+        (_service, _cluster, _store) = (service, cluster, store);
+        _asked = TaskRequirements.Of(service).With(store.Read(view => StoredVolumes.TiesOf(view, service)));
         _present = new(service.Id, service, cluster.TasksOf(service.Id), cluster.Nodes);
         _unchanged = Try(service.Spec);
     }

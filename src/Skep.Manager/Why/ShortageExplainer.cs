@@ -12,6 +12,10 @@ internal static class ShortageExplainer
     /// <param name="nodes">The nodes, with the tasks that have found room on them.</param>
     public static Reason Explain(TaskRequirements task, IReadOnlyCollection<NodeState> nodes)
     {
+        if (PlacementExplainer.ForVolume(task, nodes) is { } waiting)
+        {
+            return waiting;
+        }
         if (nodes.Count == 0)
         {
             return PlacementExplainer.Explain(task, []);

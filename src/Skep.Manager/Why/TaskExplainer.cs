@@ -257,6 +257,10 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         {
             return Unplaced(task, [.. cluster.States.Where(s => s.Node.Id == task.NodeId)]);
         }
+        if (!cluster.VolumesOf(task).IsEmpty)
+        {
+            return Unplaced(task, cluster.States);
+        }
         if (_lastUnplaced is not { Task: var last }
             || last.ServiceId != task.ServiceId || !Equals(last.Spec, task.Spec) || !Equals(last.Endpoint, task.Endpoint))
         {
@@ -267,7 +271,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
 
     private Reason Unplaced(SwarmTask task, IReadOnlyList<NodeState> nodes)
     {
-        var asked = TaskRequirements.Of(task);
+        TaskRequirements asked = TaskRequirements.Of(task).With(cluster.VolumesOf(task));
         if (cluster.ShortageOf(asked) is { } shortage)
         {
             return PlacementExplainer.Explain(shortage);

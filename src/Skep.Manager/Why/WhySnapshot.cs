@@ -3,6 +3,7 @@ using Skep.Manager.Control.Services;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
+using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
@@ -37,6 +38,10 @@ internal sealed class WhySnapshot(
     /// <summary>Why a task's role may not have what it asks; null if it may, or if no scheduler runs here.</summary>
     public RoleShortage? ShortageOf(TaskRequirements task) =>
         fleet.TryRead(f => f.Roles.Shortage(f.Roles.RoleOf(task.ServiceId), task.Quantities));
+
+    /// <summary>What a task's volumes require of its node.</summary>
+    public VolumeTies VolumesOf(SwarmTask task) =>
+        store.Read(view => StoredVolumes.TiesOf(view, view.Get<Service>(task.ServiceId)?.Spec, task));
 
     /// <summary>What frameworks have reserved on nodes.</summary>
     public IReadOnlyList<StoredReservation> Reservations =>

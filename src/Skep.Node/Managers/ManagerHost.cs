@@ -264,6 +264,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.Control);
         services.AddSingleton(parts.Why);
         services.AddSingleton(parts.Shares);
+        services.AddSingleton(parts.Volumes);
         services.AddSingleton(parts.Lists);
         services.AddSingleton(parts.Dispatcher);
         services.AddSingleton(parts.LogBroker);
@@ -285,6 +286,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<ControlService>();
         routes.MapGrpcService<Skep.Manager.Why.WhyExplainer>();
         routes.MapGrpcService<Skep.Manager.Shares.SharesService>();
+        routes.MapGrpcService<Skep.Manager.Volumes.VolumesService>();
         routes.MapGrpcService<Skep.Manager.Listing.ListsService>();
         routes.MapGrpcService<Skep.Manager.Dispatch.DispatcherService>();
         routes.MapGrpcService<Skep.Manager.Logs.LogBrokerService>();

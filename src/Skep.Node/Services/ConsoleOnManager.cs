@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Manager.Control;
 using Skep.Manager.Shares;
+using Skep.Manager.Volumes;
 using Skep.Node.Services.WebConsole;
 using Skep.Offers;
 using Skep.Store;
@@ -69,7 +70,8 @@ internal sealed class ConsoleOnManager : INodeService
         services.AddGrpc()
             .AddServiceOptions<ControlService>(Audited).AddServiceOptions<StreamsRightsService>(Audited)
             .AddServiceOptions<ClusterUsers>(Audited).AddServiceOptions<PeopleService>(Audited)
-            .AddServiceOptions<SharesService>(Audited).AddServiceOptions<FrameworksService>(Audited);
+            .AddServiceOptions<SharesService>(Audited).AddServiceOptions<FrameworksService>(Audited)
+            .AddServiceOptions<VolumesService>(Audited);
 
         static void Audited(Grpc.AspNetCore.Server.GrpcServiceOptions service) => service.Interceptors.Add<ControlSocketAudit>();
     }

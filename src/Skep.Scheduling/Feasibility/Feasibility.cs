@@ -12,6 +12,10 @@ public static class Feasibility
     /// <summary>The first filter, in order, that refuses; None when the task can run there.</summary>
     public static FeasibilityFilters FirstFailure(TaskRequirements task, NodeState node, FeasibilityFilters look = FeasibilityFilters.All)
     {
+        if ((look & FeasibilityFilters.Volume) != 0 && !task.Volumes.Allow(node.Node.Id))
+        {
+            return FeasibilityFilters.Volume;
+        }
         if ((look & FeasibilityFilters.Ready) != 0 && !IsReady(node.Node))
         {
             return FeasibilityFilters.Ready;

@@ -40,14 +40,17 @@ public enum FeasibilityFilters
     /// <summary>The node's agent is Docker's, which builds networks across nodes; every engine has host and bridge.</summary>
     Network = 1 << 10,
 
+    /// <summary>The node holds the task's named local volumes. It is checked first, because it leaves at most one node.</summary>
+    Volume = 1 << 11,
+
     /// <summary>Every filter: may the task be placed here?</summary>
-    All = (1 << 11) - 1,
+    All = (1 << 12) - 1,
 
     /// <summary>What a task that runs already must go on meeting: a paused node keeps its tasks.</summary>
     Staying = Resources | Constraints,
 
     /// <summary>What depends on the node alone and not on the tasks it has.</summary>
-    NodeOnly = Ready | Plugins | Constraints | Platform | Engine | Runtime | Ingress | Network,
+    NodeOnly = Ready | Plugins | Constraints | Platform | Engine | Runtime | Ingress | Network | Volume,
 
     /// <summary>What changes with every task the node gets.</summary>
     Usage = Resources | HostPorts | MaxReplicas,

@@ -36,6 +36,7 @@ public static class FeasibilityReport
         FeasibilityFilters.Runtime => "Add a node with this runtime, or use an image.",
         FeasibilityFilters.Ingress => "Publish the port in host mode, or add a Skep node: Docker's own mesh needs IP_VS.",
         FeasibilityFilters.Network => "Use network host or bridge, or join a Docker Engine as a worker: docker swarm join.",
+        FeasibilityFilters.Volume => "See swarmctl volume ls for the nodes that hold its volumes.",
         _ => "",
     };
 
@@ -44,6 +45,12 @@ public static class FeasibilityReport
         Node node = state.Node;
         switch (filter)
         {
+            case FeasibilityFilters.Volume:
+                to.AddRange(task.Volumes.Held.Where(v => v.NodeId != node.Id)
+                    .Select(v => new FeasibilityFailure(filter, $"volume {v.Volume}", $"its data on {v.NodeName}", Nothing)));
+                to.AddRange(task.Volumes.Released.Where(v => v.NodeId == node.Id)
+                    .Select(v => new FeasibilityFailure(filter, $"volume {v.Volume}", "an empty volume", "the data that was released")));
+                break;
             case FeasibilityFilters.Ready:
                 to.Add(new(
                     filter,

@@ -9,6 +9,7 @@ public sealed class NoSuitableNode
     /// <summary>Every filter in the order of checking.</summary>
     public static readonly IReadOnlyList<FeasibilityFilters> Order =
     [
+        FeasibilityFilters.Volume,
         FeasibilityFilters.Ready,
         FeasibilityFilters.Resources,
         FeasibilityFilters.Plugins,
@@ -56,7 +57,7 @@ public sealed class NoSuitableNode
             .. Enumerable.Range(0, _nodesByFilter.Length)
                 .Where(i => _nodesByFilter[i] > 0)
                 .OrderByDescending(i => _nodesByFilter[i])
-                .Select(i => Explain(Order[i], _nodesByFilter[i])),
+                .Select(i => Explain((FeasibilityFilters)(1 << i), _nodesByFilter[i])),
         ];
         return explanations.Length == 0 ? "no suitable node" : $"no suitable node ({string.Join("; ", explanations)})";
     }
@@ -80,6 +81,7 @@ public sealed class NoSuitableNode
             FeasibilityFilters.Network =>
                 $"networks across nodes not carried by the Skep agent on {nodes}: use network host or bridge, or join a "
                 + "Docker Engine as a worker",
+            FeasibilityFilters.Volume => $"volume not usable on {nodes}",
             _ => "",
         };
     }

@@ -98,7 +98,10 @@ public sealed class TaskRequirements
     public IReadOnlyList<string> SpreadKeys { get; } = [];
 
     /// <summary>Equal for requirements that ask the same of a node apart from what its other tasks use.</summary>
-    public string NodeOnlyKey { get; }
+    public string NodeOnlyKey { get; private set; }
+
+    /// <summary>What its volumes require. The task does not say where they are, so see <see cref="With"/>.</summary>
+    public VolumeTies Volumes { get; private set; } = VolumeTies.None;
 
     /// <summary>What a task asks.</summary>
     public static TaskRequirements Of(SwarmTask task) => new(task);
@@ -110,6 +113,20 @@ public sealed class TaskRequirements
         Spec = service.Spec?.Task ?? new(),
         Endpoint = service.Endpoint ?? new Endpoint { Spec = service.Spec?.Endpoint ?? new() },
     });
+
+    /// <summary>These requirements with those of the task's volumes.</summary>
+    public TaskRequirements With(VolumeTies volumes)
+    {
+        if (volumes.IsEmpty)
+        {
+            return this;
+        }
+        var tied = (TaskRequirements)MemberwiseClone();
+        tied.Volumes = volumes;
+        tied.NodeOnlyKey += string.Concat(
+            volumes.Held.Select(static v => $"\nV{v.NodeId}").Concat(volumes.Released.Select(static v => $"\nR{v.NodeId}")));
+        return tied;
+    }
 
     private static List<RequiredPlugin> PluginsOf(SwarmTask task, TaskSpec spec)
     {

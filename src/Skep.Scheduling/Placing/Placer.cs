@@ -21,6 +21,10 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
         {
             return 0;
         }
+        if (asked.Volumes.Held is [var volume, ..])
+        {
+            return PlaceOn(fleet.NumberOf(volume.NodeId), asked, tasks, placed);
+        }
         Score(asked, SpecKey.Of(tasks[0]), now);
         if (tasks.Count == 1 && asked.SpreadKeys.Count == 0)
         {
@@ -43,6 +47,17 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
             root.Return(Rescore(number, asked.ServiceId), Feasibility.Fits(asked, fleet[number], FeasibilityFilters.Usage));
         }
         return tasks.Count;
+    }
+
+    // A volume leaves no choice, so no other node is looked at.
+    private int PlaceOn(int number, TaskRequirements asked, IReadOnlyList<SwarmTask> tasks, List<Placed> placed)
+    {
+        int count = 0;
+        for (; number >= 0 && count < tasks.Count && Feasibility.Fits(asked, fleet[number]); count++)
+        {
+            placed.Add(new(tasks[count], number, fleet.Place(tasks[count].Id, asked, number)));
+        }
+        return count;
     }
 
     // For one task a walk over the scores is enough; only nodes that would be better than the best so far are looked at.

@@ -1,5 +1,5 @@
 using Docker.Swarmkit.V1;
-using Skep.Api.Templates;
+using Skep.Api;
 
 namespace Skep.Scheduling;
 
@@ -9,54 +9,33 @@ public static class LocalVolumes
     /// <summary>The expanded names of the volumes that tie a task to its node; empty if the task may start anywhere.</summary>
     /// <param name="spec">The current spec of the task's service, for its mode and labels.</param>
     /// <param name="task">The task, for its mounts and slot. It need not have a node.</param>
-    public static IReadOnlyList<string> TiedTo(ServiceSpec spec, SwarmTask task)
-    {
-        if (task.Spec?.Container?.Mounts is not { Count: > 0 } mounts
-            || spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob
-            || spec.Annotations?.Labels.GetValueOrDefault("skep.volumes") == "per-node")
-        {
-            return [];
-        }
-        bool isAlone = spec.ReplicatedJob is { } job
-            ? job.MaxConcurrent == 1 || job.TotalCompletions <= 1
-            : (spec.Replicated?.Replicas ?? 1) <= 1;
-        var names = new List<string>();
-        foreach (Mount mount in mounts)
-        {
-            if (IsNamedAndLocal(mount) && NameInSlot(mount.Source, task, task.Slot) is { } name && !names.Contains(name)
-                && (isAlone || name != NameInSlot(mount.Source, task, task.Slot > 1 ? task.Slot - 1 : task.Slot + 1)))
-            {
-                names.Add(name);
-            }
-        }
-        return names;
-    }
+    public static IReadOnlyList<string> TiedTo(ServiceSpec spec, SwarmTask task) => CanTie(spec) && MountsAny(task.Spec)
+        ? Names(task, mount => NamedVolumes.HasOneTask(spec) || NamedVolumes.IsPerSlot(mount, task))
+        : [];
 
-    private static bool IsNamedAndLocal(Mount mount) =>
-        mount is { Type: Mount.Types.Type.Volume, Source.Length: > 0, VolumeOptions: null or { DriverConfig: null } }
-        || (mount is { Type: Mount.Types.Type.Volume, Source.Length: > 0, VolumeOptions.DriverConfig: { Name: "" or "local" } driver }
-            && driver.Options.GetValueOrDefault("type") is not ("nfs" or "nfs4" or "cifs" or "smb3" or "tmpfs"));
+    /// <summary>The volumes that would tie the task if its service had one replica, and do not because several use the name.</summary>
+    public static IReadOnlyList<string> SharedByReplicas(ServiceSpec spec, SwarmTask task) =>
+        CanTie(spec) && !NamedVolumes.HasOneTask(spec) && MountsAny(task.Spec)
+            ? Names(task, mount => !NamedVolumes.IsPerSlot(mount, task))
+            : [];
 
-    // Null if the name depends on the node or on the task's id, because then no other task finds the same data by it.
-    private static string? NameInSlot(string source, SwarmTask task, ulong slot)
-    {
-        if (!source.Contains("{{", StringComparison.Ordinal))
-        {
-            return source;
-        }
-        try
-        {
-            string name = Expand("a");
-            return name.Length > 0 && name == Expand("b") ? name : null;
-        }
-        catch (TemplateException)
-        {
-            // The agent rejects the task with this error, so it never has a volume.
-            return null;
-        }
+    /// <summary>The named local volumes that a task mounts, whether they tie it or not.</summary>
+    public static IReadOnlyList<string> MountedBy(SwarmTask task) => MountsAny(task.Spec) ? Names(task, static _ => true) : [];
 
-        string Expand(string probe) => Template.Expand(source, new(
-            new() { Id = probe, NodeId = probe, Slot = slot, ServiceId = task.ServiceId, ServiceAnnotations = task.ServiceAnnotations },
-            new() { Hostname = probe, Platform = new() { Architecture = probe, Os = probe } }));
-    }
+    /// <summary>Whether a spec mounts a named local volume.</summary>
+    public static bool MountsAny(TaskSpec? spec) => spec?.Container?.Mounts is { Count: > 0 } mounts && mounts.Any(NamedVolumes.IsLocal);
+
+    /// <summary>Whether the mode and the labels of a service let volumes tie its tasks.</summary>
+    public static bool CanTie(ServiceSpec spec) =>
+        spec.ModeCase is not (ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob) && !NamedVolumes.ArePerNode(spec);
+
+    /// <summary>A stand-in for the next task in a slot of a service, with the fields that the names of volumes depend on.</summary>
+    public static SwarmTask NextTask(Service service, ulong slot) =>
+        new() { ServiceId = service.Id, ServiceAnnotations = service.Spec.Annotations, Spec = service.Spec.Task, Slot = slot };
+
+    private static List<string> Names(SwarmTask task, Func<Mount, bool> counts) =>
+    [
+        .. task.Spec.Container.Mounts.Where(mount => NamedVolumes.IsLocal(mount) && counts(mount))
+            .Select(mount => NamedVolumes.NameInSlot(mount, task, task.Slot)).OfType<string>().Distinct(),
+    ];
 }

@@ -49,6 +49,8 @@ internal static class AuditWords
             SetRoleRequest r => ("", r.Name),
             SetShareRequest r => ("", r.Name),
             RemoveShareRequest r => ("", r.Name),
+            ReleaseLocalVolumeRequest r => ("", r.Name),
+            RemoveLocalVolumeRequest r => ("", r.Name),
             FrameworkRequest r => ("", r.Framework),
             LogOutRequest r => (r.SessionId, ""),
             _ => ("", ""),

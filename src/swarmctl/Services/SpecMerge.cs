@@ -3,6 +3,7 @@ using Skep.Api;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Registries;
+using Swarmctl.Volumes;
 using F = Swarmctl.Services.ServiceFlags;
 
 namespace Swarmctl.Services;
@@ -100,7 +101,8 @@ internal static class SpecMerge
         IReadOnlyList<Node> nodes = ServiceAdvice.DependsOnNodes(after) && !after.Equals(before) && isNewOrKeepsTasks
             ? (await s.Control.ListNodesAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Nodes
             : [];
-        foreach (string advice in ServiceAdvice.Of(after, nodes).Except(ServiceAdvice.Of(before, nodes)))
+        foreach (string advice in ServiceAdvice.Of(after, nodes).Except(ServiceAdvice.Of(before, nodes))
+            .Concat(VolumeAdvice.Of(before, after)))
         {
             s.Around.Warn(advice);
         }

@@ -92,6 +92,9 @@ public sealed class DockerExecutor : IExecutor
     }
 
     /// <inheritdoc/>
+    public Task RemoveVolumeAsync(string name, CancellationToken ct) => EngineVolumes.RemoveAsync(_services, name, ct);
+
+    /// <inheritdoc/>
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {
         ArgumentNullException.ThrowIfNull(task);

@@ -184,7 +184,7 @@ internal sealed class EngineClient : IDisposable
         ct);
 
     /// <summary>Sends a request that the client library does not know, and reads the JSON object that answers it, if any.</summary>
-    /// <param name="method">GET or POST.</param>
+    /// <param name="method">GET, POST or DELETE.</param>
     /// <param name="path">Path and query below the version.</param>
     /// <param name="body">What is sent; null for nothing.</param>
     /// <param name="ct">Gives up waiting.</param>

@@ -24,6 +24,12 @@ internal static class ServiceRules
         {
             throw Refusal.Invalid($"label {RolePaths.Label}: {fault}");
         }
+        if (spec.Annotations.Labels.TryGetValue(NamedVolumes.Label, out string? volumes) && volumes != NamedVolumes.PerNode)
+        {
+            throw Refusal.Invalid(
+                $"label {NamedVolumes.Label} is {Refusal.Quote(UserText.Short(volumes))}: expected {NamedVolumes.PerNode}, which lets "
+                + "volumes start empty on any node; without the label, tasks stay with their volumes");
+        }
         CheckTemplates(spec);
         TaskRules.Check(spec.Task);
         CheckMode(spec);

@@ -1,10 +1,12 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Api;
 using Skep.Manager.Loops;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
+using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Store;
 
@@ -172,6 +174,14 @@ internal sealed partial class LittleManager
         Settle();
     }
 
+    /// <summary>What the real scheduler does first in a round.</summary>
+    public void AdoptVolumes()
+    {
+        var adopter = new VolumeAdopter(Store, NullLogger.Instance);
+        adopter.Load(Store.CaptureLists());
+        Wait(adopter.RunAsync(Now.ToTimestamp(), CancellationToken.None));
+    }
+
     public string Describe() => string.Join('\n', Store.Read(static v => v.List<Service>().Select(static s => $"{s.Id}: {s.UpdateStatus}")
         .Concat(v.List<SwarmTask>().OrderBy(static t => t.ServiceId).ThenBy(static t => t.Slot).ThenBy(static t => t.CreatedAt())
         .Select(
@@ -245,9 +255,9 @@ internal sealed partial class LittleManager
             task.Status.State = TaskState.Pending;
             tx.Update(task);
         }));
+        AdoptVolumes();
         Wait(Store.BatchAsync(
-            Store.Read(SchedulerCore.From).Decide(Now),
-            static (tx, decision) => tx.Update(decision.Apply(tx.Get<SwarmTask>(decision.Task.Id)!, new()))));
+            Store.Read(SchedulerCore.From).Decide(Now), (tx, decision) => Assert.True(decision.TryWrite(tx, Now.ToTimestamp()))));
     }
 
     // The agents of all nodes that can be reached.

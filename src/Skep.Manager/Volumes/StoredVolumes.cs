@@ -1,0 +1,91 @@
+using System.Security.Cryptography;
+using System.Text;
+using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
+using Skep.Scheduling;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.Volumes;
+
+/// <summary>The records of local volumes in the store.</summary>
+internal static class StoredVolumes
+{
+    // A batch leaves room for this many changes beside a task's own. The adopter records further volumes before the next placement.
+    private const int MaxRecordsPerTask = 7;
+
+    /// <summary>The records, by a hash of their names.</summary>
+    public static StoredKind<StoredVolume> Kind { get; } = new("skep.volume.v1", StoredVolume.Parser);
+
+    /// <summary>The record of a volume, or null.</summary>
+    public static StoredVolume? Find(IStoreView view, string name) => Kind.Find(view, KeyOf(name));
+
+    /// <summary>Stores a record; one without copies is removed.</summary>
+    public static void Put(WriteTransaction tx, StoredVolume volume)
+    {
+        if (volume.Copies.Count == 0)
+        {
+            Kind.Remove(tx, KeyOf(volume.Name));
+        }
+        else
+        {
+            Kind.Put(tx, KeyOf(volume.Name), volume);
+        }
+    }
+
+    /// <summary>What the records require of the node of a service's task.</summary>
+    public static VolumeTies TiesOf(IStoreView view, ServiceSpec? spec, SwarmTask task) => spec is null
+        ? VolumeTies.None
+        : VolumeTies.Of(LocalVolumes.TiedTo(spec, task), spec.Annotations?.Name ?? "", name => Find(view, name));
+
+    /// <summary>What the records require of the next task of a service that has one task at a time.</summary>
+    public static VolumeTies TiesOf(IStoreView view, Service service) => Api.NamedVolumes.HasOneTask(service.Spec)
+        ? TiesOf(view, service.Spec, LocalVolumes.NextTask(service, slot: 1))
+        : VolumeTies.None;
+
+    /// <summary>Records the node of a task's volumes, in the transaction that assigns the task.</summary>
+    /// <returns>False, without a change, if the records do not allow that node.</returns>
+    public static bool TryAssign(WriteTransaction tx, SwarmTask task, Node node, Timestamp now)
+    {
+        if (!LocalVolumes.MountsAny(task.Spec) || tx.Get<Service>(task.ServiceId)?.Spec is not { } spec)
+        {
+            return true;
+        }
+        if (!TiesOf(tx, spec, task).Allow(node.Id))
+        {
+            return false;
+        }
+        string service = spec.Annotations?.Name ?? "";
+        var changed = new List<StoredVolume>();
+        foreach (string name in LocalVolumes.TiedTo(spec, task))
+        {
+            StoredVolume volume = Find(tx, name) ?? new() { Name = name };
+            Note(volume, volume.Tie(service, node, now, task.Id));
+        }
+
+        // The further replicas of a service that was tied leave data on other nodes. A later task must not mistake it for the volume.
+        foreach (string name in LocalVolumes.SharedByReplicas(spec, task))
+        {
+            if (Find(tx, name) is { } volume && volume.CopyFor(service)?.Services.Contains(service) == true)
+            {
+                Note(volume, volume.WithReleasedCopy(node, now));
+            }
+        }
+        foreach (StoredVolume volume in changed.Take(MaxRecordsPerTask))
+        {
+            Put(tx, volume);
+        }
+        return true;
+
+        void Note(StoredVolume before, StoredVolume after)
+        {
+            if (after != before)
+            {
+                changed.Add(after);
+            }
+        }
+    }
+
+    // Names in the store are found in any letter case, and volumes are not.
+    private static string KeyOf(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
+}

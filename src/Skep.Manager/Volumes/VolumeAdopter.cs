@@ -1,0 +1,109 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.Logging;
+using Skep.Manager.Orchestration;
+using Skep.Scheduling;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.Volumes;
+
+/// <summary>
+/// Applies <see cref="VolumeAdoption"/> to the services that have changed. The scheduler runs it before each round, so a task is never
+/// placed while its volume's record is missing or outdated.
+/// </summary>
+internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
+{
+    private readonly HashSet<string> _services = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _returnedNodes = new(StringComparer.Ordinal);
+
+    /// <summary>Starts from everything that the store holds.</summary>
+    public void Load(IStoreLists view) =>
+        _services.UnionWith(view.List<SwarmTask>().Where(static t => LocalVolumes.MountsAny(t.Spec)).Select(static t => t.ServiceId));
+
+    /// <summary>Takes note of a change.</summary>
+    /// <returns>Whether a record may have to change.</returns>
+    public bool Note(StoreChange change) => change.Object switch
+    {
+        SwarmTask task when LocalVolumes.MountsAny(task.Spec) => _services.Add(task.ServiceId),
+        Service service when LocalVolumes.MountsAny(service.Spec?.Task) => _services.Add(service.Id),
+        Node node when change.Old is Node old && TaskFacts.IsUnreachable(old) && !TaskFacts.IsUnreachable(node) =>
+            _returnedNodes.Add(node.Id),
+        _ => false,
+    };
+
+    /// <summary>Changes the records that disagree with their tasks.</summary>
+    /// <returns>The records that were written.</returns>
+    public async Task<List<StoredVolume>> RunAsync(Timestamp now, CancellationToken ct)
+    {
+        foreach (string nodeId in _returnedNodes)
+        {
+            _services.UnionWith(store.Read(view =>
+                view.TasksByNode(nodeId).Where(static t => LocalVolumes.MountsAny(t.Spec)).Select(static t => t.ServiceId).ToList()));
+        }
+        List<Finding> findings = [.. _services.SelectMany(id => Find(id, now))];
+        _services.Clear();
+        _returnedNodes.Clear();
+        var written = new List<(Finding Finding, StoredVolume Before, StoredVolume After)>();
+        await store.BatchAsync(
+            findings,
+            (tx, finding) =>
+            {
+                // A command may have changed the record, and so may the finding for another service.
+                StoredVolume before = RecordOf(tx, finding.Volume);
+                if (new VolumeAdoption(finding.Service, finding.Tasks, tx.Get<Node>).Review(before, now) is var after && after != before)
+                {
+                    StoredVolumes.Put(tx, after);
+                    written.Add((finding, before, after));
+                }
+            },
+            ct).ConfigureAwait(false);
+        written.ForEach(change => Log(change.Finding.Service.Spec.Annotations?.Name ?? "", change.Before, change.After));
+        return [.. written.Select(static change => change.After)];
+    }
+
+    private static StoredVolume RecordOf(IStoreView view, string name) => StoredVolumes.Find(view, name) ?? new() { Name = name };
+
+    private IEnumerable<Finding> Find(string serviceId, Timestamp now)
+    {
+        // A service that is being scaled to zero still has the tasks of all its replicas.
+        (Service? service, SwarmTask[] all) = store.Read<(Service?, SwarmTask[])>(view =>
+            view.Get<Service>(serviceId) is { Spec: { Replicated: not { Replicas: 0 } } spec } found && LocalVolumes.CanTie(spec)
+                ? (found, [.. view.TasksByService(serviceId)])
+                : (null, []));
+        return all.Where(static t => t.DesiredState < TaskState.Remove)
+            .SelectMany(t => LocalVolumes.TiedTo(service!.Spec, t), static (task, volume) => (Task: task, Volume: volume))
+            .GroupBy(static tie => tie.Volume, static tie => tie.Task, (volume, tasks) => new Finding(service!, volume, [.. tasks]))
+            .Where(finding => store.Read(view => RecordOf(view, finding.Volume) is var record
+                && new VolumeAdoption(finding.Service, finding.Tasks, view.Get<Node>).Review(record, now) != record));
+    }
+
+    private void Log(string service, StoredVolume before, StoredVolume after)
+    {
+        StoredVolumeCopy? had = before.CopyFor(service);
+        if (after.Copies.Count < before.Copies.Count || after.CopyFor(service) is not { } has || had?.NodeId == has.NodeId)
+        {
+            return;
+        }
+        if (had is null)
+        {
+            LogAdopted(logger, after.Name, service, has.NodeName);
+        }
+        else
+        {
+            LogDiverged(logger, service, after.Name, has.NodeName, had.NodeName);
+        }
+    }
+
+    [LoggerMessage(EventId = 1121, Level = LogLevel.Information, Message = "Volume {Volume} of service {Service} is on node {Node}")]
+    private static partial void LogAdopted(ILogger logger, string volume, string service, string node);
+
+    [LoggerMessage(
+        EventId = 1122,
+        Level = LogLevel.Warning,
+        Message = "Service {Service} uses volume {Volume} on node {Node} and stays there, but node {OtherNode} has other data under "
+            + "that name; see swarmctl volume inspect")]
+    private static partial void LogDiverged(ILogger logger, string service, string volume, string node, string otherNode);
+
+    private sealed record Finding(Service Service, string Volume, List<SwarmTask> Tasks);
+}

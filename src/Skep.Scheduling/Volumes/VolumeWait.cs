@@ -1,0 +1,80 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+
+namespace Skep.Scheduling;
+
+/// <summary>Why a task waits for a volume, for its status, the log and <c>why</c>. Pure.</summary>
+/// <param name="Summary">Names the volume and its node.</param>
+/// <param name="Mend">The commands that help.</param>
+/// <param name="Node">The volume's node, if it is ready and another filter refuses it.</param>
+public sealed record VolumeWait(string Summary, string Mend, NodeState? Node = null)
+{
+    /// <summary>The text for the task's status.</summary>
+    public string Status => Node is null ? $"no suitable node ({Summary})" : $"no suitable node ({Summary}: {NoSuitableNode.Of(Failure)})";
+
+    /// <summary>The filter that refuses <see cref="Node"/>.</summary>
+    public FeasibilityFilters Failure { get; private init; }
+
+    /// <summary>Null if the task's volumes are not what keeps it from a node.</summary>
+    /// <param name="task">What the task requires.</param>
+    /// <param name="stateOf">Finds a node by its id.</param>
+    public static VolumeWait? Of(TaskRequirements task, Func<string, NodeState?> stateOf)
+    {
+        if (task.Volumes.Held is not [var held, ..])
+        {
+            return task.Volumes.Released.FirstOrDefault(old => stateOf(old.NodeId) is { } state
+                && Feasibility.Fits(task, state, FeasibilityFilters.All & ~FeasibilityFilters.Volume)) is { } usable
+                ? OnlyOldCopy(usable, NameOf(usable, stateOf))
+                : null;
+        }
+        string name = NameOf(held, stateOf);
+        string where = $"volume {held.Volume} is on node {name}";
+        string release = $"To start with an empty volume on another node: swarmctl volume release {held.Volume}";
+        if (task.Volumes.Held.FirstOrDefault(other => other.NodeId != held.NodeId) is { } apart)
+        {
+            return new(
+                $"{where}, but volume {apart.Volume} is on node {NameOf(apart, stateOf)}",
+                $"Mount only one of them. To start with an empty {apart.Volume} on {name}: swarmctl volume release {apart.Volume}");
+        }
+        if (stateOf(held.NodeId) is not { } node)
+        {
+            return new(
+                $"{where}, which was removed from the cluster",
+                $"If the machine has joined again, or another node has the data: swarmctl volume release {held.Volume} --to NODE. "
+                + release);
+        }
+        if (!Feasibility.IsReady(node.Node))
+        {
+            string state = StateOf(node.Node);
+            string start = state is "drained" or "paused" ? $"To continue with the data: swarmctl node activate {name}."
+                : $"Start swarmd on {name}, and the task continues with its data.";
+            return new($"{where}, which is {(state == "unknown" ? "not registered yet" : state)}", $"{start} {release}");
+        }
+        if (task.Volumes.Released.FirstOrDefault(old => old.NodeId == held.NodeId) is { } stale)
+        {
+            return OnlyOldCopy(stale, name);
+        }
+        return Feasibility.FirstFailure(task, node) is not FeasibilityFilters.None and var failure
+            ? new($"{where}, which cannot run the task", release, node) { Failure = failure }
+            : null;
+    }
+
+    /// <summary>The state of a volume's node in one word; null is a node that was removed.</summary>
+    public static string StateOf(Node? node) => node is null ? "removed" : (node.Status?.State, node.Spec?.Availability) switch
+    {
+        (NodeStatus.Types.State.Ready, NodeSpec.Types.Availability.Drain) => "drained",
+        (NodeStatus.Types.State.Ready, NodeSpec.Types.Availability.Pause) => "paused",
+        (NodeStatus.Types.State.Ready, _) => "ready",
+        (NodeStatus.Types.State.Down, _) => "down",
+        (NodeStatus.Types.State.Disconnected, _) => "disconnected",
+        _ => "unknown",
+    };
+
+    private static VolumeWait OnlyOldCopy(VolumeOnNode old, string name) => new(
+        $"volume {old.Volume} was released, and only node {name}, which has its old data, can run the task",
+        $"To continue with the old data: swarmctl volume release {old.Volume} --to {name}. "
+        + $"To delete it and start empty: swarmctl volume rm {old.Volume} --node {name}");
+
+    private static string NameOf(VolumeOnNode copy, Func<string, NodeState?> stateOf) =>
+        stateOf(copy.NodeId) is { } state ? UserText.Short(ObjectNames.Of(state.Node)) : copy.NodeName;
+}

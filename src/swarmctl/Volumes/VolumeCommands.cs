@@ -1,0 +1,141 @@
+using System.CommandLine;
+using Grpc.Core;
+using Skep.V1;
+using Swarmctl.Connection;
+using Swarmctl.Flags;
+using Swarmctl.Output;
+using Client = Skep.V1.Volumes.VolumesClient;
+
+namespace Swarmctl.Volumes;
+
+/// <summary><c>swarmctl volume …</c>: named local volumes, and the nodes that hold them.</summary>
+internal static class VolumeCommands
+{
+    private const string NameMissing = "expected the name of a volume";
+
+    private static readonly Argument<string[]> Name = CommandFactory.Words("VOLUME");
+    private static readonly Option<bool> Quiet = CommonFlags.Quiet("Only display names");
+    private static readonly Option<string> ReleasedNode = CommonFlags.Text(
+        "--node", "The copy to release, if services use the name on several nodes", "node");
+    private static readonly Option<string> To = CommonFlags.Text(
+        "--to", "Continue on this node, with the data that it has under the volume's name; nothing is copied", "node");
+    private static readonly Option<string> RemovedNode = CommonFlags.Text("--node", "Delete only the copy on this node", "node");
+    private static readonly Option<bool> Force = new("--force", "-f")
+    {
+        Description = "Remove the record even if a node cannot delete its data; a volume in use is still refused",
+    };
+
+    public static Command All() => CommandFactory.Group(
+        "volume", "Named local volumes, and the nodes that hold their data",
+        CommandFactory.Make("inspect", "Inspect a volume", InspectAsync, Name),
+        CommandFactory.Make("ls", "List volumes with their nodes", ListAsync, Quiet),
+        CommandFactory.Make(
+            "release", "Let a volume's tasks start with an empty volume on another node; deletes no data", ReleaseAsync,
+            Name, ReleasedNode, To),
+        RemoveCommand.Make("Delete a volume and its data", Name, NameMissing, RemoveAsync, RemovedNode, Force));
+
+    private static async Task ListAsync(Session s, CancellationToken ct)
+    {
+        var volumes = new List<LocalVolume>();
+        var request = new ListLocalVolumesRequest();
+        do
+        {
+            ListLocalVolumesResponse page = await CallAsync(s, c => c.ListAsync(request, cancellationToken: ct)).ConfigureAwait(false);
+            volumes.AddRange(page.Volumes);
+            request.After = page.Next;
+        }
+        while (request.After.Length > 0);
+        if (s.Json)
+        {
+            s.WriteJson(volumes);
+            return;
+        }
+        if (s.Flags.GetValue(Quiet))
+        {
+            volumes.ForEach(volume => s.Output.WriteLine(volume.Name));
+            return;
+        }
+        TabText table = TabText.ForList().Header("Name", "Node", "Node Status", "Status", "Services");
+        foreach (LocalVolume volume in volumes)
+        {
+            foreach (LocalVolumeCopy copy in volume.Copies)
+            {
+                table.Line($"{volume.Name}\t{NodeOf(s, copy)}\t{copy.NodeState}\t{StatusOf(copy)}\t{string.Join(", ", copy.Services)}");
+            }
+        }
+        s.Output.Write(table);
+    }
+
+    private static async Task InspectAsync(Session s, CancellationToken ct)
+    {
+        var request = new InspectLocalVolumeRequest { Name = s.One(Name, NameMissing) };
+        LocalVolume volume = await CallAsync(s, c => c.InspectAsync(request, cancellationToken: ct)).ConfigureAwait(false);
+        if (s.Json)
+        {
+            s.WriteJson(volume);
+            return;
+        }
+        TabText text = TabText.ForObject().LineIf("Name", volume.Name);
+        foreach (LocalVolumeCopy copy in volume.Copies)
+        {
+            text.LineIf("Node", NodeOf(s, copy))
+                .LineIf("  ID", copy.NodeId)
+                .LineIf("  Node Status", copy.NodeState)
+                .LineIf("  Status", StatusOf(copy))
+                .LineIf("  Since", HumanTime.Ago(copy.Since, s.Now))
+                .LineIf("  Services", string.Join(", ", copy.Services));
+        }
+        s.Output.Write(text);
+    }
+
+    private static async Task ReleaseAsync(Session s, CancellationToken ct)
+    {
+        var request = new ReleaseLocalVolumeRequest
+        {
+            Name = s.One(Name, NameMissing),
+            Node = NodeIn(s, ReleasedNode),
+            To = s.Has(To) ? (await s.NodeAsync(NodeIn(s, To), ct).ConfigureAwait(false)).Id : "",
+        };
+        LocalVolume volume = await CallAsync(s, c => c.ReleaseAsync(request, cancellationToken: ct)).ConfigureAwait(false);
+        s.Output.WriteLine(s.Json ? JsonText.Of(volume) : volume.Name);
+        foreach (LocalVolumeCopy copy in volume.Copies.Where(static c => c is { Released: true, NodeState: not "removed" }))
+        {
+            s.Around.Warn(
+                $"the old data stays on node {copy.NodeName}; to delete it: swarmctl volume rm {volume.Name} --node {copy.NodeName}");
+        }
+    }
+
+    private static async Task<string> RemoveAsync(Session s, string name, CancellationToken ct)
+    {
+        var request = new RemoveLocalVolumeRequest { Name = name, Node = NodeIn(s, RemovedNode), Force = s.Flags.GetValue(Force) };
+        RemoveLocalVolumeResponse response = await CallAsync(s, c => c.RemoveAsync(request, cancellationToken: ct)).ConfigureAwait(false);
+        foreach (string warning in response.Warnings)
+        {
+            s.Around.Warn(warning);
+        }
+        return name;
+    }
+
+    // An unset variable in a script must not turn one copy into all of them.
+    private static string NodeIn(Session s, Option<string> flag) => !s.Has(flag) ? ""
+        : s.Flags.GetValue(flag) is { Length: > 0 } node ? node
+        : throw new UserException($"{flag.Name} is empty: expected the name or the id of a node");
+
+    private static string NodeOf(Session s, LocalVolumeCopy copy) => s.Flags.GetValue(GlobalFlags.NoResolve) ? copy.NodeId : copy.NodeName;
+
+    private static string StatusOf(LocalVolumeCopy copy) => copy.Released ? "released" : copy.Services.Count > 0 ? "in use" : "unused";
+
+    private static async Task<T> CallAsync<T>(Session s, Func<Client, AsyncUnaryCall<T>> call)
+    {
+        try
+        {
+            return await call(new(s.Connection.Invoker)).ConfigureAwait(false);
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+        {
+            throw new UserException(
+                "this manager or its leader does not record volumes: it is Docker's, or an earlier release of Skep; run docker volume ls "
+                + "on the nodes");
+        }
+    }
+}

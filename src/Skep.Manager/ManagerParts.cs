@@ -91,7 +91,7 @@ public sealed class ManagerParts : IAsyncDisposable
         Control = new ControlService(store, roster, awaited, time, logs.CreateLogger<ControlService>());
         var waiting = new WaitingTasks();
         Shares = new SharesService(store, () => fleet.Read(static f => f.Roles.Copy()));
-        Why = new WhyExplainer(store, waiting, fleet, time);
+        Why = new WhyExplainer(store, waiting, fleet, time) { Outputs = new(hub, time) };
         Dispatcher = new DispatcherService(dispatcher, addresses.SeenBy);
         LogBroker = new LogBrokerService(hub);
         Logs = new LogsService(hub);
@@ -124,6 +124,7 @@ public sealed class ManagerParts : IAsyncDisposable
             .. OrchestrationLoops.All(store, waiting, time, logs),
             dispatcher,
             hub,
+            new FailureRecorderLoop(store, time, logs.CreateLogger<FailureRecorderLoop>()),
             usage,
             connections,
             .. serviceLoops,

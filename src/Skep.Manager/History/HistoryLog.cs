@@ -49,6 +49,18 @@ internal sealed class HistoryLog
         }
     }
 
+    /// <summary>Makes a row the newest one, because it stands for one more event.</summary>
+    public void MoveToFront(string subjectId, HistoryRow row)
+    {
+        List<LinkedListNode<Entry>> rows = _bySubject[subjectId];
+        int at = rows.FindIndex(e => ReferenceEquals(e.Value.Row, row));
+        LinkedListNode<Entry> entry = rows[at];
+        rows.RemoveAt(at);
+        rows.Insert(0, entry);
+        _all.Remove(entry);
+        _all.AddFirst(entry);
+    }
+
     private void DropOldest(string subjectId)
     {
         List<LinkedListNode<Entry>> rows = _bySubject[subjectId];

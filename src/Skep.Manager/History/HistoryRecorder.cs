@@ -109,6 +109,10 @@ internal sealed class HistoryRecorder(HistoryLog log, Func<string, Node?> nodeOf
             row = new() { Kind = kind, At = at, Trouble = true, ServiceId = task.ServiceId, ServiceName = TaskExplainer.NameOf(task) };
             log.Add(task.ServiceId, row);
         }
+        else
+        {
+            log.MoveToFront(task.ServiceId, row);
+        }
         row.LastAt = at;
         return row;
     }

@@ -18,6 +18,9 @@ public sealed class ListsService : Lists.ListsBase
     internal ListsService(ClusterStore store, ClusterDigest digest, NodeHealthService health, ChangeHistory history) =>
         (_store, _digest, _health, _history) = (store, digest, health, history);
 
+    /// <summary>The name, state and counts of every service, for metrics.</summary>
+    public IReadOnlyList<ServiceRow> ServiceCounts() => _digest.Services(static _ => true).ConvertAll(ServiceList.Counts);
+
     /// <inheritdoc/>
     public override Task<ServiceRows> Services(ServiceRowsRequest request, ServerCallContext context) =>
         Task.FromResult(ServiceList.Of(request, _digest));

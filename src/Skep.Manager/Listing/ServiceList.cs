@@ -16,7 +16,7 @@ internal static class ServiceList
             .Services(s => (request.ServiceId.Length == 0 || s.Id == request.ServiceId) && scope.Allows(s.Spec.Annotations))
             .FindAll(s => !(request.OnlyTroubled && s.HasConverged) && (paging.MatchesAll || Matches(s, paging)));
         IEnumerable<ServiceDigest> sorted = found
-            .OrderBy(static s => s.HasConverged ? int.MaxValue : (int)s.State)
+            .OrderBy(static s => s.Rank)
             .ThenBy(static s => s.Name, StringComparer.OrdinalIgnoreCase);
         var explainer = new ServiceExplainer(digest.Snapshot());
         return new()
@@ -27,23 +27,33 @@ internal static class ServiceList
         };
     }
 
-    private static bool Matches(ServiceDigest s, Paging paging) => paging.Matches(
-        s.Name, s.Service.Id, s.State.ToString(), RowParts.ImageOf(s.Service.Spec.Task), RowParts.LabelText(s.Service.Spec.Annotations));
-
-    private static ServiceRow Row(ServiceDigest s, ServiceExplainer explainer) => new()
+    /// <summary>The name, state and counts of a service.</summary>
+    public static ServiceRow Counts(ServiceDigest s) => new()
     {
         Id = s.Service.Id,
         Name = s.Name,
-        Labels = { s.Service.Spec.Annotations.Labels },
         State = s.State,
-        Mode = ObjectNames.ModeOf(s.Service.Spec),
-        Image = RowParts.ImageOf(s.Service.Spec.Task),
         WantedTasks = s.Wanted,
         RunningTasks = s.Count.RunningTasks,
         CompletedTasks = s.Count.CompletedTasks,
-        Reason = s.HasConverged ? null : RowParts.InShort(explainer.ReasonFor(s)),
-        Ports = { s.Service.Endpoint?.Ports ?? [] },
-        CreatedAt = s.Service.Meta.CreatedAt,
-        UpdatedAt = s.Service.Meta.UpdatedAt,
+        LostTasks = s.Lost,
+        Crashes = s.Crashes,
+        Failures = s.Failures,
     };
+
+    private static bool Matches(ServiceDigest s, Paging paging) => paging.Matches(
+        s.Name, s.Service.Id, s.State.ToString(), RowParts.ImageOf(s.Service.Spec.Task), RowParts.LabelText(s.Service.Spec.Annotations));
+
+    private static ServiceRow Row(ServiceDigest s, ServiceExplainer explainer)
+    {
+        ServiceRow row = Counts(s);
+        row.Labels.Add(s.Service.Spec.Annotations.Labels);
+        row.Mode = ObjectNames.ModeOf(s.Service.Spec);
+        row.Image = RowParts.ImageOf(s.Service.Spec.Task);
+        row.Reason = s.HasConverged ? null : RowParts.InShort(explainer.ReasonFor(s));
+        row.Ports.Add(s.Service.Endpoint?.Ports ?? []);
+        row.CreatedAt = s.Service.Meta.CreatedAt;
+        row.UpdatedAt = s.Service.Meta.UpdatedAt;
+        return row;
+    }
 }

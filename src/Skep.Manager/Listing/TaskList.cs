@@ -20,7 +20,7 @@ internal static class TaskList
                 && (scope.AllowsAll
                     || scope.Allows(t.ServiceId.Length > 0 ? cluster.Service(t.ServiceId)?.Spec.Annotations : t.ServiceAnnotations))
                 && (paging.MatchesAll || Matches(t, paging, cluster)));
-        var troubled = found.Where(static t => !TaskExplainer.IsAsDesired(t)).Select(SlotOf).ToHashSet();
+        var troubled = found.Where(t => !TaskExplainer.IsAsDesired(t) || cluster.IsLost(t)).Select(SlotOf).ToHashSet();
         IEnumerable<SwarmTask> sorted = found
             .OrderBy(t => troubled.Contains(SlotOf(t)) ? 0 : 1)
             .ThenBy(t => request.ServiceId.Length > 0 ? null : t.ServiceAnnotations?.Name, StringComparer.OrdinalIgnoreCase)
@@ -45,8 +45,12 @@ internal static class TaskList
         && (request.NodeId.Length == 0 || task.NodeId == request.NodeId)
         && !(request.WithoutEnded && task.HasEnded());
 
-    private static bool Matches(SwarmTask task, Paging paging, WhySnapshot cluster) =>
-        paging.Matches(ObjectNames.ServiceAndSlot(task), task.Id, NodeName(task, cluster), task.Observed().ToString(), task.Status?.Err);
+    private static bool Matches(SwarmTask task, Paging paging, WhySnapshot cluster) => paging.Matches(
+        ObjectNames.ServiceAndSlot(task),
+        task.Id,
+        NodeName(task, cluster),
+        cluster.IsLost(task) ? LostTasks.StateName : task.Observed().ToString(),
+        task.Status?.Err);
 
     private static (string Service, ulong Slot, string Node) SlotOf(SwarmTask task) =>
         (task.ServiceId, task.Slot, task.Slot > 0 ? "" : task.NodeId);
@@ -67,6 +71,7 @@ internal static class TaskList
         DesiredState = task.DesiredState,
         State = why.State,
         AsDesired = why.AsDesired,
+        Lost = why.Lost,
         Ended = task.HasEnded(),
         CreatedAt = task.Meta.CreatedAt,
         Since = why.Since,

@@ -70,7 +70,7 @@ public sealed class LogBrokerService(LogHub hub) : LogBroker.LogBrokerBase
         }
         catch (Exception)
         {
-            error = $"node {nodeId} disconnected unexpectedly";
+            error = $"node {hub.NameOf(nodeId)} disconnected unexpectedly";
             throw;
         }
         finally

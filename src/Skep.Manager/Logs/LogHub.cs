@@ -55,13 +55,14 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
         {
             foreach (string nodeId in subscription.Nodes)
             {
-                if (_listeners.ContainsKey(nodeId))
+                // The stream of a node that is down may stay open for a while, but nothing comes through it.
+                if (_listeners.ContainsKey(nodeId) && !LostTasks.IsDown(NodeOf(nodeId)))
                 {
                     Wake(nodeId);
                 }
                 else
                 {
-                    subscription.Done(nodeId, $"node {nodeId} is not available");
+                    subscription.Done(nodeId, $"node {NameOf(nodeId)} is not available");
                 }
             }
         }
@@ -89,6 +90,9 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
             return _subscriptions.GetValueOrDefault(subscriptionId);
         }
     }
+
+    /// <summary>The name of a node for an error; its id if it was removed.</summary>
+    internal string NameOf(string nodeId) => NodeOf(nodeId) is { } node ? ObjectNames.Of(node) : nodeId;
 
     internal LogListener Listen(string nodeId)
     {
@@ -122,7 +126,7 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
                 return;
             }
             _listeners.Remove(listener.NodeId);
-            GiveUp(listener.NodeId, $"node {listener.NodeId} disconnected unexpectedly");
+            GiveUp(listener.NodeId, $"node {NameOf(listener.NodeId)} disconnected unexpectedly");
         }
     }
 
@@ -180,7 +184,7 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
                 else if (change.Object is Node node
                     && (change.Kind == StoreChangeKind.Remove || node.Status?.State == NodeStatus.Types.State.Down))
                 {
-                    GiveUp(node.Id, $"node {node.Id} is not available");
+                    GiveUp(node.Id, $"node {ObjectNames.Of(node)} is not available");
                 }
             }
         }
@@ -202,6 +206,8 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
             subscription.AddTask(task);
         }
     }
+
+    private Node? NodeOf(string nodeId) => store.Read(view => view.Get<Node>(nodeId));
 
     private void Wake(string nodeId)
     {

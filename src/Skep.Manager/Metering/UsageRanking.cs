@@ -58,6 +58,8 @@ internal sealed class UsageRanking(ClusterStore store, LatestUsage latest)
         _ => 0,
     };
 
+    private static bool IsLost(IStoreView view, SwarmTask task) => LostTasks.IsLost(task, view.Get<Node>(task.NodeId));
+
     private static string NameOf(IStoreObject found) => found switch
     {
         SwarmTask task => ObjectNames.ServiceAndSlot(task),
@@ -95,9 +97,10 @@ internal sealed class UsageRanking(ClusterStore store, LatestUsage latest)
             request.NodeId.Length > 0 ? view.TasksByNode(request.NodeId)
             : request.ServiceId.Length > 0 ? view.TasksByService(request.ServiceId)
             : view.List<SwarmTask>());
+        HashSet<string> down = [.. Copy([], static view => view.List<Node>()).Where(LostTasks.IsDown).Select(static node => node.Id)];
 
         // A network attachment is a task that runs nothing.
-        return candidates.Where(task => UsageTotal.Runs(task) && task.Spec?.Attachment is null
+        return candidates.Where(task => UsageTotal.Runs(task) && task.Spec?.Attachment is null && !down.Contains(task.NodeId)
             && (allowed is null || (task.ServiceId.Length > 0 ? allowed.Contains(task.ServiceId) : scope.Allows(task.ServiceAnnotations)))
             && (request.NodeId.Length == 0 || task.NodeId == request.NodeId)
             && (request.ServiceId.Length == 0 || task.ServiceId == request.ServiceId));
@@ -119,8 +122,8 @@ internal sealed class UsageRanking(ClusterStore store, LatestUsage latest)
     };
 
     private UsageTotal Sum(string id, Func<IStoreView, string, IEnumerable<SwarmTask>> tasksOf) =>
-        store.Read(view => tasksOf(view, id).ToArray())
-            .Where(UsageTotal.Runs).Aggregate(UsageTotal.Empty, (sum, task) => sum.Plus(TotalOf(task)));
+        store.Read(view => tasksOf(view, id).Where(task => UsageTotal.Runs(task) && !IsLost(view, task)).ToArray())
+            .Aggregate(UsageTotal.Empty, (sum, task) => sum.Plus(TotalOf(task)));
 
     private UsageRow RowOf(IStoreObject found)
     {

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
@@ -30,7 +31,7 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
     /// <summary>The cluster for one call.</summary>
     public WhySnapshot Snapshot() => new(store, waiting, fleet, Nodes, time.GetUtcNow());
 
-    /// <summary>How many tasks run, and how many wait for a node.</summary>
+    /// <summary>How many tasks were last reported as running, and how many wait for a node.</summary>
     public (long Running, long Waiting) Tasks()
     {
         lock (_gate)
@@ -134,7 +135,14 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
                 _nodes.Remove(nodeId);
                 _reservations = null;
                 break;
+            case Resource resource when ServiceFailures.Stored.Read(resource) is { Key: var serviceId }:
+                _services.Remove(serviceId);
+                break;
             case Node node:
+                if (LostTasks.IsDown(node) != LostTasks.IsDown(change.Old as Node))
+                {
+                    ForgetServicesOn(node);
+                }
                 _nodes.Remove(node.Id);
                 _nodeIds = change.Kind == StoreChangeKind.Update ? _nodeIds : null;
                 foreach (string id in _global)
@@ -143,6 +151,15 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
                 }
                 _global.Clear();
                 break;
+        }
+    }
+
+    // A task that has left the store since then has a commit of its own.
+    private void ForgetServicesOn(Node node)
+    {
+        foreach (SwarmTask task in store.Read(view => view.TasksByNode(node.Id).ToArray()))
+        {
+            _services.Remove(task.ServiceId);
         }
     }
 

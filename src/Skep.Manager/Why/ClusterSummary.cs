@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.V1;
 using NodeHealth = Docker.Swarmkit.V1.NodeStatus.Types.State;
 
@@ -15,8 +16,9 @@ internal static class ClusterSummary
     {
         WhySnapshot cluster = digest.Snapshot();
         List<ServiceDigest> services = digest.Services(static _ => true);
-        List<ServiceDigest> waiting = [.. services.Where(s => !s.HasConverged).OrderBy(s => s.Name, StringComparer.Ordinal)];
+        List<ServiceDigest> waiting = [.. services.Where(s => !s.HasConverged)];
         (long running, long unplaced) = digest.Tasks();
+        List<SwarmTask> lost = [.. cluster.AllLostTasks()];
         var status = new ClusterStatusResponse
         {
             ClusterId = clusterId,
@@ -29,7 +31,8 @@ internal static class ClusterSummary
             Services = (uint)services.Count,
             ServicesConverged = (uint)(services.Count - waiting.Count),
             TasksWanted = services.Aggregate(0UL, (sum, s) => sum + s.Count.DesiredTasks),
-            TasksRunning = (ulong)running,
+            TasksRunning = (ulong)Math.Max(0, running - lost.Count(static t => t.Observed() == TaskState.Running)),
+            TasksLost = (ulong)lost.Count,
             TasksWaiting = (ulong)unplaced,
         };
         if (onlyCounts)
@@ -37,13 +40,15 @@ internal static class ClusterSummary
             return status;
         }
         var explainer = new ServiceExplainer(cluster);
-        status.WaitingServices.Add(waiting.Take(MaxNamed).Select(s => new ServiceBrief
+        IEnumerable<ServiceDigest> worst = waiting.OrderBy(s => s.Rank).ThenBy(s => s.Name, StringComparer.Ordinal).Take(MaxNamed);
+        status.WaitingServices.Add(worst.OrderBy(s => s.Name, StringComparer.Ordinal).Select(s => new ServiceBrief
         {
             ServiceId = s.Service.Id,
             Name = s.Name,
             WantedTasks = s.Count.DesiredTasks,
             RunningTasks = s.Count.RunningTasks,
             Summary = explainer.FirstReason(s.Service)?.Summary ?? "",
+            State = s.State.ToString().ToLowerInvariant(),
         }));
         status.TroubledNodes.Add(cluster.Nodes
             .Where(n => StateOf(n) != NodeHealth.Ready)

@@ -9,6 +9,9 @@ namespace Skep.Manager.Why;
 /// <summary>Explains how a task ended.</summary>
 internal static class EndingExplainer
 {
+    private const long MiB = 1 << 20;
+    private const long GiB = 1 << 30;
+
     // Texts in errors of engines and registries about images that cannot be pulled.
     private static readonly string[] ImageWords =
     [
@@ -53,7 +56,12 @@ internal static class EndingExplainer
             {
                 Kind = Reason.Types.Kind.Failed,
                 Summary = $"it failed on {where}{ExitOf(status)}: {words}",
-                Mend = $"See its output: swarmctl service logs {serviceName}",
+                Mend = IsOutOfMemory(words) ? MemoryRemedy(task, where, serviceName)
+                    : IsUnhealthy(words)
+                    ? "Fix what its health check reports, or allow more time with --health-start-period or --health-retries. "
+                        + $"See its output: swarmctl service logs {serviceName}"
+                    : $"See its output: swarmctl service logs {serviceName}",
+                FailedTaskId = task.Id,
             },
             TaskState.Orphaned => new()
             {
@@ -67,9 +75,9 @@ internal static class EndingExplainer
         {
             if (FrameworkTasks.FrameworkOf(task) is not null && reason.Kind is not (Reason.Types.Kind.Image or Reason.Types.Kind.NodeDown))
             {
-                reason.Mend = reason.Kind == Reason.Types.Kind.Failed
-                    ? $"See its output: swarmctl task logs {task.Id}"
-                    : "Change what its framework launches, as the message asks.";
+                reason.Mend = reason.Kind != Reason.Types.Kind.Failed ? "Change what its framework launches, as the message asks."
+                    : IsOutOfMemory(words) ? "Have its framework launch it with more memory."
+                    : $"See its output: swarmctl task logs {task.Id}";
             }
             reason.EngineMessage = words;
             reason.NodeId = task.NodeId;
@@ -79,12 +87,30 @@ internal static class EndingExplainer
         return reason;
     }
 
+    /// <summary>Whether a task's error says that the kernel killed it for lack of memory.</summary>
+    public static bool IsOutOfMemory(string error) =>
+        error.StartsWith("task: non-zero exit", StringComparison.Ordinal) && error.Contains("): out of memory", StringComparison.Ordinal);
+
+    /// <summary>The memory limit to advise after a task has exceeded that of its spec; null if the spec has none.</summary>
+    public static long? HigherMemoryLimit(TaskSpec? spec) =>
+        spec?.Resources?.Limits?.MemoryBytes is > 0 and < long.MaxValue / 4 and long limit ? ((2 * limit) + MiB - 1) / MiB * MiB : null;
+
+    /// <summary>A size of whole MiB as the value of a flag.</summary>
+    public static string FlagValue(long sizeBytes) => sizeBytes % GiB == 0 ? $"{sizeBytes / GiB}GiB" : $"{sizeBytes / MiB}MiB";
+
+    private static bool IsUnhealthy(string error) => error.Contains("unhealthy container", StringComparison.Ordinal);
+
+    private static string MemoryRemedy(SwarmTask task, string where, string serviceName) => HigherMemoryLimit(task.Spec) is { } higher
+        ? $"Raise its memory limit of {ResourceExplainer.Size(task.Spec.Resources.Limits.MemoryBytes)}: "
+            + $"swarmctl service update {serviceName} --memory-limit {FlagValue(higher)}"
+        : $"It has no memory limit, so {where} ran out of memory. Set --memory-reservation to what it needs, or limit other services.";
+
     // If an engine cannot start the task, it fails in the state STARTING. A program that has already ended has an exit code, and one that
     // was found unhealthy has run.
     private static bool NeverStarted(Docker.Swarmkit.V1.TaskStatus status) =>
         status.Message == "starting"
         && !status.Err.StartsWith("task: non-zero exit", StringComparison.Ordinal)
-        && !status.Err.Contains("unhealthy container", StringComparison.Ordinal);
+        && !IsUnhealthy(status.Err);
 
     private static string StartRemedy(string words, string where)
     {

@@ -17,20 +17,45 @@ internal static class FixFinder
         ServiceExplanation why = new ServiceExplainer(cluster).Explain(service);
         HashSet<Kind> reasons = [.. why.Reasons.Concat(why.Tasks.SelectMany(static t => t.Reasons)).Select(static r => r.Kind)];
         var fixes = new List<Fix>();
+        Fix? moreMemory = MoreMemory(service, why, cluster);
         if (service is { UpdateStatus.State: State.Paused, PreviousSpec: not null })
         {
             // Trying again would replace the previous spec, which is the way back.
             fixes.Add(FixRequests.RollBack(service, "The service gets the spec that it had before the update."));
         }
-        else if (reasons.Overlaps([Kind.GivenUp, Kind.UpdatePaused]))
+        else if (moreMemory is null && reasons.Overlaps([Kind.GivenUp, Kind.UpdatePaused]))
         {
             fixes.Add(TryAgain(service));
+        }
+        if (moreMemory is not null)
+        {
+            fixes.Add(moreMemory);
         }
         if (reasons.Overlaps([Kind.NoNode, Kind.NoEligibleNode]))
         {
             fixes.AddRange(new PlacementFixes(service, cluster, store).Find());
         }
         return fixes.Take(MaxFixes);
+    }
+
+    // Null unless a task has exceeded the limit that the service has now. A task that has left the history had the current spec.
+    private static Fix? MoreMemory(Service service, ServiceExplanation why, WhySnapshot cluster)
+    {
+        if (why.Reasons.FirstOrDefault(static r => EndingExplainer.IsOutOfMemory(r.EngineMessage)) is not { } reason
+            || EndingExplainer.HigherMemoryLimit(service.Spec.Task) is not { } higher
+            || cluster.TasksOf(service.Id).Any(t => t.Id == reason.FailedTaskId && EndingExplainer.HigherMemoryLimit(t.Spec) != higher))
+        {
+            return null;
+        }
+        ServiceSpec spec = service.Spec.Clone();
+        spec.Task.Resources.Limits.MemoryBytes = higher;
+        return FixRequests.Update(
+            service,
+            spec,
+            $"Raise the memory limit to {ResourceExplainer.Size(higher)}",
+            "New tasks with twice the limit replace all tasks, the running ones too.",
+            "--memory-limit",
+            EndingExplainer.FlagValue(higher));
     }
 
     private static Fix TryAgain(Service service)

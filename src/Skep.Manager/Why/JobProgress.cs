@@ -53,7 +53,8 @@ internal sealed record JobProgress(ulong Wanted, IReadOnlyList<SwarmTask> Comple
             }
             else if (slot.Wanted.Any())
             {
-                underWay++;
+                // Only a global job uses this count, and it does not wait for a node that is down.
+                underWay += slot.Wanted.All(t => cluster.IsLost(t.Task)) ? 0u : 1u;
             }
             else if (slot.Newest is { Observed: TaskState.Failed or TaskState.Rejected } last)
             {

@@ -165,7 +165,7 @@ internal static class PlacementExplainer
             Summary = failure is null ? $"{filter} fails on {Count(nodes.Count)}"
                 : $"asks {failure.Asked} ({failure.What}); "
                 + $"{name}{(nodes.Count > 1 ? $" and {nodes.Count - 1} more" : "")}: {failure.Available}",
-            Mend = FeasibilityReport.Remedy(filter),
+            Mend = FeasibilityReport.Remedy(filter, task),
         };
     }
 

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.V1;
+using RowState = Skep.V1.ServiceRow.Types.State;
 
 namespace Skep.Manager.Why;
 
@@ -10,11 +11,32 @@ namespace Skep.Manager.Why;
 /// <param name="Wanted">How many tasks should run; of a job, how many must complete.</param>
 /// <param name="Cause">The first task that fails or has no node; null if the state has another cause.</param>
 internal sealed record ServiceDigest(
-    Service Service, ServiceRow.Types.State State, ListServiceStatusesResponse.Types.ServiceStatus Count, ulong Wanted, SwarmTask? Cause)
+    Service Service, RowState State, ListServiceStatusesResponse.Types.ServiceStatus Count, ulong Wanted, SwarmTask? Cause)
 {
     /// <summary>The service's name.</summary>
     public string Name { get; } = Service.Spec.Annotations.Name;
 
-    /// <summary>Whether all its tasks run with the current spec.</summary>
-    public bool HasConverged => State >= ServiceRow.Types.State.Running;
+    /// <summary>How many of its tasks are on nodes that are down.</summary>
+    public ulong Lost { get; init; }
+
+    /// <summary>The crashes that make it unstable; 0 if it is not.</summary>
+    public ulong Crashes { get; init; }
+
+    /// <summary>How many of its tasks have ever failed or were rejected.</summary>
+    public ulong Failures { get; init; }
+
+    /// <summary>Whether all its tasks run with the current spec, and keep running.</summary>
+    public bool HasConverged => State is RowState.Running or RowState.Complete or RowState.Stopped;
+
+    /// <summary>Sorts the worst states first, and all that have converged last.</summary>
+    public int Rank => State switch
+    {
+        RowState.Failing => 0,
+        RowState.Unstable => 1,
+        RowState.Paused => 2,
+        RowState.Waiting => 3,
+        RowState.Updating => 4,
+        RowState.Starting => 5,
+        _ => 6,
+    };
 }

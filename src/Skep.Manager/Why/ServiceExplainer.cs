@@ -16,11 +16,12 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     private const int MaxReasons = 8;
     private readonly TaskExplainer _tasks = new(cluster);
 
-    /// <summary>Whether all tasks of a service run with the current spec.</summary>
+    /// <summary>Whether all tasks of a service run with the current spec, and keep running.</summary>
     public bool HasConverged(Service service)
     {
         ListServiceStatusesResponse.Types.ServiceStatus count = cluster.CountOf(service);
-        if (service.UpdateStatus?.State is State.Updating or State.Paused or State.RollbackStarted or State.RollbackPaused)
+        if (service.UpdateStatus?.State is State.Updating or State.Paused or State.RollbackStarted or State.RollbackPaused
+            || Instability(service) is not null)
         {
             return false;
         }
@@ -46,6 +47,8 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             WantedTasks = Wanted(service),
             RunningTasks = count.RunningTasks,
             CompletedTasks = count.CompletedTasks,
+            LostTasks = Lost(service),
+            Crashes = Instability(service)?.Crashes ?? 0,
             Converged = HasConverged(service),
             UpdateStatus = service.UpdateStatus,
             Tasks = { shown },
@@ -53,6 +56,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         };
         explanation.Reasons.Add(OfTheWhole(service, count));
         explanation.Reasons.Add(Summed(shown).Take(MaxReasons));
+        explanation.Reasons.Add(LeftBehind(service).Take(MaxReasons));
         return explanation;
     }
 
@@ -62,7 +66,12 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         (RowState state, SwarmTask? cause) = !HasConverged(service) ? TroubleOf(service)
             : JobProgress.IsJob(service) ? (RowState.Complete, null)
             : (service.Spec.Replicated is { Replicas: 0 } ? RowState.Stopped : RowState.Running, null);
-        return new(service, state, cluster.CountOf(service), Wanted(service), cause);
+        return new(service, state, cluster.CountOf(service), Wanted(service), cause)
+        {
+            Lost = Lost(service),
+            Crashes = Instability(service)?.Crashes ?? 0,
+            Failures = cluster.FailuresOf(service)?.Total ?? 0,
+        };
     }
 
     /// <summary>The first reason of a service; null if it has none.</summary>
@@ -76,6 +85,12 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     private ulong Wanted(Service service) =>
         JobProgress.IsJob(service) ? JobProgress.Of(cluster, service).Wanted : cluster.CountOf(service).DesiredTasks;
 
+    private ulong Lost(Service service) => (ulong)cluster.TasksOf(service.Id).Count(cluster.IsLost);
+
+    // A service that was scaled to zero cannot crash.
+    private CrashSeries? Instability(Service service) =>
+        service.Spec.Replicated is { Replicas: 0 } ? null : ServiceFailures.Instability(cluster.FailuresOf(service));
+
     private (RowState State, SwarmTask? Cause) TroubleOf(Service service)
     {
         if (service.UpdateStatus?.State is State.Paused or State.RollbackPaused)
@@ -83,7 +98,13 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             return (RowState.Paused, null);
         }
         List<SwarmTask> troubled = Troubled(service);
-        SwarmTask? refused = troubled.Find(IsRefused);
+
+        // An unstable service keeps its state between two restarts, but not when the restart policy gives up.
+        if (Instability(service) is not null && !troubled.Exists(static t => t.HasEnded() && !t.IsWanted()))
+        {
+            return (RowState.Unstable, null);
+        }
+        SwarmTask? refused = troubled.Find(IsRefused) ?? troubled.Find(cluster.IsLost);
         return troubled.Take(MaxTasks).FirstOrDefault(IsFailing) is { } failing ? (RowState.Failing, failing)
             : refused is not null || IsWithoutNode(service) ? (RowState.Waiting, refused)
             : service.UpdateStatus?.State is State.Updating or State.RollbackStarted ? (RowState.Updating, null)
@@ -102,12 +123,25 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     private List<SwarmTask> Troubled(Service service) =>
     [
         .. cluster.TasksOf(service.Id)
-            .Where(t => t.DesiredState < TaskState.Remove && !TaskExplainer.IsAsDesired(t))
+            .Where(t => cluster.IsLost(t) ? IsMissed(t, service) : t.DesiredState < TaskState.Remove && !TaskExplainer.IsAsDesired(t))
             .Concat(GivenUpSlots(service))
             .OrderBy(t => t.IsWanted() ? 0 : 1)
             .ThenBy(t => t.Slot)
             .ThenBy(t => t.Id, StringComparer.Ordinal),
     ];
+
+    // Names the nodes of lost tasks that the service does not wait for.
+    private IEnumerable<Reason> LeftBehind(Service service) => cluster.TasksOf(service.Id)
+        .Where(t => cluster.IsLost(t) && !IsMissed(t, service))
+        .GroupBy(static t => t.NodeId)
+        .OrderBy(static g => g.Key, StringComparer.Ordinal)
+        .Select(g => TaskExplainer.Away(g.First(), cluster.NodeOf(g.First()), $"has {UserText.Count(g.Count(), "lost task")}"));
+
+    // A lost task holds nothing up once another task has taken its slot, or if its slot is the node that is down.
+    private static bool IsMissed(SwarmTask lost, Service service) => lost.IsWanted() && !IsGlobal(service);
+
+    private static bool IsGlobal(Service service) =>
+        service.Spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob;
 
     // The newest task of each slot that should have a running task and has none.
     private IEnumerable<SwarmTask> GivenUpSlots(Service service)
@@ -134,6 +168,10 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         if (service.UpdateStatus is { } update && OfUpdate(service, update) is { } reason)
         {
             yield return reason;
+        }
+        if (Instability(service) is { } series)
+        {
+            yield return ServiceFailures.Explain(series, cluster.Now);
         }
         if (JobProgress.IsJob(service) && JobProgress.Of(cluster, service).Ending is { } over)
         {
@@ -175,16 +213,19 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
                 {
                     Kind = Kind.UpdatePaused,
                     Summary = ending is null ? update.Message : $"{update.Message}: {ending.Summary}",
-                    Mend = $"{(ending is null ? "" : ending.Mend + " ")}Then run swarmctl service update {name} with a corrected spec, "
+                    Mend = $"{(ending is null ? "Run" : ending.Mend + " Then run")} swarmctl service update {name} with a corrected spec, "
                         + "which starts the update again.",
+                    FailedTaskId = ending?.FailedTaskId ?? "",
                     TaskId = failed?.Id ?? "",
                     EngineMessage = ending?.EngineMessage ?? "",
                     Since = update.StartedAt,
                 };
             case State.Updating or State.RollbackStarted:
                 var check = new DirtyCheck(service);
-                List<SwarmTask> wanted = [.. cluster.TasksOf(service.Id).Where(t => t.IsWanted())];
-                int done = wanted.Count(t => !check.IsDirty(t, cluster.NodeOf(t)) && TaskExplainer.IsAsDesired(t));
+                int done = cluster.TasksOf(service.Id)
+                    .Where(t => t.IsWanted() && TaskExplainer.IsAsDesired(t) && !cluster.IsLost(t) && !check.IsDirty(t, cluster.NodeOf(t)))
+                    .DistinctBy(cluster.KeyOf)
+                    .Count();
                 return new()
                 {
                     Kind = update.State == State.Updating ? Kind.Updating : Kind.RollingBack,
@@ -198,8 +239,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
 
     private bool IsWithoutNode(Service service)
     {
-        if (service.Spec.ModeCase is not (ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob)
-            || cluster.TasksOf(service.Id).Any(t => t.IsWanted()))
+        if (!IsGlobal(service) || cluster.TasksOf(service.Id).Any(t => t.IsWanted() && !cluster.IsLost(t)))
         {
             return false;
         }

@@ -33,6 +33,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             Message = task.Status?.Message ?? "",
             Err = task.Status?.Err ?? "",
             AsDesired = IsAsDesired(task) && !IsCutOff(task, node),
+            Lost = LostTasks.IsLost(task, node),
         };
         explanation.Reasons.Add(Reasons(task, node, service));
         return explanation;
@@ -50,9 +51,8 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     /// <summary>The name of a task's service.</summary>
     public static string NameOf(SwarmTask task) => task.ServiceAnnotations?.Name ?? "";
 
-    // A service's task on a node that is down is replaced at once. A framework may wait for the node instead.
     private static bool IsCutOff(SwarmTask task, Node? node) =>
-        FrameworkTasks.FrameworkOf(task) is not null && !task.HasEnded() && TaskFacts.IsUnreachable(node);
+        task.NodeId.Length > 0 && !task.HasEnded() && TaskFacts.IsUnreachable(node);
 
     private IEnumerable<Reason> Reasons(SwarmTask task, Node? node, Service? service)
     {
@@ -71,6 +71,10 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         if (task.ServiceId.Length > 0 && service is null)
         {
             return [new() { Kind = Kind.Removed, Summary = "its service was removed; the task will be removed, too" }];
+        }
+        if (task.DesiredState < TaskState.Running && Predecessor(task) is { } old)
+        {
+            return cluster.IsLost(old) ? [Coming(task, node)] : [Coming(task, node), Overlap(old)];
         }
         var reasons = new List<Reason>();
         if (task.DesiredState < TaskState.Running)
@@ -100,6 +104,14 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         {
             yield break; // another task has replaced it
         }
+        if (Predecessor(task) is { } old)
+        {
+            if (!cluster.IsLost(old))
+            {
+                yield return Overlap(old);
+            }
+            yield break;
+        }
         if (task.IsWanted())
         {
             if (new ServiceMemory().HistoryOf(slot).MayRestart(task))
@@ -116,6 +128,18 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             yield return GivenUp(task);
         }
     }
+
+    // The task that keeps the slot while this one is prepared: in an update, in a drain, or until a lost task's successor has a node.
+    private SwarmTask? Predecessor(SwarmTask task) => cluster.SlotOf(task).Tasks
+        .TakeWhile(t => t.Id != task.Id)
+        .LastOrDefault(static t => t is { IsWanted: true, HasEnded: false })?.Task;
+
+    private static Reason Overlap(SwarmTask old) => new()
+    {
+        Kind = Kind.WaitsForOld,
+        Summary = "the previous task keeps running until a replacement is ready",
+        TaskId = old.Id,
+    };
 
     private static Reason GivenUp(SwarmTask task)
     {
@@ -146,7 +170,8 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             NodeId = task.NodeId,
         };
 
-    private static Reason Away(SwarmTask task, Node? node, string consequence)
+    /// <summary>Says that a task's node is down or was removed, and what follows from that.</summary>
+    public static Reason Away(SwarmTask task, Node? node, string consequence)
     {
         string name = node is null ? task.NodeId : ObjectNames.Of(node);
         string message = node?.Status?.Message is { Length: > 0 } m ? $" ({m})" : "";
@@ -198,6 +223,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             Mend = ending?.Mend ?? "",
             NextTryAt = Timestamp.FromDateTimeOffset(until),
             EngineMessage = ending?.EngineMessage ?? "",
+            FailedTaskId = ending?.FailedTaskId ?? "",
         };
         if (before.Id != task.Id)
         {

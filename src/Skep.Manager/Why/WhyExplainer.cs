@@ -3,6 +3,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Certificates;
 using Skep.Manager.Control.Rules;
+using Skep.Manager.Logs;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Store;
@@ -21,28 +22,41 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
     /// <summary>The sums that are kept between calls. The lists share them.</summary>
     internal ClusterDigest Digest { get; } = new(store, waiting, fleet, time);
 
+    /// <summary>Fetches the output of failed tasks; null where there are no agents to ask.</summary>
+    internal FailureOutputs? Outputs { get; init; }
+
     /// <summary>Explains why a task is not running. The task is given by its id, or by a unique beginning of it.</summary>
-    public override Task<WhyTaskResponse> WhyTask(WhyTaskRequest request, ServerCallContext context)
+    public override async Task<WhyTaskResponse> WhyTask(WhyTaskRequest request, ServerCallContext context)
     {
         if (request.TaskId.Length == 0)
         {
             throw Refusal.Invalid("task ID must be provided");
         }
         SwarmTask task = One<SwarmTask>(request.TaskId, "task");
-        return Task.FromResult(new WhyTaskResponse { Task = new TaskExplainer(Digest.Snapshot()).Explain(task) });
+        TaskExplanation explanation = new TaskExplainer(Digest.Snapshot()).Explain(task);
+        if (request.WithOutput && Outputs is not null)
+        {
+            await Outputs.AddToAsync(explanation.Reasons).ConfigureAwait(false);
+        }
+        return new() { Task = explanation };
     }
 
     /// <summary>
     /// Explains why a service does not match its spec. The service is given by its id, its name, or a unique beginning of its id.
     /// </summary>
-    public override Task<WhyServiceResponse> WhyService(WhyServiceRequest request, ServerCallContext context)
+    public override async Task<WhyServiceResponse> WhyService(WhyServiceRequest request, ServerCallContext context)
     {
         if (request.Service.Length == 0)
         {
             throw Refusal.Invalid("service ID or name must be provided");
         }
         Service service = store.Read(view => view.ByName<Service>(request.Service)) ?? One<Service>(request.Service, "service");
-        return Task.FromResult(new WhyServiceResponse { Service = new ServiceExplainer(Digest.Snapshot()).Explain(service) });
+        ServiceExplanation explanation = new ServiceExplainer(Digest.Snapshot()).Explain(service);
+        if (request.WithOutput && Outputs is not null)
+        {
+            await Outputs.AddToAsync(explanation.Reasons).ConfigureAwait(false);
+        }
+        return new() { Service = explanation };
     }
 
     /// <summary>Returns what is running, and which services have not converged.</summary>

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Manager.Control.Services;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
@@ -22,6 +23,7 @@ internal sealed class WhySnapshot(
     private readonly Dictionary<string, ServiceStatus> _counts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Node?> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Service?> _services = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, StoredFailures?> _failures = new(StringComparer.Ordinal);
 
     /// <summary>The time of the call.</summary>
     public DateTimeOffset Now => now;
@@ -56,10 +58,22 @@ internal sealed class WhySnapshot(
     /// <summary>The node of a task, or null.</summary>
     public Node? NodeOf(SwarmTask task) => Once(_nodes, task.NodeId, static (view, key) => view.Get<Node>(key));
 
+    /// <summary>Whether a task has not ended, and its node is down.</summary>
+    public bool IsLost(SwarmTask task) => LostTasks.IsLost(task, NodeOf(task));
+
+    /// <summary>The lost tasks of all services and frameworks.</summary>
+    public IEnumerable<SwarmTask> AllLostTasks() => Nodes
+        .Where(LostTasks.IsDown)
+        .SelectMany(n => store.Read(view => view.TasksByNode(n.Id).ToArray()))
+        .Where(static t => !t.HasEnded());
+
+    /// <summary>The failures of a service; null if it has had none.</summary>
+    public StoredFailures? FailuresOf(Service service) => Once(_failures, service.Id, ServiceFailures.Stored.Find);
+
     /// <summary>How many tasks a service should have, and has.</summary>
     public ServiceStatus CountOf(Service service) => _counts.TryGetValue(service.Id, out ServiceStatus? count)
         ? count
-        : _counts[service.Id] = ServiceCount.Of(service.Id, service, TasksOf(service.Id));
+        : _counts[service.Id] = ServiceCount.Of(service.Id, service, TasksOf(service.Id), NodeOf);
 
     /// <summary>The slot of a task. It has the task as it is given, even if the store has changed or removed it since.</summary>
     public Slot SlotOf(SwarmTask task)

@@ -43,7 +43,8 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     private readonly MemberAddressFile _addresses;
     private readonly OwnAddress _own;
     private readonly Meter _meter;
-    private readonly UsageMetrics _usageMetrics;
+    private readonly RenewedMeter _usageMetrics;
+    private readonly RenewedMeter _serviceMetrics;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _joining;
     private readonly Task _changingKeys;
@@ -61,7 +62,9 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         (_log, _services, _parts, _leadership, _server, _transfer, _gossip, _addresses, _own) =
             (log, services, parts, leadership, server, transfer, gossip, addresses, own);
         _meter = NodeMetrics.OfManager(log.Store);
-        _usageMetrics = new UsageMetrics(parts.Usage.Rows, TimeProvider.System);
+        _usageMetrics = UsageMetrics.Start(parts.Usage.Rows, TimeProvider.System);
+        _serviceMetrics = ServiceMetrics.Start(
+            () => log.Store.Members.View.IsLeading ? parts.Lists.ServiceCounts() : [], TimeProvider.System);
         AddressFromHere = addressFromHere;
         parts.Start();
         gossip.Start();
@@ -193,6 +196,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         await _transfer.RunAsync().ConfigureAwait(false);
         _meter.Dispose();
         _usageMetrics.Dispose();
+        _serviceMetrics.Dispose();
         await _services.DisposeAsync().ConfigureAwait(false);
         _log.Host.Leave();
         await _server.DisposeAsync().ConfigureAwait(false);

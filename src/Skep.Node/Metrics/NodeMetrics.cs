@@ -82,7 +82,10 @@ internal static class NodeMetrics
             .CountBy(n => n.Status?.State ?? default).Select(c => Count(c.Value, "state", WireNames.Of(c.Key))).ToList());
 
     private static List<Measurement<long>> Tasks(DurableStore store) => store.Store.Read(static view =>
-        view.List<SwarmTask>().CountBy(t => t.Status?.State ?? default).Select(c => Count(c.Value, "state", WireNames.Of(c.Key))).ToList());
+        view.List<SwarmTask>()
+            .CountBy(t => (State: t.Status?.State ?? default, IsLost: LostTasks.IsLost(t, view.Get<Docker.Swarmkit.V1.Node>(t.NodeId))))
+            .GroupBy(c => c.Key.IsLost ? LostTasks.StateName : WireNames.Of(c.Key.State), c => c.Value)
+            .Select(g => Count(g.Sum(), "state", g.Key)).ToList());
 
     private static Measurement<long> Count(long value, string key, string name) => new(value, new KeyValuePair<string, object?>(key, name));
 }

@@ -23,8 +23,12 @@ public static class FeasibilityReport
     }
 
     /// <summary>What would get the better of a filter, as one sentence.</summary>
-    public static string Remedy(FeasibilityFilters filter) => filter switch
+    public static string Remedy(FeasibilityFilters filter, TaskRequirements task) => filter switch
     {
+        // The port rules out Docker's agents and the network rules out Skep's, so no further node helps.
+        FeasibilityFilters.Ingress or FeasibilityFilters.Network when task is { HasIngressPort: true, NetworkAcrossNodes: not null } =>
+            "No node can have both an ingress port and an overlay network: publish the port in host mode to run on Docker Engines, "
+            + "or use network host or bridge to run on Skep nodes.",
         FeasibilityFilters.Ready => "Start the node, or set its availability to active.",
         FeasibilityFilters.Resources => "Lower the reservation, free some on a node, or add a node that has as much.",
         FeasibilityFilters.Plugins => "Install the plugin on a node, or use another driver.",

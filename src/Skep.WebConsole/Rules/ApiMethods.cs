@@ -38,6 +38,7 @@ internal static class ApiMethods
             ("RemoveTask", On<SwarmTask, RemoveTaskRequest>(Operate, static r => r.TaskId).Audited())),
         .. Rows(
             Why.Descriptor,
+            // WhyTask and WhyService can return lines of logs, so they must need at least what SubscribeLogs needs.
             ("WhyTask", On<SwarmTask, WhyTaskRequest>(View, static r => r.TaskId)),
             ("WhyService", Of<WhyServiceRequest>(View.Name, RequestChecks.WhyService)),
             ("WillFit", Of<WillFitRequest>(Operate.Name, ServiceChecks.WillFit)),

@@ -6,7 +6,7 @@ using Swarmctl.Output;
 
 namespace Swarmctl.Clusters;
 
-/// <summary><c>cluster status</c>: shows the managers, how many of them may fail, and what is wrong with streams.</summary>
+/// <summary><c>cluster status</c>: shows the managers, how many of them may fail, and what is wrong with services and streams.</summary>
 internal static class ClusterStatusCommand
 {
     public static async Task RunAsync(Session s, CancellationToken ct)
@@ -14,6 +14,7 @@ internal static class ClusterStatusCommand
         ManagersStatus status = await new Managers.ManagersClient(s.Connection.Invoker).StatusAsync(new(), cancellationToken: ct)
             .ConfigureAwait(false);
         status.Streams = await StreamsSection.ReadAsync(s, ct).ConfigureAwait(false);
+        status.Workload = status.HasQuorum ? await WorkloadSection.ReadAsync(s, ct).ConfigureAwait(false) : null;
         if (s.Json)
         {
             s.WriteJson(status);
@@ -35,6 +36,10 @@ internal static class ClusterStatusCommand
         {
             s.Output.WriteLine(
                 $"{NameOf(status, status.AnsweredBy)}, the manager that answered, knows of no leader: this is the last state it received");
+        }
+        if (status.Workload is { } workload)
+        {
+            WorkloadSection.Write(s.Output, workload);
         }
         if (status.Streams is { } streams)
         {

@@ -10,6 +10,7 @@ namespace Swarmctl.Connection;
 internal sealed class NameResolver(Control.ControlClient control, bool keepIds)
 {
     private readonly Dictionary<string, string> _known = [];
+    private IReadOnlyList<Node>? _nodes;
 
     public bool KeepsIds => keepIds;
 
@@ -33,6 +34,10 @@ internal sealed class NameResolver(Control.ControlClient control, bool keepIds)
         return $"{task.ServiceAnnotations?.Name}.{(task.Slot == 0 ? task.NodeId : task.Slot)}";
     });
 
+    /// <summary>All nodes, as they were at the first call.</summary>
+    public async Task<IReadOnlyList<Node>> AllNodesAsync(CancellationToken ct) =>
+        _nodes ??= (await control.ListNodesAsync(new ListNodesRequest(), cancellationToken: ct).ConfigureAwait(false)).Nodes;
+
     /// <summary>Asks for all nodes in one call, for lists that need many of them.</summary>
     public async Task LearnNodesAsync(CancellationToken ct)
     {
@@ -40,7 +45,7 @@ internal sealed class NameResolver(Control.ControlClient control, bool keepIds)
         {
             return;
         }
-        foreach (Node node in (await control.ListNodesAsync(new ListNodesRequest(), cancellationToken: ct).ConfigureAwait(false)).Nodes)
+        foreach (Node node in await AllNodesAsync(ct).ConfigureAwait(false))
         {
             _known[node.Id] = node.Spec?.Annotations?.Name is { Length: > 0 } name
                 ? name

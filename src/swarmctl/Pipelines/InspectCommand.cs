@@ -7,6 +7,7 @@ using Swarmctl.Output;
 using Swarmctl.Services;
 using Swarmctl.Sketches;
 using Swarmctl.Streams;
+using Swarmctl.Tasks;
 
 namespace Swarmctl.Pipelines;
 
@@ -24,6 +25,7 @@ internal static class InspectCommand
         PipelineDefinition definition = pipeline.Read();
         IReadOnlyList<SwarmTask> tasks = (await s.Control.ListTasksAsync(
             new() { Filters = new() { ServiceIds = { pipeline.Service.Id } } }, cancellationToken: ct)).Tasks;
+        DownNodes down = await DownNodes.ReadAsync(s, ct);
         List<PartitionLag> lags = [.. (await GroupCommands.ReadAsync(streams, definition.Group, ct)).Where(
             l => l.Topic == definition.Source)];
         JsonElement? last = await LastResult.FindAsync(streams, definition, ct);
@@ -34,7 +36,7 @@ internal static class InspectCommand
             {
                 w.WriteStartObject();
                 DefinitionText.Write(w, definition);
-                w.WriteNumber("running", tasks.Count(static t => t.Status?.State == TaskState.Running));
+                w.WriteNumber("running", tasks.Count(down.IsRunning));
                 w.WriteNumber("lag", lags.Sum(static l => l.Lag));
                 WriteNumber(w, "records_per_second", rate);
                 w.WritePropertyName("last_result");
@@ -52,7 +54,7 @@ internal static class InspectCommand
         }
         var table = TabText.ForObject();
         DefinitionText.Write(table, definition);
-        table.Line($"Tasks\t: {ServiceCount.Of(pipeline.Service, tasks)}")
+        table.Line($"Tasks\t: {ServiceCount.Of(pipeline.Service, tasks, down)}")
             .Line($"Lag\t: {lags.Sum(static l => l.Lag):N0} records, those of the open window among them")
             .LineIf("Rate", rate is null ? null : $"{rate:N1} records a second in the last window");
         s.Output.Write(table);

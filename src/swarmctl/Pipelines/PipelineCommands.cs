@@ -6,6 +6,7 @@ using Swarmctl.Connection;
 using Swarmctl.Output;
 using Swarmctl.Services;
 using Swarmctl.Streams;
+using Swarmctl.Tasks;
 
 namespace Swarmctl.Pipelines;
 
@@ -54,6 +55,7 @@ internal static class PipelineCommands
                 s.Around.Warn(e.Message);
             }
         }
+        DownNodes down = await DownNodes.ReadAsync(s, ct);
         ILookup<string, SwarmTask> tasks =
             (await s.Control.ListTasksAsync(new(), cancellationToken: ct)).Tasks.ToLookup(static t => t.ServiceId);
         if (s.Json)
@@ -62,14 +64,14 @@ internal static class PipelineCommands
             streams.WriteJsonList(pipelines, (w, p) =>
             {
                 DefinitionText.Write(w, p.Definition);
-                w.WriteNumber("running", tasks[p.Service.Id].Count(static t => t.Status?.State == TaskState.Running));
+                w.WriteNumber("running", tasks[p.Service.Id].Count(down.IsRunning));
             });
             return;
         }
         TabText table = TabText.ForList().Header("Name", "Source", "Sketch", "Window", "Target", "Tasks");
         pipelines.ForEach(p => table.Line(string.Join(
             '\t', p.Definition.Name, p.Definition.Source, p.Definition.Sketch, DefinitionText.Time(p.Definition.Window),
-            p.Definition.Target, ServiceCount.Of(p.Service, tasks[p.Service.Id]))));
+            p.Definition.Target, ServiceCount.Of(p.Service, tasks[p.Service.Id], down))));
         s.Output.Write(table);
     }
 }

@@ -28,7 +28,7 @@ internal static class HistoryCommand
         TabText table = TabText.ForList().Header("When", "What");
         foreach (HistoryRow row in history.Rows)
         {
-            table.Line($"{HumanTime.Ago(row.At, s.Now)}\t{OneLine.Of(row.Summary)}");
+            table.Line($"{HumanTime.Ago(row.LastAt ?? row.At, s.Now)}\t{OneLine.Of(row.Summary)}");
             foreach (FieldChange change in row.Changes)
             {
                 table.Line($"\t  {OneLine.Of(change.Field)}: {Value(change.From)} -> {Value(change.To)}");

@@ -22,6 +22,9 @@ internal enum SlotState
 
     /// <summary>Its task ended, and the restart policy does not allow another start.</summary>
     GivenUp,
+
+    /// <summary>Its task is on a node that is down, and has no replacement.</summary>
+    Lost,
 }
 
 /// <summary>A slot of a service with its newest task.</summary>
@@ -31,7 +34,7 @@ internal sealed record SlotProgress(string Name, string Text, SlotState State, S
 /// <param name="Service">The service.</param>
 /// <param name="Tasks">All tasks of the service.</param>
 /// <param name="UpToDate">The ids of the tasks that match the current spec.</param>
-/// <param name="Nodes">The nodes; needed only for global services.</param>
+/// <param name="Nodes">The nodes.</param>
 internal sealed record ServiceSnapshot(
     Service Service, IReadOnlyCollection<SwarmTask> Tasks, IReadOnlySet<string> UpToDate, IReadOnlyCollection<Node> Nodes);
 
@@ -42,10 +45,12 @@ internal sealed class ProgressView
     private const int FailuresToMention = 2;
 
     private readonly Service _service;
+    private readonly Dictionary<string, Node> _nodes;
 
     public ProgressView(ServiceSnapshot snapshot)
     {
         _service = snapshot.Service;
+        _nodes = snapshot.Nodes.ToDictionary(n => n.Id);
         ServiceSpec spec = _service.Spec;
         IsJob = spec.ModeCase is ServiceSpec.ModeOneofCase.ReplicatedJob or ServiceSpec.ModeOneofCase.GlobalJob;
         IsGlobal = spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob;
@@ -92,17 +97,17 @@ internal sealed class ProgressView
 
     /// <summary>Whether no task is starting, and the missing ones cannot start.</summary>
     public bool IsStuck =>
-        !IsConverged && Slots.All(x => x.State != SlotState.Coming) && (Slots.Any(IsLost) || (IsGlobal && Slots.Count == 0));
+        !IsConverged && Slots.All(x => x.State != SlotState.Coming) && (Slots.Any(IsBlocked) || (IsGlobal && Slots.Count == 0));
 
     /// <summary>The first slot whose task cannot start.</summary>
-    public SlotProgress? Lost => Slots.FirstOrDefault(IsLost);
+    public SlotProgress? Blocked => Slots.FirstOrDefault(IsBlocked);
 
-    private static bool IsLost(SlotProgress slot) => slot.State is SlotState.Refused or SlotState.GivenUp;
+    private static bool IsBlocked(SlotProgress slot) => slot.State is SlotState.Refused or SlotState.GivenUp or SlotState.Lost;
 
-    // Null for a slot that the service has no more, after scaling down or because its node does not match any more.
+    // Null for a slot that the service has no more, after scaling down or because its node is down or does not match any more.
     private SlotProgress? SlotOf(string key, List<SwarmTask> tasks, ServiceSnapshot snapshot)
     {
-        Node? node = snapshot.Nodes.FirstOrDefault(n => n.Id == key);
+        Node? node = _nodes.GetValueOrDefault(key);
         string name = IsGlobal && node is not null ? ObjectNames.Of(node) : key;
         SwarmTask? wanted = tasks.FindLast(t => t.DesiredState <= TaskState.Complete);
         SwarmTask task = (IsJob ? tasks.Find(t => t.Status?.State == TaskState.Complete) : null) ?? wanted ?? tasks[^1];
@@ -115,6 +120,10 @@ internal sealed class ProgressView
                 && (!IsGlobal
                     || node is { Status.State: NodeStatus.Types.State.Ready, Spec.Availability: not NodeSpec.Types.Availability.Drain });
             return givenUp ? new(name, text + ", and is not started again", SlotState.GivenUp, task) : null;
+        }
+        if (LostTasks.IsLost(task, _nodes.GetValueOrDefault(task.NodeId)))
+        {
+            return IsGlobal ? null : new(name, "lost (its node is down)", SlotState.Lost, task);
         }
         SlotState standing = !snapshot.UpToDate.Contains(task.Id) ? SlotState.Waiting
             : state == (IsJob ? TaskState.Complete : TaskState.Running) && (IsJob || task.DesiredState == TaskState.Running)

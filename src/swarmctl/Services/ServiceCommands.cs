@@ -118,10 +118,14 @@ internal static class ServiceCommands
         }
         ILookup<string, SwarmTask> tasks =
             (await s.Control.ListTasksAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Tasks.ToLookup(t => t.ServiceId);
+        DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
+        Dictionary<string, ulong> crashes = await UnstableServices.ReadAsync(s, "", ct).ConfigureAwait(false);
         TabText table = TabText.ForList().Header("ID", "Name", "Image", "Replicas");
-        services.ForEach(
-            x => table.Line(
-                string.Join('\t', x.Id, x.Spec?.Annotations?.Name, RuntimeText.Image(x.Spec?.Task), ServiceCount.Of(x, tasks[x.Id]))));
+        foreach (Service x in services)
+        {
+            string count = ServiceCount.Of(x, tasks[x.Id], down, crashes.GetValueOrDefault(x.Id));
+            table.Line(string.Join('\t', x.Id, x.Spec?.Annotations?.Name, RuntimeText.Image(x.Spec?.Task), count));
+        }
         s.Output.Write(table);
     }
 
@@ -135,7 +139,9 @@ internal static class ServiceCommands
         }
         RepeatedField<SwarmTask> tasks = (await s.Control
             .ListTasksAsync(new() { Filters = new() { ServiceIds = { service.Id } } }, cancellationToken: ct).ConfigureAwait(false)).Tasks;
-        s.Output.Write(ServiceSummary.Of(service, tasks, s.Now));
+        DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
+        ulong crashes = (await UnstableServices.ReadAsync(s, service.Id, ct).ConfigureAwait(false)).GetValueOrDefault(service.Id);
+        s.Output.Write(ServiceSummary.Of(service, ServiceCount.Of(service, tasks, down, crashes), s.Now));
         if (tasks.Count > 0)
         {
             s.Output.WriteLine();

@@ -18,6 +18,9 @@ internal static class ServiceProgress
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
+    // The list of nodes may be long, and a replicated service needs it only to find lost tasks.
+    private static readonly TimeSpan NodesInterval = TimeSpan.FromSeconds(1);
+
     // Meanwhile the managers may elect a new leader or restart.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
@@ -80,7 +83,7 @@ internal static class ServiceProgress
             {
                 foreach (Followed one in all.Where(x => x.IsOpen))
                 {
-                    ServiceSnapshot snapshot = await LookAsync(s, one.Asked.Id, ct).ConfigureAwait(false);
+                    ServiceSnapshot snapshot = await LookAsync(s, one, ct).ConfigureAwait(false);
                     one.Verdict = ServiceVerdict.Of(one.Asked, snapshot, answered = s.Now, one.Verdict);
                 }
             }
@@ -94,8 +97,9 @@ internal static class ServiceProgress
         while (all.Exists(x => x.IsOpen) && await timer.WaitForNextTickAsync(ct).ConfigureAwait(false));
     }
 
-    private static async Task<ServiceSnapshot> LookAsync(Session s, string id, CancellationToken ct)
+    private static async Task<ServiceSnapshot> LookAsync(Session s, Followed one, CancellationToken ct)
     {
+        string id = one.Asked.Id;
         Service service = (await s.Control.GetServiceAsync(new() { ServiceId = id }, cancellationToken: ct).ConfigureAwait(false)).Service;
         RepeatedField<SwarmTask> tasks = (await s.Control
             .ListTasksAsync(new() { Filters = new() { ServiceIds = { id } } }, cancellationToken: ct).ConfigureAwait(false)).Tasks;
@@ -104,10 +108,11 @@ internal static class ServiceProgress
         RepeatedField<SwarmTask> upToDate = (await s.Control.ListTasksAsync(
             new() { Filters = new() { ServiceIds = { id }, UpToDate = true } }, cancellationToken: ct).ConfigureAwait(false)).Tasks;
         bool global = service.Spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob;
-        IReadOnlyCollection<Node> nodes = global
-            ? (await s.Control.ListNodesAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Nodes
-            : [];
-        return new(service, tasks, upToDate.Select(t => t.Id).ToHashSet(), nodes);
+        if (global || s.Now - one.Nodes.ReadAt >= NodesInterval)
+        {
+            one.Nodes = ((await s.Control.ListNodesAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Nodes, s.Now);
+        }
+        return new(service, tasks, upToDate.Select(t => t.Id).ToHashSet(), one.Nodes.All);
     }
 
     private static async Task ConcludeAsync(Session s, Followed one, TimeSpan timeout, CancellationToken ct)
@@ -138,10 +143,11 @@ internal static class ServiceProgress
         try
         {
             ServiceExplanation why = (await WhyCommands.Client(s)
-                .WhyServiceAsync(new() { Service = id }, cancellationToken: both.Token).ConfigureAwait(false)).Service;
+                .WhyServiceAsync(new() { Service = id, WithOutput = true }, cancellationToken: both.Token).ConfigureAwait(false)).Service;
             if (why.Reasons.FirstOrDefault(r => r.Kind is not (Reason.Types.Kind.Updating or Reason.Types.Kind.RollingBack)) is { } reason)
             {
-                detail = reason.Summary + (reason.Mend.Length > 0 ? $" → {reason.Mend}" : "");
+                detail = reason.Summary + (reason.Output is [.., var last] ? $"; its last output: {last}" : "")
+                    + (reason.Mend.Length > 0 ? $" → {reason.Mend}" : "");
             }
         }
         catch (Exception e) when (e is RpcException || (e is OperationCanceledException && !ct.IsCancellationRequested))
@@ -198,6 +204,8 @@ internal static class ServiceProgress
         public string Name => asked.Spec.Annotations?.Name ?? asked.Id;
 
         public ServiceVerdict? Verdict { get; set; }
+
+        public (IReadOnlyCollection<Node> All, DateTimeOffset ReadAt) Nodes { get; set; } = ([], DateTimeOffset.MinValue);
 
         public bool IsOpen => Verdict is null or { Outcome: Outcome.Open };
 

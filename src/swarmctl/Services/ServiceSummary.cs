@@ -9,12 +9,12 @@ namespace Swarmctl.Services;
 /// <summary>A service as <c>service inspect</c> shows it.</summary>
 internal static class ServiceSummary
 {
-    public static TabText Of(Service service, IEnumerable<SwarmTask> tasks, DateTimeOffset now)
+    public static TabText Of(Service service, string count, DateTimeOffset now)
     {
         TaskSpec task = service.Spec?.Task ?? new();
         TabText text = TabText.ForObject().LineIf("ID", service.Id).LineIf("Name", service.Spec?.Annotations?.Name);
         NamedObjectText.LabelLines(text, service.Spec?.Annotations);
-        text.LineIf("Replicas", ServiceCount.Of(service, tasks));
+        text.LineIf("Replicas", count);
         if (service.UpdateStatus is { } update)
         {
             AddUpdate(text, update, now);

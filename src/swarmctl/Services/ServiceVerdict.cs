@@ -92,15 +92,20 @@ internal sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string
 
     private static ServiceVerdict Stuck(ProgressView view, string? rolledBack)
     {
-        if (view.Lost is not { } lost)
+        if (view.Blocked is not { } blocked)
         {
             return new(view, Outcome.Failed, rolledBack ?? "no node is eligible for it", "none meets its constraints and its platform");
         }
-        int alike = view.Slots.Count(x => x.State == lost.State);
-        string what = lost.State == SlotState.Refused ? "cannot be placed" : "ended, and the restart policy does not allow another start";
-        string detail = lost.Task.Status?.State == TaskState.Complete
+        int alike = view.Slots.Count(x => x.State == blocked.State);
+        string what = blocked.State switch
+        {
+            SlotState.Refused => "cannot be placed",
+            SlotState.Lost => "are lost on nodes that are down",
+            _ => "ended, and the restart policy does not allow another start",
+        };
+        string detail = blocked.Task.Status?.State == TaskState.Complete
             ? "the program exited by itself, which only tasks of jobs should do"
-            : EndingOf(lost.Task);
+            : EndingOf(blocked.Task);
         return new(view, Outcome.Failed, rolledBack ?? $"{view.Count}; {alike} of {view.Wanted} tasks {what}", detail);
     }
 

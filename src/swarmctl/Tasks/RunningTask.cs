@@ -30,6 +30,13 @@ internal static class RunningTask
             List<SwarmTask> running = [.. found.Where(static t => t.Status?.State == TaskState.Running)];
             if (running.Count > 1)
             {
+                // A lost task keeps its slot until its replacement has a node.
+                DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
+                running = running.TrueForAll(down.IsLost) ? running : running.FindAll(down.IsRunning);
+            }
+
+            if (running.Count > 1)
+            {
                 string names = string.Join(", ", running.Select(NameOf).Order(StringComparer.Ordinal).Take(Listed));
                 throw new UserException(
                     $"{running.Count} running tasks are meant by {input}: name one of {names}{(running.Count > Listed ? ", …" : "")}");

@@ -44,6 +44,7 @@ internal static class TaskCommands
             return;
         }
         await s.Names.LearnNodesAsync(ct).ConfigureAwait(false);
+        DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
         TabText table = TabText.ForList().Header("ID", "Service", "Desired State", "Last State", "Node");
         foreach (SwarmTask task in tasks)
         {
@@ -55,7 +56,7 @@ internal static class TaskCommands
                 task.Id,
                 service,
                 WireNames.Of(task.DesiredState),
-                TaskTable.LastState(task, s.Now),
+                TaskTable.LastState(task, down, s.Now),
                 await s.Names.NodeAsync(task.NodeId, ct).ConfigureAwait(false)));
         }
         s.Output.Write(table);

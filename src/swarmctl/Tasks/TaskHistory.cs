@@ -31,6 +31,7 @@ internal static class TaskHistory
             return;
         }
         await s.Names.LearnNodesAsync(ct).ConfigureAwait(false);
+        DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
         TabText table = TabText.ForList().Header("ID", "Name", "Image", "Node", "Desired State", "Last State", "Error");
         foreach (IGrouping<(string?, string, ulong, string), SwarmTask> place in places)
         {
@@ -44,8 +45,8 @@ internal static class TaskHistory
                     RuntimeText.Image(task.Spec),
                     await s.Names.NodeAsync(task.NodeId, ct).ConfigureAwait(false),
                     WireNames.Of(task.DesiredState),
-                    TaskTable.LastState(task, s.Now),
-                    OneLine.Of(task.Status?.Err ?? "")));
+                    TaskTable.LastState(task, down, s.Now),
+                    down.IsLost(task) ? "its node is down" : OneLine.Of(task.Status?.Err ?? "")));
                 indent = @" \_ ";
             }
         }

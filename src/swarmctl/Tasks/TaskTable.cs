@@ -10,6 +10,8 @@ internal static class TaskTable
 {
     public static async Task WriteAsync(Session s, IEnumerable<SwarmTask> tasks, bool all, CancellationToken ct)
     {
+        await s.Names.LearnNodesAsync(ct).ConfigureAwait(false);
+        DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
         var table = new TabText(4, 4);
         table.Header("Task ID", "Service", "Slot", "Image", "Desired State", "Last State", "Node");
         foreach (SwarmTask task in tasks.OrderBy(t => t.Slot).ThenByDescending(t => t.Meta?.CreatedAt?.ToDateTimeOffset()))
@@ -23,7 +25,7 @@ internal static class TaskTable
                     task.Slot,
                     RuntimeText.Image(task.Spec),
                     WireNames.Of(task.DesiredState),
-                    LastState(task, s.Now),
+                    LastState(task, down, s.Now),
                     await s.Names.NodeAsync(task.NodeId, ct).ConfigureAwait(false)));
             }
         }
@@ -35,6 +37,7 @@ internal static class TaskTable
         task.DesiredState <= TaskState.Running
             || (task.DesiredState == TaskState.Complete && task.Status?.State is null or < TaskState.Complete);
 
-    public static string LastState(SwarmTask task, DateTimeOffset now) =>
-        $"{WireNames.Of(task.Status?.State ?? default)} {HumanTime.Ago(task.Status?.Timestamp, now)}";
+    public static string LastState(SwarmTask task, DownNodes down, DateTimeOffset now) => down.IsLost(task)
+        ? LostTasks.StateName
+        : $"{WireNames.Of(task.Status?.State ?? default)} {HumanTime.Ago(task.Status?.Timestamp, now)}";
 }

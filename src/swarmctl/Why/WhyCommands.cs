@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Skep.Api;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Output;
@@ -10,8 +11,8 @@ internal static class WhyCommands
 {
     public static Func<Session, CancellationToken, Task> TaskAsync(Argument<string[]> words) => async (s, ct) =>
     {
-        WhyTaskResponse answer = await Client(s)
-            .WhyTaskAsync(new() { TaskId = s.One(words, "task ID missing") }, cancellationToken: ct).ConfigureAwait(false);
+        var request = new WhyTaskRequest { TaskId = s.One(words, "task ID missing"), WithOutput = true };
+        WhyTaskResponse answer = await Client(s).WhyTaskAsync(request, cancellationToken: ct).ConfigureAwait(false);
         if (s.Json)
         {
             s.WriteJson(answer.Task);
@@ -22,18 +23,19 @@ internal static class WhyCommands
 
     public static Func<Session, CancellationToken, Task> ServiceAsync(Argument<string[]> words) => async (s, ct) =>
     {
-        ServiceExplanation service = (await Client(s)
-            .WhyServiceAsync(new() { Service = s.One(words, "service ID missing") }, cancellationToken: ct).ConfigureAwait(false)).Service;
+        var request = new WhyServiceRequest { Service = s.One(words, "service ID missing"), WithOutput = true };
+        ServiceExplanation service = (await Client(s).WhyServiceAsync(request, cancellationToken: ct).ConfigureAwait(false)).Service;
         if (s.Json)
         {
             s.WriteJson(service);
             return;
         }
+        string lost = service.LostTasks > 0 ? $", {service.LostTasks} lost" : "";
         s.Output.WriteLine(service.Mode.EndsWith("-job", StringComparison.Ordinal)
             ? $"{service.Name} ({service.Mode}): {service.CompletedTasks} of {service.WantedTasks} tasks are complete, "
-            + $"{service.RunningTasks} run"
+            + $"{service.RunningTasks} run{lost}"
             : $"{service.Name} ({service.Mode}): {service.RunningTasks} of {service.WantedTasks} tasks "
-            + $"run{(service.Converged ? "; all is as it should be" : "")}");
+            + $"run{lost}{(service.Converged && lost.Length == 0 ? "; all is as it should be" : "")}");
         WriteReasons(s, service.Reasons, "");
         foreach (TaskExplanation task in service.Tasks)
         {
@@ -53,8 +55,8 @@ internal static class WhyCommands
     {
         string node = task.NodeName.Length > 0 ? $" on {task.NodeName}" : "";
         s.Output.WriteLine(
-            $"{indent}{task.Name} ({task.TaskId}){node}: {Skep.Api.WireNames.Of(task.State)}, wanted "
-            + $"{Skep.Api.WireNames.Of(task.DesiredState)}{(task.AsDesired ? "; as it should be" : "")}");
+            $"{indent}{task.Name} ({task.TaskId}){node}: {(task.Lost ? LostTasks.StateName : WireNames.Of(task.State))}, wanted "
+            + $"{WireNames.Of(task.DesiredState)}{(task.AsDesired ? "; as it should be" : "")}");
         WriteReasons(s, task.Reasons, indent);
     }
 
@@ -62,7 +64,7 @@ internal static class WhyCommands
     {
         foreach (Reason reason in reasons)
         {
-            s.Output.WriteLine($"{indent}  {reason.Summary}");
+            s.Output.WriteLine($"{indent}  {OneLine.Of(reason.Summary)}");
 
             // If there is only one filter, the summary of the reason may already contain its text.
             bool said = reason.Filters is [var only] && reason.Summary.EndsWith(only.Summary, StringComparison.Ordinal);
@@ -73,7 +75,11 @@ internal static class WhyCommands
             }
             if (reason.EngineMessage.Length > 0 && !reason.Summary.Contains(reason.EngineMessage, StringComparison.Ordinal))
             {
-                s.Output.WriteLine($"{indent}    in the node's words: {reason.EngineMessage}");
+                s.Output.WriteLine($"{indent}    in the node's words: {OneLine.Of(reason.EngineMessage)}");
+            }
+            foreach (string line in reason.Output)
+            {
+                s.Output.WriteLine($"{indent}    | {OneLine.Of(line)}");
             }
             if (reason.NextTryAt is not null)
             {

@@ -55,6 +55,27 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
     }
 
     [Fact]
+    public async Task An_unstable_service_needs_attention_while_its_task_runs_and_shows_its_last_output()
+    {
+        SkepCluster c = await console.GetAsync();
+        await c.CreateAsync("shaky", $@"printf 'FATAL \033[2J{Markup}\n'; exec sleep 1000", "--restart-delay", "100ms");
+        for (int crash = 0; crash < 3; crash++)
+        {
+            SwarmTask task = (await c.RunsAsync("shaky", 1))[0];
+            await Wait.Until("the task has written", async () => (await c.OkAsync("task", "logs", task.Id)).Length > 0);
+            Posix.Signal(task.Status.Container.Pid, Posix.Kill);
+            await c.RunsAsync("shaky", 1, t => t.Id != task.Id);
+        }
+        await using ConsoleTab tab = await console.OpenAsync();
+
+        await Expect(tab.Card("Needs attention")).ToContainTextAsync("unstable: 3 crashes");
+        await tab.FollowAsync("shaky");
+        await Expect(tab.Card("Why it crashes")).ToContainTextAsync($@"FATAL \x1b[2J{Markup}");
+        await tab.IsAccessibleAsync();
+        await c.RemoveAsync("shaky");
+    }
+
+    [Fact]
     public async Task A_file_goes_into_a_task_and_comes_back_the_same()
     {
         SkepCluster c = await console.GetAsync();

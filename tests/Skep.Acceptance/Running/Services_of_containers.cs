@@ -57,6 +57,24 @@ public sealed class Services_of_containers(ContainerNodes nodes) : IClassFixture
     public ValueTask DisposeAsync() => new(nodes.TellAsync());
 
     [Fact]
+    public async Task Why_shows_the_output_of_a_failed_health_check()
+    {
+        (SkepCluster c, _) = await nodes.GetAsync();
+        await c.OkAsync(
+            "service", "create", "--name", "sick", "--image", "busybox", "--args", "sleep,1000", "--restart-condition", "none",
+            "--stop-grace-period", "1s", "--health-cmd", "echo password rejected; exit 1", "--health-interval", "200ms");
+
+        await Wait.Until(
+            "why shows the output",
+            async () => (await c.OkAsync("service", "why", "sick"))
+                .Contains("| health check failed (exit code 1): password rejected\n", StringComparison.Ordinal),
+            () => c.OkAsync("service", "why", "sick"));
+
+        Assert.Equal("unhealthy container", Assert.Single(await c.TasksAsync("sick")).Status.Err);
+        await c.RemoveAsync("sick");
+    }
+
+    [Fact]
     public async Task A_command_runs_in_a_container_as_docker_exec_runs_it()
     {
         (SkepCluster c, _) = await nodes.GetAsync();

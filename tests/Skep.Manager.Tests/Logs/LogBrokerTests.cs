@@ -133,6 +133,24 @@ public sealed class LogBrokerTests
     }
 
     [Fact]
+    public async Task A_node_that_is_down_is_named_and_not_waited_for_although_its_stream_is_open()
+    {
+        await using LogFixture f = await StartedAsync();
+        await f.Store.UpdateAsync(tx => tx.Create(new Node
+        {
+            Id = "n1",
+            Description = new() { Hostname = "worker-1" },
+            Status = new() { State = NodeStatus.Types.State.Down },
+        }));
+        await f.AddTaskAsync("t1", "n1");
+        f.Listen("n1");
+
+        LogStream<SubscribeLogsMessage> client = f.Subscribe(Service);
+
+        Assert.EndsWith("reasons: node worker-1 is not available", (await client.EndAsync("the end")).Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Without_following_tasks_of_a_service_that_never_ran_are_not_waited_for()
     {
         await using LogFixture f = await StartedAsync();

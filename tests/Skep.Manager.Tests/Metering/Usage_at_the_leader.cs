@@ -44,6 +44,16 @@ public sealed class Usage_at_the_leader : IAsyncLifetime
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
+    public async Task Leaves_out_the_tasks_of_a_node_that_is_down()
+    {
+        await _store.UpdateAsync(
+            static tx => tx.Update(tx.Get<Node>("n1")!.With(static n => n.Status.State = NodeStatus.Types.State.Down)));
+
+        Assert.Equal([("web", 1u), ("db", 0u)], Top(new()).Rows.Select(static r => (r.Name, r.Tasks)));
+        Assert.Equal("web.10", Assert.Single(Top(new() { By = By.Task }).Rows).Name);
+    }
+
+    [Fact]
     public void Of_a_service_is_the_sum_of_its_tasks_beside_their_reservations()
     {
         UsageTopResponse top = Top(new());

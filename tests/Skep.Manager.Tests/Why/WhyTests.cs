@@ -237,6 +237,40 @@ public sealed class WhyTests : IDisposable
         Assert.Contains("grace period of 10s", stopping.Summary, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(TaskState.Preparing, TaskState.Ready, Kind.Preparing)]
+    [InlineData(TaskState.Rejected, TaskState.Shutdown, Kind.Rejected)]
+    public async Task A_replacement_beside_a_task_that_keeps_running(TaskState state, TaskState desired, Kind kind)
+    {
+        Service service = await Create(s => s.Global = new());
+        AddTask(service, "t1", TaskState.Running, node: "n2", slot: 0);
+        AddTask(service, "t2", state, desired, node: "n2", slot: 0);
+
+        TaskExplanation task = (await _why.WhyTask(new() { TaskId = "t2" }, null!)).Task;
+
+        Assert.Equal([kind, Kind.WaitsForOld], task.Reasons.Select(r => r.Kind));
+        Assert.Equal("the previous task keeps running until a replacement is ready", task.Reasons[1].Summary);
+        ServiceExplanation explained = (await _why.WhyService(new() { Service = "web" }, null!)).Service;
+        Assert.Equal((1UL, 1UL), (explained.RunningTasks, explained.WantedTasks));
+    }
+
+    [Fact]
+    public async Task An_ingress_port_with_an_overlay_network_fits_no_kind_of_node()
+    {
+        _cluster.Change<Node>("n2", n => n.Description.Engine.Labels[SkepMark.EngineLabel] = "1");
+        AddTask(await Create(), "t1", TaskState.Pending);
+        _cluster.Change<SwarmTask>("t1", t =>
+        {
+            t.Endpoint = new() { Ports = { new PortConfig { TargetPort = 80, PublishedPort = 8080 } } };
+            t.Networks.Add(new NetworkAttachment { Network = new() { Id = "back", Spec = new() } });
+        });
+
+        Reason reason = await OnlyReason("t1");
+
+        Assert.Equal(["ingress", "network"], reason.Filters.Select(f => f.Filter).Order());
+        Assert.All(reason.Filters, f => Assert.StartsWith("No node can have both", f.Mend, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_task_that_is_not_restarted()
     {

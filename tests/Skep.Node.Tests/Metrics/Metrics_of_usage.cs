@@ -19,15 +19,19 @@ namespace Skep.Node.Tests.Metrics;
 public sealed class Metrics_of_usage : IAsyncLifetime
 {
     private readonly FakeTimeProvider _clock = new();
-    private readonly UsageMetrics _metrics;
+    private readonly RenewedMeter _metrics;
+    private readonly RenewedMeter _serviceMetrics;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly TaskCompletionSource<(string? Path, string? Type, string Body)> _collected = new();
     private readonly WebApplication _server;
     private UsageRow[] _rows = [Row("web")];
+    private ServiceRow[] _services =
+        [new() { Name = "web", State = ServiceRow.Types.State.Unstable, WantedTasks = 3, RunningTasks = 2, LostTasks = 1, Failures = 38 }];
 
     public Metrics_of_usage()
     {
-        _metrics = new UsageMetrics(_ => _rows, _clock);
+        _metrics = UsageMetrics.Start(_ => _rows, _clock);
+        _serviceMetrics = ServiceMetrics.Start(() => _services, _clock);
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Services.AddOpenTelemetry()
@@ -46,6 +50,7 @@ public sealed class Metrics_of_usage : IAsyncLifetime
     public ValueTask DisposeAsync()
     {
         _metrics.Dispose();
+        _serviceMetrics.Dispose();
         _http.Dispose();
         return _server.DisposeAsync();
     }
@@ -69,8 +74,23 @@ public sealed class Metrics_of_usage : IAsyncLifetime
         _rows[0].Used.ClearMemoryBytes();
         Assert.DoesNotContain("skep_usage_service_memory_bytes{", await ScrapeAsync(), StringComparison.Ordinal);
 
-        _rows = [];
+        (_rows, _services) = ([], []);
         Assert.DoesNotContain("\"web\"", await ScrapeAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Include_the_counts_and_only_the_current_state_of_each_service()
+    {
+        string scraped = await ScrapeAsync();
+        Assert.All(
+            [("desired_tasks", 3), ("running_tasks", 2), ("lost_tasks", 1), ("failures_total", 38)],
+            metric => Assert.Matches($@"\nskep_service_{metric.Item1}{{.*service=""web"".*}} {metric.Item2}\s", scraped));
+        Assert.Matches(@"\nskep_service_state{.*state=""unstable"".*} 1\s", scraped);
+
+        _services[0].State = ServiceRow.Types.State.Running;
+
+        Match state = Assert.Single(Regex.Matches(await ScrapeAsync(), @"\nskep_service_state{.*state=""(\w+)"""));
+        Assert.Equal("running", state.Groups[1].Value);
     }
 
     [Fact]

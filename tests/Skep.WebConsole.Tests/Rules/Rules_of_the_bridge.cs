@@ -96,6 +96,7 @@ public sealed partial class Rules_of_the_bridge : IAsyncLifetime
     [InlineData("viewer", "Control/GetService Why/Fixes", "{'service_id': '?'}")]
     [InlineData("viewer", "Control/GetTask Why/WhyTask", "{'task_id': '?'}")]
     [InlineData("viewer", "Why/WhyService", "{'service': 'of-?'}")]
+    [InlineData("viewer", "Why/WhyService", "{'service': 'of-?', 'with_output': true}")]
     [InlineData("viewer", "Control/ListServiceStatuses", "{'services': ['?']}")]
     [InlineData("viewer", "Logs/SubscribeLogs", "{'selector': {'service_ids': ['a'], 'task_ids': ['?']}}")]
     [InlineData("operator", "Control/RemoveService Why/WillFit", "{'service_id': '?'}")]

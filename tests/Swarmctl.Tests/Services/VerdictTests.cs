@@ -43,6 +43,34 @@ public sealed class VerdictTests
     }
 
     [Fact]
+    public void A_lost_task_does_not_run()
+    {
+        AddNode("n1").Status.State = NodeStatus.Types.State.Down;
+        Add("a", 1, TaskState.Running);
+        Add("b", 2, TaskState.Running).NodeId = "n1";
+
+        After(0);
+
+        Assert.Equal(Outcome.Failed, After(5));
+        Assert.Equal("1/2 running; 1 of 2 tasks are lost on nodes that are down", _verdict!.Reason);
+    }
+
+    [Fact]
+    public void A_global_service_does_not_wait_for_a_node_that_is_down()
+    {
+        _asked.Spec.Global = _service.Spec.Global = new();
+        AddNode("n1");
+        AddNode("n2").Status.State = NodeStatus.Types.State.Down;
+        OnNode("a", "n1", TaskState.Running);
+        OnNode("b", "n2", TaskState.Running);
+
+        After(0);
+
+        Assert.Equal(Outcome.Converged, After(5));
+        Assert.Equal("1/1 running for 5s", _verdict!.Reason);
+    }
+
+    [Fact]
     public void The_updates_own_monitor_time_counts_where_there_is_one()
     {
         _asked.Spec.Update = _service.Spec.Update = new() { Monitor = RedisCluster.Seconds(20) };

@@ -36,6 +36,12 @@ public sealed class FakeWhy : Skep.V1.Why.WhyBase
     /// <summary>Whether the manager is Docker's, which explains nothing.</summary>
     public bool IsDockers { get; set; }
 
+    /// <summary>The state of all services; null for a manager without this call.</summary>
+    public ClusterStatusResponse? Cluster { get; set; }
+
+    public override Task<ClusterStatusResponse> ClusterStatus(ClusterStatusRequest request, ServerCallContext context) =>
+        Cluster is { } status ? System.Threading.Tasks.Task.FromResult(status) : base.ClusterStatus(request, context);
+
     public override Task<WhyTaskResponse> WhyTask(WhyTaskRequest request, ServerCallContext context) =>
         System.Threading.Tasks.Task.FromResult(new WhyTaskResponse { Task = Task });
 

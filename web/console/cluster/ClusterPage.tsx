@@ -7,7 +7,7 @@ import { Page } from "../parts/Layout";
 import { ErrorNote, Pending } from "../parts/State";
 import { useRights } from "../people/rights";
 import { NewServiceButton, ServiceList } from "../services/ServicesPage";
-import { count, type Count, counted } from "../text/format";
+import { count, type Count, counted, numberOf } from "../text/format";
 import { ChangesAndUse } from "../usage/ChangesAndUse";
 import { Meter } from "../usage/Meter";
 import { Troubles } from "./Troubles";
@@ -59,6 +59,7 @@ function Totals({ status, totals, managers }: { status?: ClusterStatusResponse; 
     <div class="card totals">
       <Total title="Services" part={status.services_converged} whole={status.services} state="as wanted">
         {count(status.tasks_running)} of {counted(status.tasks_wanted, "task")} running
+        {numberOf(status.tasks_lost) > 0 && `, ${count(status.tasks_lost)} lost`}
       </Total>
       <Total title="Nodes" part={totals.nodes_ready} whole={totals.nodes} state="ready">
         {count(status.nodes_drained)} drained, {count(status.nodes_paused)} paused

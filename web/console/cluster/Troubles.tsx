@@ -78,7 +78,7 @@ function ServiceTrouble({ service }: { service: ServiceRow }) {
       <div>
         <ServiceLink {...service} />
         <ServiceState service={service} />
-        <small>{taskCount(service)} tasks</small>
+        <small>Tasks: {taskCount(service)}</small>
       </div>
       <div class="stack">
         {service.reason && <ReasonText reason={service.reason} />}

@@ -1,10 +1,11 @@
 import type { ServiceRow, ServiceRow_State } from "@contracts";
 import { State, type Tone } from "../parts/State";
-import { outOf, words } from "../text/format";
+import { count, numberOf, outOf, words } from "../text/format";
 
 const TONES: Record<ServiceRow_State, Tone> = {
   UNKNOWN: "idle",
   FAILING: "bad",
+  UNSTABLE: "bad",
   PAUSED: "warning",
   WAITING: "warning",
   UPDATING: "busy",
@@ -19,7 +20,8 @@ export function ServiceState({ service: { state = "UNKNOWN" } }: { service: Serv
 }
 
 export const taskCount = (service: ServiceRow): string =>
-  outOf(service.mode?.endsWith("job") ? service.completed_tasks : service.running_tasks, service.wanted_tasks);
+  outOf(service.mode?.endsWith("job") ? service.completed_tasks : service.running_tasks, service.wanted_tasks) +
+  (numberOf(service.lost_tasks) > 0 ? ` (${count(service.lost_tasks)} lost)` : "");
 
 export const portsOf = ({ ports = [] }: ServiceRow): string[] =>
   ports.map((port) => `${port.published_port ?? "any"}:${port.target_port ?? 0}/${words(port.protocol ?? "TCP")}`);

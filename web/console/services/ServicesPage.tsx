@@ -6,6 +6,7 @@ import { List, useList } from "../parts/List";
 import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
 import { useRights } from "../people/rights";
+import { count } from "../text/format";
 import { useUsageColumns } from "../usage/current";
 import { portsOf, ServiceState, taskCount } from "./ServiceState";
 
@@ -55,6 +56,7 @@ export function ServiceList({ title }: { title: string }) {
           "wide",
         ],
         ["Tasks", taskCount, "number"],
+        ["Failures", (service) => count(service.failures), "extra"],
         ...usage,
         ["Ports", (service) => <Chips of={portsOf(service)} />, "extra"],
         ["Changed", (service) => <Ago time={service.updated_at} />, "extra"],

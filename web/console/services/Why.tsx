@@ -1,24 +1,29 @@
 import type { Reason, ServiceRow, ServiceRow_State } from "@contracts";
 import { useWatch } from "../api/watch";
 import { pathTo } from "../frame/route";
-import { Card } from "../parts/Layout";
+import { Card, TextBlock } from "../parts/Layout";
 import { Pending } from "../parts/State";
 import { Table } from "../parts/Table";
 import { clockTime } from "../parts/Time";
 import { count } from "../text/format";
 import { Fixes } from "./Fixes";
 
-const TITLES: Partial<Record<ServiceRow_State, string>> = { FAILING: "Why it fails", STARTING: "In progress", UPDATING: "In progress" };
+const TITLES: Partial<Record<ServiceRow_State, string>> = {
+  FAILING: "Why it fails",
+  UNSTABLE: "Why it crashes",
+  STARTING: "In progress",
+  UPDATING: "In progress",
+};
 
 export function Why({ service }: { service: ServiceRow }) {
-  const { answer, error } = useWatch("Why/WhyService", { service: service.id });
+  const { answer, error } = useWatch("Why/WhyService", { service: service.id, with_output: true });
   const reasons = answer?.service?.reasons ?? [];
   const filters = reasons.find((reason) => reason.filters)?.filters;
   return (
     <Card
       title={TITLES[service.state ?? "UNKNOWN"] ?? "Why it waits"}
       actions={
-        service.state === "FAILING" && (
+        (service.state === "FAILING" || service.state === "UNSTABLE") && (
           <a class="button" href={pathTo("services", service.id, "logs")}>
             Read its logs
           </a>
@@ -46,11 +51,12 @@ export function Why({ service }: { service: ServiceRow }) {
   );
 }
 
-export function ReasonText({ reason: { summary = "", mend, engine_message, next_try_at } }: { reason: Reason }) {
+export function ReasonText({ reason: { summary = "", mend, engine_message, next_try_at, output } }: { reason: Reason }) {
   return (
     <div class="reason">
       <p>{summary}</p>
       {engine_message && !summary.includes(engine_message) && <code>{engine_message}</code>}
+      {output && <TextBlock text={output.join("\n")} />}
       {mend && <small>What to do: {mend}</small>}
       {next_try_at && <small>The next attempt is at {clockTime(new Date(next_try_at))}.</small>}
     </div>

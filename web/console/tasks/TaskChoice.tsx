@@ -17,8 +17,8 @@ export interface InTask {
 
 /** The options of a choice among tasks. The chosen one is always among them. */
 export function taskOptions(tasks: TaskRow[], chosen?: string): [string, string][] {
-  const describe = ({ id = "", name = "", node_name = "no node", state = "NEW" }: TaskRow) =>
-    `${name} on ${node_name}${state === "RUNNING" ? "" : ` (${words(state)}, ${id.slice(0, 6)})`}`;
+  const describe = ({ id = "", name = "", node_name = "no node", state = "NEW", lost }: TaskRow) =>
+    `${name} on ${node_name}${state === "RUNNING" && !lost ? "" : ` (${lost ? "lost" : words(state)}, ${id.slice(0, 6)})`}`;
   const options = tasks.map((task): [string, string] => [task.id ?? "", describe(task)]);
   return !chosen || tasks.some(({ id }) => id === chosen) ? options : [...options, [chosen, `task ${chosen}`]];
 }

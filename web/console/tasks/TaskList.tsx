@@ -14,7 +14,10 @@ import { useUsageColumns } from "../usage/current";
 const TASKS_ON_A_PAGE = 10;
 const SHORTEST_SPAN_MS = 60_000;
 
-function toneOf({ state, ended }: TaskRow): Tone {
+const stateOf = ({ state = "NEW", lost }: TaskRow) => (lost ? "lost" : words(state));
+
+function toneOf({ state, ended, lost }: TaskRow): Tone {
+  if (lost) return "bad";
   if (state === "RUNNING" || state === "COMPLETE") return "good";
   if (state === "FAILED" || state === "REJECTED" || state === "ORPHANED") return "bad";
   return ended ? "idle" : state === "PENDING" ? "warning" : "busy";
@@ -57,7 +60,7 @@ export function TaskList({ service, nodeId }: { service?: ServiceRow; nodeId?: s
           "State",
           (task) => (
             <Detailed detail={task.reason?.summary}>
-              <State tone={toneOf(task)}>{words(task.state ?? "NEW")}</State>
+              <State tone={toneOf(task)}>{stateOf(task)}</State>
             </Detailed>
           ),
           "wide",
@@ -95,7 +98,7 @@ function TaskLinks({ task, hasShell }: { task: TaskRow; hasShell: boolean }) {
   );
   return (
     <>
-      {hasShell && task.state === "RUNNING" && link("Shell")}
+      {hasShell && task.state === "RUNNING" && !task.lost && link("Shell")}
       {task.node_id && link("Logs")}
     </>
   );

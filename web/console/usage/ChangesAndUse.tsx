@@ -27,7 +27,7 @@ export function ChangesAndUse({ serviceId, nodeId }: { serviceId?: string; nodeI
         keyOf={(row) => [row.at, row.kind, row.service_id, row.node_id].join()}
         empty="There are no recent changes to show."
         columns={[
-          ["When", (row) => <Ago time={row.at} />],
+          ["When", (row) => <Ago time={row.last_at ?? row.at} />],
           ...(serviceId ? [] : [subject]),
           ["Change", (row) => <Change row={row} />, "wide"],
         ]}

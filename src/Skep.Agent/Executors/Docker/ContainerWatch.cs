@@ -11,6 +11,9 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
     private readonly EventCounter _events = services.Events.Watch(taskId);
     private volatile Look? _seen;
 
+    /// <summary>The check that first made the container unhealthy. Checks while it is stopped fail for other reasons.</summary>
+    public FailedHealthCheck? FailedCheck { get; private set; }
+
     /// <summary>Asks the engine for the container's state.</summary>
     public async Task<Look> LookAsync(CancellationToken ct)
     {
@@ -25,6 +28,7 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
             // The container does not exist yet, or was removed.
         }
 
+        FailedCheck ??= FailedHealthCheck.Of(container);
         var look = new Look(container, events);
         _seen = look;
         return look;

@@ -234,6 +234,10 @@ internal sealed class DockerController : IController, IReachableController, IExe
         }
 
         await new ContainerLog(Engine, _name, container.Config!.Tty).ReadAsync(options, publish, ct);
+        foreach (LogMessage line in _watch.FailedCheck?.Lines(options) ?? [])
+        {
+            await publish(line, ct);
+        }
     }
 
     public ValueTask DisposeAsync()

@@ -159,6 +159,26 @@ public sealed class DockerControllerTests(EngineFixture fixture)
     }
 
     [Fact]
+    public async Task The_output_of_a_failed_health_check_ends_the_log_and_is_not_in_the_error()
+    {
+        await using DockerRun run = await NewRunAsync();
+        SwarmTask task = Shell("echo started; sleep 1000", Healthy("echo connecting; echo password rejected; exit 1"));
+        task.Spec.Container.Healthcheck.StartPeriod = null;
+        task.Spec.Container.StopGracePeriod = new();
+        IController controller = run.Controller(task);
+        await controller.PrepareAsync(Within());
+
+        TaskRejectedException failed = await Assert.ThrowsAsync<TaskRejectedException>(() => controller.StartAsync(Within()));
+
+        Assert.Equal("unhealthy container", failed.Message);
+        Assert.Equal(
+            "started\nhealth check failed (exit code 1): connecting\nhealth check failed (exit code 1): password rejected\n",
+            await LogOfAsync(controller));
+        Assert.Equal("started\n", await LogOfAsync(controller, new() { Streams = { LogStream.Stdout } }));
+        Assert.Equal("", await LogOfAsync(controller, new() { Tail = -1 }));
+    }
+
+    [Fact]
     public async Task Containers_of_this_node_that_belong_to_no_task_are_removed()
     {
         await using DockerRun run = await NewRunAsync();

@@ -1,0 +1,82 @@
+using System.Diagnostics.Metrics;
+
+namespace Skep.Node.Metrics;
+
+/// <summary>A meter for time series that come and go, such as those of services.</summary>
+/// <remarks>
+/// OpenTelemetry never frees the place of a time series while its meter lives. So when series that are gone have used up the places, a new
+/// meter replaces the old one.
+/// </remarks>
+internal sealed class RenewedMeter : IDisposable
+{
+    /// <summary>The places for time series in each metric.</summary>
+    public const int MaxSeries = 10_000;
+
+    // With more rows, a new meter would soon be full again.
+    private const int MaxRowsForRenewal = 8_000;
+
+    // Lets the collection that found the meter full come to its end.
+    private static readonly TimeSpan RenewalDelay = TimeSpan.FromSeconds(3);
+
+    private readonly Action<RenewedMeter, Meter> _addInstruments;
+    private readonly Lock _gate = new();
+    private readonly ITimer _renewal;
+    private Meter? _meter;
+    private int _isRenewing;
+
+    /// <param name="addInstruments">Fills each new meter. The instruments take their rows through <see cref="Limit"/>.</param>
+    /// <param name="time">The clock.</param>
+    public RenewedMeter(Action<RenewedMeter, Meter> addInstruments, TimeProvider time)
+    {
+        _addInstruments = addInstruments;
+        _renewal = time.CreateTimer(_ => Renew(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _meter = NewMeter();
+    }
+
+    /// <summary>Wraps a source of rows so that it returns only those whose time series have a place in the current meter.</summary>
+    public Func<List<TRow>> Limit<TRow, TKey>(Func<IReadOnlyList<TRow>> source, Func<TRow, TKey> seriesOf)
+    {
+        HashSet<TKey> placed = [];
+        return () =>
+        {
+            IReadOnlyList<TRow> rows = source();
+            List<TRow> found;
+            lock (placed)
+            {
+                found = [.. rows.Where(r => placed.Contains(seriesOf(r)) || (placed.Count < MaxSeries && placed.Add(seriesOf(r))))];
+            }
+            if (found.Count < rows.Count && rows.Count <= MaxRowsForRenewal && Interlocked.Exchange(ref _isRenewing, 1) == 0)
+            {
+                _renewal.Change(RenewalDelay, Timeout.InfiniteTimeSpan);
+            }
+            return found;
+        };
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _meter?.Dispose();
+            _meter = null;
+        }
+        _renewal.Dispose();
+    }
+
+    private void Renew()
+    {
+        lock (_gate)
+        {
+            _meter?.Dispose();
+            _meter = _meter is null ? null : NewMeter();
+            _isRenewing = 0;
+        }
+    }
+
+    private Meter NewMeter()
+    {
+        var meter = new Meter(NodeMetrics.MeterName);
+        _addInstruments(this, meter);
+        return meter;
+    }
+}

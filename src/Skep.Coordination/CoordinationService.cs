@@ -24,6 +24,8 @@ public sealed class CoordinationService : IAsyncDisposable
     private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LearnersPeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FilesPeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BackupTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan BackupRetryInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan BatchDelayTime = TimeSpan.FromMilliseconds(BatchDelay.PatienceMs);
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(Member.TickMs);
     private readonly CoordinationOptions _options;
@@ -113,6 +115,42 @@ public sealed class CoordinationService : IAsyncDisposable
         _audit?.Add(AuditLines.OfServer("serverStart", "success"));
         _ticker.Change(Period, Period);
         return Task.CompletedTask;
+    }
+
+    /// <summary>
+    /// Captures the znodes and their ACLs with all writes that were acknowledged before the call. The capture shares its memory with the
+    /// tree, and writes continue meanwhile.
+    /// </summary>
+    /// <returns>Writes the capture, for <see cref="RestoredCoordination.Read"/>; null if the group has not begun.</returns>
+    /// <exception cref="TimeoutException">The group has no leader.</exception>
+    public async Task<Action<Stream>?> CaptureBackupAsync(CancellationToken ct)
+    {
+        if (_consensus.Group is not { } group)
+        {
+            return null;
+        }
+        using var timeout = new CancellationTokenSource(BackupTimeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+        try
+        {
+            // Another manager may lead this group, and this member may be behind.
+            while (true)
+            {
+                try
+                {
+                    await group.ReadIndexAsync(either.Token).ConfigureAwait(false);
+                    return _member.Capture().WritePersistentTo;
+                }
+                catch (NotLeaderException)
+                {
+                    await Task.Delay(BackupRetryInterval, _time, either.Token).ConfigureAwait(false);
+                }
+            }
+        }
+        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
+        {
+            throw new TimeoutException($"coordination had no leader for {BackupTimeout.TotalSeconds} s", e);
+        }
     }
 
     /// <summary>Ends all connections; their sessions live on in the group until their time is over.</summary>

@@ -18,10 +18,15 @@ internal sealed class TreeSnapshot(
     /// <summary>The zxid of the last request in it.</summary>
     public long Zxid => zxid;
 
-    public void WriteTo(Stream output)
+    public void WriteTo(Stream output) => WriteTo(output, withSessions: true);
+
+    /// <summary>Writes the tree for a backup: without sessions and their ephemeral nodes.</summary>
+    public void WritePersistentTo(Stream output) => WriteTo(output, withSessions: false);
+
+    private void WriteTo(Stream output, bool withSessions)
     {
         int acl = 0;
-        int session = 0;
+        int session = withSessions ? 0 : sessions.Count;
         int node = 0;
         SnapshotChunks.Write(output, chunk =>
         {
@@ -50,7 +55,7 @@ internal sealed class TreeSnapshot(
             for (; node < end && chunk.WrittenCount < SnapshotChunks.ChunkBytes; node++)
             {
                 ref readonly Node n = ref pages[node / NodePages.PageNodes][node % NodePages.PageNodes];
-                if (!n.Blob.IsNone)
+                if (!n.Blob.IsNone && (withSessions || !n.IsEphemeral))
                 {
                     writer.WriteInt((int)Kind.Node);
                     writer.WriteInt(node);

@@ -19,7 +19,7 @@ namespace Skep.Manager.Backups;
 internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvider time)
 {
     /// <summary>Makes what services add; nothing where there are none.</summary>
-    public Func<BackupContent> Services { get; set; } = static () => new BackupContent();
+    public Func<CancellationToken, Task<ServicesBackup>> Services { get; set; } = static _ => Task.FromResult(new ServicesBackup());
 
     private const int MaxUnsentBytes = 512 * 1024;
 
@@ -33,14 +33,25 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
     /// <param name="secret">What it is encrypted to.</param>
     /// <param name="send">Takes a piece; its bytes are not kept.</param>
     /// <param name="ct">Stops.</param>
+    /// <exception cref="TimeoutException">A service cannot tell its current state.</exception>
     public async Task WriteAsync(
         string clusterId, ulong term, BackupSecret secret, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken ct)
     {
+        // A restore advances counters by the backup's age, so the time is read before any state is.
+        var header = new BackupHeader
+        {
+            ClusterId = clusterId,
+            Term = term,
+            CreatedAt = Timestamp.FromDateTimeOffset(time.GetUtcNow()),
+            SkepVersion = Version,
+            NodeId = nodeId,
+        };
+        ServicesBackup services = await Services(ct).ConfigureAwait(false);
         var pipe = new Pipe(
             new PipeOptions(
                 pauseWriterThreshold: MaxUnsentBytes, resumeWriterThreshold: MaxUnsentBytes / 2, useSynchronizationContext: false));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var encrypting = Task.Run(() => Encrypt(clusterId, term, secret, pipe.Writer, stop.Token), CancellationToken.None);
+        var encrypting = Task.Run(() => Encrypt(header, services, secret, pipe.Writer, stop.Token), CancellationToken.None);
         try
         {
             while (true)
@@ -69,26 +80,20 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
         await encrypting.ConfigureAwait(false);
     }
 
-    private void Encrypt(string clusterId, ulong term, BackupSecret secret, PipeWriter output, CancellationToken ct)
+    private void Encrypt(BackupHeader header, ServicesBackup services, BackupSecret secret, PipeWriter output, CancellationToken ct)
     {
         try
         {
-            (ulong version, Snapshot content) = StoreBackup.Capture(store);
+            (header.Index, Snapshot content) = StoreBackup.Capture(store);
+            header.HasCoordination = services.WriteCoordination is not null;
             using Stream stream = output.AsStream(leaveOpen: true);
-            using var file = BackupEncryptingStream.Create(
-                stream,
-                new BackupHeader
-                {
-                    ClusterId = clusterId,
-                    Index = version,
-                    Term = term,
-                    CreatedAt = Timestamp.FromDateTimeOffset(time.GetUtcNow()),
-                    SkepVersion = Version,
-                    NodeId = nodeId,
-                },
-                secret);
+            using var file = BackupEncryptingStream.Create(stream, header, secret);
+            if (services.WriteCoordination is { } coordination)
+            {
+                BackupPieces.Write(file, coordination);
+            }
             StoreBackup.Write(content, file, ct);
-            Google.Protobuf.MessageExtensions.WriteTo(Services(), file);
+            Google.Protobuf.MessageExtensions.WriteTo(services.Content, file);
             file.Complete();
             output.Complete();
         }

@@ -27,7 +27,7 @@ public sealed class ManagersService(
     private int _backups;
 
     /// <summary>Makes what services add to a backup.</summary>
-    public Func<BackupContent> ServicesBackup
+    public Func<CancellationToken, Task<ServicesBackup>> ServicesBackup
     {
         set => _backup.Services = value;
     }
@@ -85,6 +85,10 @@ public sealed class ManagersService(
                 piece => responseStream.WriteAsync(
                     new BackupPiece { Data = UnsafeByteOperations.UnsafeWrap(piece) }, context.CancellationToken),
                 context.CancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException e)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, $"{e.Message}; check swarmctl cluster status, and try again"));
         }
         finally
         {

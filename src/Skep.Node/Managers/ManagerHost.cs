@@ -123,7 +123,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
                 time,
                 new Random(),
                 logs);
-            parts.Managers.ServicesBackup = services.BackUp;
+            parts.Managers.ServicesBackup = services.BackUpAsync;
             ClusterMembership Cluster() => (store.Store.Read(ClusterObject.Find) is { } cluster
                 ? ClusterMembership.Of(cluster)
                 : new ClusterMembership(identity.Current.ClusterId, static _ => false)) with

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Api.Backups;
+using Skep.Coordination;
 using Skep.Identity.Certificates;
 using Skep.Identity.Files;
 using Skep.Identity.Tokens;
@@ -91,13 +92,16 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         try
         {
             // Read to its end, and so checked to its end, before anything is made of it.
-            (BackupHeader header, Snapshot content, BackupContent services) = await Task.Run(Read, ct).ConfigureAwait(false);
+            (BackupHeader header, Snapshot content, BackupContent services, RestoredCoordination znodes) =
+                await Task.Run(Read, ct).ConfigureAwait(false);
             string nodeId = Ids.New();
             RestoredCluster restored = options.RestoreAsNew
                 ? RestoredCluster.AsNew(content, header.Index, nodeId, time)
                 : RestoredCluster.Same(content, header.Index, nodeId, time.GetUtcNow());
-            byte[]? unlockKey = await WriteAsync(header, restored, services, ct).ConfigureAwait(false);
+            SeededGroup[] groups = [znodes.Group, .. services.Streams is { } streams ? RestoredStreams.Groups(streams) : []];
+            byte[]? unlockKey = await WriteAsync(header, restored, groups, ct).ConfigureAwait(false);
             Tell(header, restored);
+            Tell(header, znodes);
             return unlockKey;
         }
         catch (BackupException e)
@@ -111,13 +115,17 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         }
     }
 
-    private (BackupHeader Header, Snapshot Content, BackupContent Services) Read()
+    private (BackupHeader Header, Snapshot Content, BackupContent Services, RestoredCoordination Znodes) Read()
     {
         using FileStream file = System.IO.File.OpenRead(File);
         using var reader = BackupDecryptingStream.Open(file, Secret);
+        RestoredCoordination ReadZnodes(Stream? tree) => RestoredCoordination.Read(tree, TakenAt(reader.Header), time.GetUtcNow());
+        RestoredCoordination znodes = reader.Header.HasCoordination ? BackupPieces.Read(reader, ReadZnodes) : ReadZnodes(null);
         (Snapshot content, BackupContent services) = StoreBackup.ReadWithServices(reader);
-        return (reader.Header, content, services);
+        return (reader.Header, content, services, znodes);
     }
+
+    private static DateTimeOffset TakenAt(BackupHeader header) => header.CreatedAt?.ToDateTimeOffset() ?? default;
 
     private BackupSecret Secret(BackupHeader header)
     {
@@ -134,7 +142,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
     }
 
     private async Task<byte[]?> WriteAsync(
-        BackupHeader header, RestoredCluster restored, BackupContent services, CancellationToken ct)
+        BackupHeader header, RestoredCluster restored, IReadOnlyList<SeededGroup> groups, CancellationToken ct)
     {
         WholeFile.Write(MarkPath, System.Text.Encoding.UTF8.GetBytes(File + "\n"));
         // What an attempt that was cut short has written, and nothing else: services keep their data here, too.
@@ -165,7 +173,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
                 StoreBackup.Write(restored.Content, output, token);
                 return Task.CompletedTask;
             },
-            services.Streams is { } streams ? RestoredStreams.Groups(streams) : [],
+            groups,
             ct).ConfigureAwait(false);
         WholeFile.SyncFolder(state.Root);
         System.IO.File.Delete(MarkPath);
@@ -180,7 +188,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
 
     private void Tell(BackupHeader header, RestoredCluster restored)
     {
-        LogRestored(logger, restored.Cluster.Id, File, header.Index, header.CreatedAt?.ToDateTimeOffset() ?? default, restored.NodeId);
+        LogRestored(logger, restored.Cluster.Id, File, header.Index, TakenAt(header), restored.NodeId);
         foreach (Docker.Swarmkit.V1.Node node in restored.Dropped)
         {
             LogDropped(logger, node.Id, node.Description?.Hostname ?? "");
@@ -194,6 +202,52 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
             LogSame(logger, restored.Kept, restored.TasksGivenUp);
         }
     }
+
+    private void Tell(BackupHeader header, RestoredCoordination znodes)
+    {
+        if (header.HasCoordination)
+        {
+            LogZnodes(logger, znodes.Znodes, znodes.Zxid);
+        }
+        else
+        {
+            LogNoZnodes(logger, znodes.Zxid);
+        }
+        if (header.HasCoordination && znodes.LimitedSequences > 0)
+        {
+            LogSequencesLimited(logger, znodes.LimitedSequences);
+        }
+        if (time.GetUtcNow() is var now && now < TakenAt(header))
+        {
+            LogClockBehind(logger, now, TakenAt(header));
+        }
+    }
+
+    [LoggerMessage(
+        EventId = 2315,
+        Level = LogLevel.Information,
+        Message = "Coordination is restored with {Znodes} znodes and no sessions; zxids continue above {Zxid}")]
+    private static partial void LogZnodes(ILogger logger, int znodes, long zxid);
+
+    [LoggerMessage(
+        EventId = 2316,
+        Level = LogLevel.Warning,
+        Message = "This backup is from a release that did not back up znodes, so coordination starts empty; zxids continue above {Zxid}")]
+    private static partial void LogNoZnodes(ILogger logger, long zxid);
+
+    [LoggerMessage(
+        EventId = 2317,
+        Level = LogLevel.Warning,
+        Message = "The sequence counters of {Znodes} znodes are too high to be advanced by the age of the backup, so sequential names "
+            + "that were created after the backup may be used again. Zxids are not affected")]
+    private static partial void LogSequencesLimited(ILogger logger, int znodes);
+
+    [LoggerMessage(
+        EventId = 2318,
+        Level = LogLevel.Error,
+        Message = "This machine's clock says {Now:u}, but the backup was taken at {TakenAt:u}, so fencing tokens may go back. If this "
+            + "clock is wrong, set it (timedatectl set-ntp true) and restore again into an empty directory")]
+    private static partial void LogClockBehind(ILogger logger, DateTimeOffset now, DateTimeOffset takenAt);
 
     [LoggerMessage(
         EventId = 2311,

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Coordination;
 using Skep.Identity.Certificates;
+using Skep.Manager.Backups;
 using Skep.Node.Addresses;
 using Skep.Node.Managers;
 using Skep.Node.Services.Coordination;
@@ -87,6 +88,10 @@ internal sealed partial class CoordinationOnNode : INodeService
             LogInsecure(_logger, listen);
         }
     }
+
+    /// <inheritdoc/>
+    public async Task BackUpAsync(ServicesBackup backup, CancellationToken ct) =>
+        backup.WriteCoordination = await _service.CaptureBackupAsync(ct).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _service.DisposeAsync();

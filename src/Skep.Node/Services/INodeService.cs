@@ -2,11 +2,11 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Identity;
+using Skep.Manager.Backups;
 using Skep.Manager.Loops;
 using Skep.Manager.Scheduling;
 using Skep.Store.Durability;
 using Skep.Store.Groups;
-using Skep.V1;
 
 namespace Skep.Node.Services;
 
@@ -39,9 +39,7 @@ internal interface INodeService : IAsyncDisposable
     Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct);
 
     /// <summary>Adds what the service has agreed on to a backup of the cluster.</summary>
-    void BackUp(BackupContent backup)
-    {
-    }
+    Task BackUpAsync(ServicesBackup backup, CancellationToken ct) => Task.CompletedTask;
 
     /// <summary>Fails when the service cannot go on after its start. The node then stops and says why.</summary>
     Task Failure { get; }

@@ -3,12 +3,12 @@ using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Skep.Manager.Backups;
 using Skep.Manager.Loops;
 using Skep.Manager.Scheduling;
 using Skep.Node.Metrics;
 using Skep.Raft;
 using Skep.Store.Groups;
-using Skep.V1;
 
 namespace Skep.Node.Services;
 
@@ -97,12 +97,12 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     }
 
     /// <summary>What the services add to a backup of the cluster.</summary>
-    public BackupContent BackUp()
+    public async Task<ServicesBackup> BackUpAsync(CancellationToken ct)
     {
-        var backup = new BackupContent();
+        var backup = new ServicesBackup();
         foreach (INodeService service in _services)
         {
-            service.BackUp(backup);
+            await service.BackUpAsync(backup, ct).ConfigureAwait(false);
         }
         return backup;
     }

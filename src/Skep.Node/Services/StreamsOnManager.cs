@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Skep.Api;
 using Skep.Identity.Authorization;
+using Skep.Manager.Backups;
 using Skep.Node.Services.Streams;
 using Skep.Raft;
 using Skep.Store;
@@ -81,7 +82,11 @@ internal sealed class StreamsOnManager : INodeService
     }
 
     /// <inheritdoc/>
-    public void BackUp(BackupContent backup) => backup.Streams = _service.BackUp();
+    public Task BackUpAsync(ServicesBackup backup, CancellationToken ct)
+    {
+        backup.Content.Streams = _service.BackUp();
+        return Task.CompletedTask;
+    }
 
     // A store without a node has not heard of the cluster yet.
     private static BrokerStanding? StandingOf(ClusterStore store, string nodeId) => store.Read<BrokerStanding?>(

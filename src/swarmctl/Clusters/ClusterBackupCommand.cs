@@ -140,6 +140,7 @@ internal static class ClusterBackupCommand
                 + $"({HumanTime.Ago(header.CreatedAt, s.Now)})")
             .Line($"By manager\t: {header.NodeId}")
             .Line($"Skep version\t: {header.SkepVersion}")
+            .Line($"Znodes\t: {(header.HasCoordination ? "included" : "not included")}")
             .Line($"Encrypted to\t: {KeyOf(header)}"));
     }
 

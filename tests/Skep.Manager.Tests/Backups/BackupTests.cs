@@ -70,6 +70,15 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task It_fails_rather_than_lack_the_state_of_a_service()
+    {
+        _service.ServicesBackup = static _ => throw new TimeoutException("coordination had no leader");
+
+        await ControlCluster.RefusedAbout(
+            StatusCode.Unavailable, "coordination had no leader", () => BackupAsync(new() { Passphrase = "correct horse" }));
+    }
+
+    [Fact]
     public async Task What_it_cannot_be_encrypted_to_is_said()
     {
         await ControlCluster.RefusedAbout(StatusCode.InvalidArgument, "give one of the two", () => BackupAsync(new()));

@@ -1,0 +1,35 @@
+using Skep.Coordination.Snapshots;
+using Skep.Coordination.Tree;
+using Skep.Raft;
+
+namespace Skep.Coordination;
+
+/// <summary>The tree of a backup, with its zxid and its sequence counters advanced beyond those that clients may have seen.</summary>
+/// <param name="Group">The group that the restored manager begins with.</param>
+/// <param name="Znodes">The number of znodes.</param>
+/// <param name="Zxid">The zxid; all later writes get a higher one.</param>
+/// <param name="LimitedSequences">The number of znodes whose sequence counter had too little range left.</param>
+public sealed record RestoredCoordination(SeededGroup Group, int Znodes, long Zxid, int LimitedSequences)
+{
+    /// <summary>Reads what <see cref="CoordinationService.CaptureBackupAsync"/> has written.</summary>
+    /// <param name="backup">The tree; null for a backup without one, which gives an empty tree.</param>
+    /// <param name="takenAt">When the backup was taken.</param>
+    /// <param name="now">The current time.</param>
+    /// <exception cref="InvalidDataException">The stream holds no complete tree.</exception>
+    public static RestoredCoordination Read(Stream? backup, DateTimeOffset takenAt, DateTimeOffset now)
+    {
+        ZnodeTree tree;
+        try
+        {
+            tree = backup is null ? ZnodeTree.New() : TreeSnapshot.Read(backup);
+        }
+        catch (SnapshotFormatException e)
+        {
+            throw new InvalidDataException($"the backup's coordination data cannot be read: {e.Message}", e);
+        }
+        int limited = tree.Advance(RestoreAdvance.Of(tree.LastZxid, takenAt, now));
+        TreeSnapshot snapshot = tree.Capture();
+        var group = new SeededGroup(CoordinationService.GroupId, 1, (output, ct) => Task.Run(() => snapshot.WriteTo(output), ct));
+        return new RestoredCoordination(group, tree.Count, tree.LastZxid, limited);
+    }
+}

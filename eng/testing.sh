@@ -15,7 +15,7 @@ project_of() {
 
 need_test_packages() {
   need_packages clang:clang zlib1g-dev:/usr/include/zlib.h docker.io:/usr/sbin/dockerd redis-server:redis-server busybox-static:/bin/busybox \
-    postgresql:/usr/lib/postgresql iproute2:/usr/sbin/ip nftables:/usr/sbin/nft openssl:openssl zsh:zsh fish:fish \
+    postgresql:/usr/lib/postgresql iproute2:/usr/sbin/ip nftables:/usr/sbin/nft openssl:openssl faketime:faketime zsh:zsh fish:fish \
     python3-kafka:/usr/lib/python3/dist-packages/kafka/protocol/produce.py python3-snappy:/usr/lib/python3/dist-packages/snappy/snappy.py \
     python3-lz4:/usr/lib/python3/dist-packages/lz4/frame/__init__.py kcat:/usr/bin/kcat \
     python3-confluent-kafka:/usr/lib/python3/dist-packages/confluent_kafka/__init__.py \

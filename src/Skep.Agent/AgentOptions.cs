@@ -19,6 +19,9 @@ public sealed class AgentOptions
     /// </summary>
     public required Func<KnownManager, GrpcChannel> OpenChannel { get; init; }
 
+    /// <summary>Awaited before each session; completes when the node has a certificate that managers accept.</summary>
+    public Func<CancellationToken, Task> UntilCertificateIsValid { get; init; } = static _ => Task.CompletedTask;
+
     /// <summary>Returns the certificate information for the node's description; called for every description.</summary>
     public required Func<NodeTLSInfo?> TlsInfo { get; init; }
 

@@ -106,6 +106,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
         while (true)
         {
             await Task.Delay(backoff.NextDelay(), options.Time, ct);
+            await options.UntilCertificateIsValid(ct);
             KnownManager? manager = options.Remotes.Select();
             if (manager is null)
             {

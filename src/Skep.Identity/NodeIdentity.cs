@@ -102,6 +102,9 @@ public sealed class NodeIdentity
         return new NodeIdentity(withKey, chain, certificatePem.ToArray(), root, issuer);
     }
 
+    /// <summary>Whether the certificate has expired, so that no other node accepts it.</summary>
+    public bool IsExpired(DateTimeOffset now) => Certificate.NotAfter.ToUniversalTime() <= now;
+
     /// <summary>Returns the same certificate with another root, for a change of the root CA.</summary>
     /// <exception cref="CertificateException">That root has not issued the certificate.</exception>
     public NodeIdentity WithRoot(RootCa root, DateTimeOffset now)

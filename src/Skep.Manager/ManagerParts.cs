@@ -88,6 +88,7 @@ public sealed class ManagerParts : IAsyncDisposable
         var connections = new ConnectionBroker(store, time, logs.CreateLogger<ConnectionBroker>());
         Authority = new CertificateAuthorityService(store, () => identity.Current.Root);
         NodeCertificates = new NodeCertificateService(store, signer, roster, time, logs.CreateLogger<NodeCertificateService>());
+        ExpiredCertificates = new ExpiredCertificateService(store, time, logs.CreateLogger<ExpiredCertificateService>());
         Control = new ControlService(store, roster, awaited, time, logs.CreateLogger<ControlService>());
         var waiting = new WaitingTasks();
         Shares = new SharesService(store, () => fleet.Read(static f => f.Roles.Copy()));
@@ -102,7 +103,7 @@ public sealed class ManagerParts : IAsyncDisposable
         Membership = new RaftMembershipService(store, members, roster, awaited, reach, logs.CreateLogger<RaftMembershipService>());
         Managers = new ManagersService(store, roster, awaited, identity.Current.NodeId, time);
         Health = new HealthService();
-        NodeHealth = new NodeHealthService(store);
+        NodeHealth = new NodeHealthService(store, time);
         var history = new ChangeHistory(store, time, logs.CreateLogger<ChangeHistory>());
         Lists = new ListsService(store, Why.Digest, NodeHealth, history);
         var usage = new UsageKeeper(store, time, logs.CreateLogger<UsageKeeper>());
@@ -136,6 +137,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Issues certificates to nodes, and so lets them join.</summary>
     public NodeCertificateService NodeCertificates { get; }
+
+    /// <summary>Renews the certificates of nodes that were off until they expired.</summary>
+    public ExpiredCertificateService ExpiredCertificates { get; }
 
     /// <summary>The API that people use to change the cluster.</summary>
     public ControlService Control { get; }

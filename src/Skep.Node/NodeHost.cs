@@ -122,7 +122,8 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             ? await MetricsServer.StartAsync(address, logs).ConfigureAwait(false)
             : null;
         using IDisposable? otlp = options.OtlpEndpoint is { } endpoint ? OtlpExport.Start(endpoint, source.Current.NodeId, logs) : null;
-        await using var agent = new Agents.AgentHost(options, state, keys, source, () => manager.AddressFromHere, logs, time);
+        await using var agent = new Agents.AgentHost(
+            options, state, keys, source, () => manager.AddressFromHere, manager.RenewExpiredCertificate, logs, time);
         agent.Start();
         await using var broker = BrokerOnNode.Start(options, source, agent.ConnectManager, logs, time);
         ReadyNotice.Send($"node {source.Current.NodeId} of cluster {source.Current.ClusterId}");

@@ -70,6 +70,7 @@ public sealed class CallCatalogueTests
     private static Access Expected(MethodDescriptor method) => (method.Service.Name, method.Name) switch
     {
         ("CA", "GetRootCACertificate") or ("NodeCA", "IssueNodeCertificate" or "NodeCertificateStatus") => Access.Anybody,
+        ("ExpiredCertificates", "Renew") => Access.Anybody,
         ("CA", "GetUnlockKey") => Access.Managers,
         (var service, _) => ByService[service],
     };

@@ -26,6 +26,7 @@ public static class CallCatalogue
 
         new(Swarmkit + "NodeCA/IssueNodeCertificate", Access.Anybody, Answerer.Leader),
         new(Swarmkit + "NodeCA/NodeCertificateStatus", Access.Anybody, Answerer.Leader),
+        new(Skep + "ExpiredCertificates/Renew", Access.Anybody, Answerer.Leader),
 
         // What agents call.
         new(Swarmkit + "Dispatcher/Session", Access.Nodes, Answerer.Leader),

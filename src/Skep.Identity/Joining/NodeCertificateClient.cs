@@ -9,8 +9,10 @@ using Skep.Api;
 using Skep.Identity.Certificates;
 using Skep.Identity.Files;
 using Skep.Identity.Keys;
+using Skep.Identity.Renewal;
 using Skep.Identity.Tls;
 using Skep.Identity.Tokens;
+using Skep.V1;
 
 namespace Skep.Identity.Joining;
 
@@ -28,6 +30,10 @@ public sealed class NodeCertificateClient(
 {
     // The header has a resolution of one second, and the answer takes some time, too.
     private static readonly TimeSpan MaxClockDifference = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RepeatFailuresAfter = TimeSpan.FromMinutes(10);
+
+    /// <summary>Sends a certificate request, and returns the node's id.</summary>
+    private delegate Task<string> Issue(GrpcChannel channel, ByteString csr, CancellationToken ct);
 
     /// <summary>Joins a cluster: gets and saves the root CA and a certificate.</summary>
     /// <param name="token">The join token. With null, the node accepts any root CA; the manager then refuses it.</param>
@@ -44,19 +50,88 @@ public sealed class NodeCertificateClient(
         }
 
         var request = new IssueNodeCertificateRequest { Token = token?.ToString() ?? "", Availability = availability };
-        (NodeIdentity identity, byte[] keyPem) = await RequestAsync(address => ManagerChannel.Joining(root, address), request, root, ct);
+        (NodeIdentity identity, byte[] keyPem) = await RequestAsync(
+            address => ManagerChannel.Joining(root, address), IssueBy(request), root, ct);
         keys.Write(identity.CertificatePem, keyPem);
         return identity;
     }
 
     /// <summary>Gets a certificate for a new key, using the current certificate, and uses it from then on.</summary>
     /// <exception cref="JoinRefusedException">The manager refused; the node may have been removed.</exception>
+    /// <exception cref="CertificateException">The certificate expired before a manager responded.</exception>
     public async Task<NodeIdentity> RenewAsync(NodeIdentitySource source, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(source);
         NodeIdentity present = source.Current;
         (NodeIdentity identity, byte[] keyPem) = await RequestAsync(
-            address => ManagerChannel.Renewing(present, address), new IssueNodeCertificateRequest(), present.Root, ct);
+            address => present.IsExpired(time.GetUtcNow())
+                ? throw new CertificateException("it expired before a manager responded")
+                : ManagerChannel.Renewing(present, address),
+            IssueBy(new IssueNodeCertificateRequest()),
+            present.Root,
+            ct);
+        return Use(source, present, identity, keyPem);
+    }
+
+    /// <summary>Replaces an expired certificate, using a join token and the certificate's key. The node keeps its id.</summary>
+    /// <exception cref="JoinRefusedException">There is no token, or the manager refused; the message says what to do.</exception>
+    public async Task<NodeIdentity> RenewExpiredAsync(NodeIdentitySource source, string? token, CancellationToken ct)
+    {
+        ArgumentNullException.ThrowIfNull(source);
+        NodeIdentity present = source.Current;
+        string expired = $"it expired at {present.Certificate.NotAfter.ToUniversalTime():u}";
+        string remedy = $"Restart swarmd with --join-addr {pickManager() ?? "MANAGER:4242"} --join-token TOKEN and the same state "
+            + "directory: the node keeps its id, labels and volumes. `swarmctl cluster inspect default` on a manager shows the tokens";
+        if (token is null)
+        {
+            throw new JoinRefusedException($"{expired} by this machine's clock, and renewing it needs a join token. {remedy}");
+        }
+
+        try
+        {
+            (NodeIdentity identity, byte[] keyPem) = await RequestAsync(
+                address => ManagerChannel.Joining(present.Root, address), IssueByProof(present, token), present.Root, ct);
+            return Use(source, present, identity, keyPem);
+        }
+        catch (JoinRefusedException e)
+        {
+            string advice = e.StatusCode == StatusCode.InvalidArgument ? $". {remedy}" : "";
+            throw new JoinRefusedException($"{expired}, and the managers refuse to renew it: {e.Message}{advice}", e);
+        }
+    }
+
+    private static Issue IssueBy(IssueNodeCertificateRequest request) => async (channel, csr, ct) =>
+    {
+        request.Csr = csr;
+        return (await new NodeCA.NodeCAClient(channel).IssueNodeCertificateAsync(request, Options(ct))).NodeId;
+    };
+
+    private static Issue IssueByProof(NodeIdentity expired, string token) => async (channel, csr, ct) =>
+    {
+        var request = new RenewExpiredRequest
+        {
+            Token = token,
+            Certificate = ByteString.CopyFrom(expired.CertificatePem),
+            Csr = csr,
+            Signature = ByteString.CopyFrom(KeyProof.Sign(expired, csr.Span)),
+        };
+        try
+        {
+            return (await new ExpiredCertificates.ExpiredCertificatesClient(channel).RenewAsync(request, Options(ct))).NodeId;
+        }
+        catch (RpcException e) when (IsUnknownMethod(e))
+        {
+            throw new JoinRefusedException(
+                "only managers that run Skep 0.3 or later can. Upgrade them, or delete this node's state directory and join again", e);
+        }
+    };
+
+    // Earlier releases allow an unknown method of Skep's only to managers.
+    private static bool IsUnknownMethod(RpcException e) =>
+        e.StatusCode == StatusCode.Unimplemented || e.Status.Detail.Contains("no client certificates", StringComparison.Ordinal);
+
+    private NodeIdentity Use(NodeIdentitySource source, NodeIdentity present, NodeIdentity identity, byte[] keyPem)
+    {
         if (identity.NodeId != present.NodeId || identity.ClusterId != present.ClusterId)
         {
             throw new JoinRefusedException(
@@ -72,6 +147,7 @@ public sealed class NodeCertificateClient(
 
         keys.Write(identity.CertificatePem, keyPem);
         source.Replace(identity);
+        JoinLog.Received(logger, identity.NodeId, RoleNames.Of(identity.Role), identity.Certificate.NotAfter.ToUniversalTime());
         return identity;
     }
 
@@ -140,12 +216,14 @@ public sealed class NodeCertificateClient(
     }
 
     private async Task<(NodeIdentity Identity, byte[] KeyPem)> RequestAsync(
-        Func<string, GrpcChannel> open, IssueNodeCertificateRequest request, RootCa root, CancellationToken ct)
+        Func<string, GrpcChannel> open, Issue issue, RootCa root, CancellationToken ct)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         byte[] keyPem = Pem.EncodePrivateKey(key);
-        request.Csr = ByteString.CopyFrom(SigningRequest.Create(key));
+        var csr = ByteString.CopyFrom(SigningRequest.Create(key));
 
+        // The managers may be off for days, so a failure that repeats is not logged each time.
+        Dictionary<(string?, StatusCode), long> logged = [];
         string nodeId = "";
         for (int failures = 0; ;)
         {
@@ -157,11 +235,11 @@ public sealed class NodeCertificateClient(
                 var client = new NodeCA.NodeCAClient(channel);
                 if (nodeId.Length == 0)
                 {
-                    nodeId = (await client.IssueNodeCertificateAsync(request, Options(ct))).NodeId;
+                    nodeId = await issue(channel, csr, ct);
                 }
 
                 delay = Retry.After(++failures);
-                if (await StatusAsync(client, nodeId, request.Csr, ct) is { } certificate)
+                if (await StatusAsync(client, nodeId, csr, ct) is { } certificate)
                 {
                     return (await AcceptAsync(channel, certificate, keyPem, root, ct), keyPem);
                 }
@@ -176,7 +254,11 @@ public sealed class NodeCertificateClient(
                     throw new JoinRefusedException(e.Status);
                 }
 
-                JoinLog.RequestFailed(logger, address ?? "no known manager", Retry.Reason(e), delay.TotalMilliseconds);
+                if (!logged.TryGetValue((address, e.StatusCode), out long at) || time.GetElapsedTime(at) >= RepeatFailuresAfter)
+                {
+                    logged[(address, e.StatusCode)] = time.GetTimestamp();
+                    JoinLog.RequestFailed(logger, address ?? "no known manager", Retry.Reason(e), delay.TotalMilliseconds);
+                }
             }
 
             await Task.Delay(delay, time, ct);

@@ -6,7 +6,7 @@ public static class RemovedNode
     private const string Words = "was removed from swarm";
 
     /// <summary>The error text, which is the same as that of Docker's managers.</summary>
-    internal static string Refusal(string nodeId) => $"node {nodeId} {Words}";
+    public static string Refusal(string nodeId) => $"node {nodeId} {Words}";
 
     /// <summary>Adds the remedy to a manager's refusal of a removed node; other messages stay unchanged.</summary>
     public static string WithRemedy(string message)

@@ -26,8 +26,8 @@ public sealed class CertificateRenewer(
     private static readonly TimeSpan MinRetry = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxRetry = TimeSpan.FromHours(1);
 
-    // Timers are limited to a few weeks.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
+    // Timers stand still while a machine is suspended, so the clock is read again this often.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
 
     private readonly Channel<bool> _wanted = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });

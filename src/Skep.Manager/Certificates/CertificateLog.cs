@@ -27,4 +27,7 @@ internal static partial class CertificateLog
 
     [LoggerMessage(3108, LogLevel.Information, "this manager's key file is {State} now")]
     public static partial void KeyFileLocked(ILogger logger, string state);
+
+    [LoggerMessage(3109, LogLevel.Warning, "node {NodeId} at {Address} uses a join token to renew a certificate valid until {NotAfter:u}")]
+    public static partial void ExpiredRenewed(ILogger logger, string nodeId, string address, DateTimeOffset notAfter);
 }

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Docker.Swarmkit.V1;
 using State = Docker.Swarmkit.V1.IssuanceStatus.Types.State;
 
@@ -16,4 +18,22 @@ internal static class CertificateStates
         State.Pending => node.Spec?.Membership == NodeSpec.Types.Membership.Accepted,
         _ => false,
     };
+
+    /// <summary>The certificate that the store holds for the node; null if it holds none that can be read.</summary>
+    public static X509Certificate2? Issued(Node node)
+    {
+        if (node.Certificate is not { Certificate_.IsEmpty: false } certificate)
+        {
+            return null;
+        }
+
+        try
+        {
+            return X509Certificate2.CreateFromPem(certificate.Certificate_.ToStringUtf8());
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
 }

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Identity.Certificates;
+using Skep.Identity.Tokens;
 using Skep.Store;
 
 namespace Skep.Manager.Certificates;
@@ -23,6 +24,16 @@ public static class ClusterObject
         ArgumentNullException.ThrowIfNull(cluster);
         TimeSpan expiry = cluster.Spec?.CaConfig?.NodeCertExpiry?.ToTimeSpan() ?? CertificateProfile.DefaultExpiry;
         return expiry < CertificateProfile.MinExpiry ? CertificateProfile.DefaultExpiry : expiry;
+    }
+
+    /// <summary>The role that a join token admits; null if it is not one of the cluster's.</summary>
+    internal static NodeRole? RoleOfToken(Cluster? cluster, string token)
+    {
+        // Both are compared whatever the first says, so that the time taken tells nothing.
+        JoinTokens? tokens = cluster?.RootCa?.JoinTokens;
+        bool isManagers = JoinToken.Matches(tokens?.Manager, token);
+        bool isWorkers = JoinToken.Matches(tokens?.Worker, token);
+        return isManagers ? NodeRole.Manager : isWorkers ? NodeRole.Worker : null;
     }
 
     /// <summary>The root CA that signs for the cluster; one that cannot sign where the cluster object has no key.</summary>

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
@@ -24,8 +23,16 @@ public static class NodeBlacklist
         ArgumentNullException.ThrowIfNull(node);
         DropExpired(cluster, now);
 
+        // A node that has not exchanged its manager's certificate still has its log, and renews that certificate itself. Its entry stays.
+        if (node.Role == NodeRole.Manager || node.Certificate?.Role == NodeRole.Manager)
+        {
+            cluster.BlacklistedCertificates[node.Id] = new BlacklistedCertificate();
+            return;
+        }
+
         // A node of which nothing is known may hold any certificate, so its entry stays until it would have run out.
-        DateTimeOffset expiry = ExpiryOf(node) ?? now + ClusterObject.CertificateExpiry(cluster);
+        using X509Certificate2? issued = CertificateStates.Issued(node);
+        DateTimeOffset expiry = issued?.NotAfter.ToUniversalTime() ?? now + ClusterObject.CertificateExpiry(cluster);
         cluster.BlacklistedCertificates[node.Id] = new BlacklistedCertificate { Expiry = Timestamp.FromDateTimeOffset(expiry) };
     }
 
@@ -41,24 +48,6 @@ public static class NodeBlacklist
             {
                 cluster.BlacklistedCertificates.Remove(id);
             }
-        }
-    }
-
-    private static DateTimeOffset? ExpiryOf(Node node)
-    {
-        if (node.Certificate is not { Certificate_.IsEmpty: false } certificate)
-        {
-            return null;
-        }
-
-        try
-        {
-            using var parsed = X509Certificate2.CreateFromPem(certificate.Certificate_.ToStringUtf8());
-            return parsed.NotAfter.ToUniversalTime();
-        }
-        catch (CryptographicException)
-        {
-            return null;
         }
     }
 }

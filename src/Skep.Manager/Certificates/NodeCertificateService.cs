@@ -1,10 +1,10 @@
 using Docker.Swarmkit.V1;
+using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Identity.Authorization;
 using Skep.Identity.Certificates;
-using Skep.Identity.Tokens;
 using Skep.Store;
 using State = Docker.Swarmkit.V1.IssuanceStatus.Types.State;
 
@@ -45,7 +45,7 @@ public sealed class NodeCertificateService(
         CallerIdentity caller = context.Caller();
         try
         {
-            CheckRequest(request);
+            CheckRequest(request.Csr);
             return caller.IsNode
                 ? await RenewAsync(caller.NodeId, request, SkepMark.IsOn(context.RequestHeaders), context.CancellationToken)
                 : await JoinAsync(request, SkepMark.IsOn(context.RequestHeaders), context.CancellationToken);
@@ -100,16 +100,17 @@ public sealed class NodeCertificateService(
         }
     }
 
-    private static void CheckRequest(IssueNodeCertificateRequest request)
+    /// <summary>Refuses a certificate request that the root CA would not sign.</summary>
+    internal static void CheckRequest(ByteString csr)
     {
-        if (request.Csr.IsEmpty)
+        if (csr.IsEmpty)
         {
             throw Refuse(StatusCode.InvalidArgument, "csr is missing: a certificate request in PEM is expected");
         }
 
         try
         {
-            SigningRequest.Check(request.Csr.Span);
+            SigningRequest.Check(csr.Span);
         }
         catch (CertificateException e)
         {
@@ -119,7 +120,7 @@ public sealed class NodeCertificateService(
 
     private async Task<IssueNodeCertificateResponse> JoinAsync(IssueNodeCertificateRequest request, bool isSkep, CancellationToken ct)
     {
-        if (RoleOf(request.Token) is not { } role)
+        if (ClusterObject.RoleOfToken(store.Read(ClusterObject.Find), request.Token) is not { } role)
         {
             throw Refuse(StatusCode.InvalidArgument, "A valid join token is necessary to join this cluster");
         }
@@ -150,15 +151,6 @@ public sealed class NodeCertificateService(
                 // Another id.
             }
         }
-    }
-
-    // Both are compared whatever the first says, so that the time taken tells nothing.
-    private NodeRole? RoleOf(string token)
-    {
-        JoinTokens? tokens = store.Read(ClusterObject.Find)?.RootCa?.JoinTokens;
-        bool isManagers = JoinToken.Matches(tokens?.Manager, token);
-        bool isWorkers = JoinToken.Matches(tokens?.Worker, token);
-        return isManagers ? NodeRole.Manager : isWorkers ? NodeRole.Worker : null;
     }
 
     // Counting walks all nodes, so it is repeated only when the room that it found is used up.

@@ -14,27 +14,26 @@ namespace Skep.Manager.Certificates;
 /// </summary>
 public static class OwnCertificate
 {
-    /// <summary>Renews the manager's certificate if it is over; does nothing while it is good.</summary>
-    /// <returns>Whether it was renewed.</returns>
-    /// <exception cref="CertificateException">It is over, and the cluster object has no key to sign with.</exception>
-    public static bool RenewIfOver(ClusterStore store, NodeKeyFile keys, NodeIdentitySource source, TimeProvider time)
+    /// <summary>Renews the manager's certificate if it has expired.</summary>
+    /// <param name="findCluster">Returns the cluster object; null if the manager has not received it.</param>
+    /// <param name="keys">The manager's key file.</param>
+    /// <param name="source">The manager's identity.</param>
+    /// <param name="time">The clock.</param>
+    /// <returns>Whether it was renewed: false while it is valid, and if the manager does not have the root CA's key.</returns>
+    /// <exception cref="CertificateException">The cluster object has another root CA than this manager trusts.</exception>
+    public static bool RenewIfExpired(Func<Cluster?> findCluster, NodeKeyFile keys, NodeIdentitySource source, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(store);
+        ArgumentNullException.ThrowIfNull(findCluster);
         ArgumentNullException.ThrowIfNull(keys);
         ArgumentNullException.ThrowIfNull(source);
         ArgumentNullException.ThrowIfNull(time);
         NodeIdentity own = source.Current;
         DateTimeOffset now = time.GetUtcNow();
-        if (own.Certificate.NotAfter.ToUniversalTime() > now)
+        if (!own.IsExpired(now) || findCluster() is not { RootCa: not null } cluster
+            || Sign(cluster, own, [], now) is not var (renewed, keyPem))
         {
             return false;
         }
-        Cluster cluster = store.Read(ClusterObject.Find)
-            ?? throw new CertificateException("there is no cluster object to renew the manager's certificate from");
-        (NodeIdentity renewed, byte[] keyPem) = Sign(cluster, own, [], now)
-            ?? throw new CertificateException(
-                $"the certificate of this manager ended on {own.Certificate.NotAfter.ToUniversalTime():u} and the cluster has no "
-                + "key to sign a new one");
         keys.Write(renewed.CertificatePem, keyPem);
         source.Replace(renewed);
         return true;

@@ -9,7 +9,8 @@ namespace Skep.Manager.Health;
 
 /// <summary>Keeps what nodes have found wrong with their machines. They tell it again to each new leader.</summary>
 /// <param name="store">The cluster's nodes.</param>
-public sealed class NodeHealthService(ClusterStore store) : NodeHealth.NodeHealthBase
+/// <param name="time">The clock.</param>
+public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : NodeHealth.NodeHealthBase
 {
     private const int MaxFindings = 32;
     private const int MaxNameChars = 64;
@@ -54,9 +55,14 @@ public sealed class NodeHealthService(ClusterStore store) : NodeHealth.NodeHealt
     {
         ArgumentNullException.ThrowIfNull(request);
         var answer = new ShowNodeHealthResponse();
-        (bool isThere, CheckFinding? taken) = store.Read(view =>
-            view.Get<Node>(request.NodeId) is { } node ? (true, SameName(node, view.List<Node>())) : (false, null));
-        if (isThere && _reports.TryGetValue(request.NodeId, out NodeHealthReport? report))
+        (Node? found, CheckFinding? taken) = store.Read<(Node?, CheckFinding?)>(view =>
+            view.Get<Node>(request.NodeId) is { } node ? (node, SameName(node, view.List<Node>())) : (null, null));
+        if (found is not null && ExpiredNodes.FindingOf(found, time.GetUtcNow()) is { } expired)
+        {
+            answer.Findings.Add(expired);
+        }
+
+        if (found is not null && _reports.TryGetValue(request.NodeId, out NodeHealthReport? report))
         {
             answer.Reported = true;
             answer.Findings.AddRange(report.Findings);
@@ -78,6 +84,7 @@ public sealed class NodeHealthService(ClusterStore store) : NodeHealth.NodeHealt
         return node =>
         {
             IReadOnlyList<CheckFinding> reported = _reports.GetValueOrDefault(node.Id)?.Findings ?? (IReadOnlyList<CheckFinding>)[];
+            reported = ExpiredNodes.FindingOf(node, time.GetUtcNow()) is { } expired ? [expired, .. reported] : reported;
             return down.Count > 0 && SameName(node, down[node.Description?.Hostname]) is { } taken ? [.. reported, taken] : reported;
         };
     }

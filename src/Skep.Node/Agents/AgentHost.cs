@@ -48,6 +48,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         NodeKeyFile keys,
         NodeIdentitySource source,
         Func<string?> managerFromHere,
+        Func<bool> signOwnCertificate,
         ILoggerFactory logs,
         TimeProvider time)
     {
@@ -64,14 +65,15 @@ internal sealed partial class AgentHost : IAsyncDisposable
             manager.NodeId == source.Current.NodeId && managerFromHere() is { } here ? here : manager.Address;
         (_remotes, _addressOf, _managerFromHere) = (remotes, AddressOf, managerFromHere);
         _brokersChoice = new ManagerChoice(new Random(), time);
-        var client = new NodeCertificateClient(
-            state,
-            keys,
-            () => remotes.Select() is { } manager ? AddressOf(manager) : null,
-            time,
-            logs.CreateLogger<NodeCertificateClient>());
-        _renewer = new CertificateRenewer(
-            source, ct => client.RenewAsync(source, ct), time, random, logs.CreateLogger<CertificateRenewer>());
+        var renewal = new NodeRenewal(
+            options,
+            source,
+            remotes,
+            AddressOf,
+            pickManager => new NodeCertificateClient(state, keys, pickManager, time, logs.CreateLogger<NodeCertificateClient>()),
+            signOwnCertificate,
+            time);
+        _renewer = new CertificateRenewer(source, renewal.RenewAsync, time, random, logs.CreateLogger<CertificateRenewer>());
         _upgrade = new NodeUpgrade(
             options,
             new PackageStore(Path.Combine(options.StateDirectory, "packages"), AppContext.BaseDirectory),
@@ -85,6 +87,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
                 Folder = Path.Combine(options.StateDirectory, "worker"),
                 Remotes = remotes,
                 OpenChannel = manager => ManagerChannel.As(source, AddressOf(manager)),
+                UntilCertificateIsValid = renewal.UntilValidAsync,
                 TlsInfo = () => source.Current.TlsInfo,
                 OnNodeChanged = OnNodeChangedAsync,
                 Hostname = options.Hostname,
@@ -102,6 +105,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
             logs.CreateLogger<NodeAgent>());
         _upgrade.LabelsChanged = _agent.RefreshDescription;
         _meter = NodeMetrics.OfAgent(_agent);
+        NodeMetrics.AddCertificate(_meter, source, time);
     }
 
     /// <summary>Completes when the daemon is to start again with other programs.</summary>
@@ -112,8 +116,13 @@ internal sealed partial class AgentHost : IAsyncDisposable
 
     /// <summary>Connects the broker to a manager.</summary>
     /// <param name="wasGood">Whether the last one was; if not, another one is preferred.</param>
+    /// <exception cref="IOException">No connection is possible yet.</exception>
     public GrpcChannel ConnectManager(bool wasGood)
     {
+        if (_source.Current.IsExpired(_time.GetUtcNow()))
+        {
+            throw new IOException("this node's certificate has expired");
+        }
         string[] known = _remotes.All is [_, ..] all ? [.. all.Select(_addressOf)] : [AnyManager()];
         return ManagerChannel.As(_source, _brokersChoice.Next(known, _managerFromHere(), wasGood));
     }

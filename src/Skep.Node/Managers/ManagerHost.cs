@@ -78,6 +78,9 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     /// <summary>Where this machine reaches the manager's remote port.</summary>
     public string AddressFromHere { get; }
 
+    /// <summary>Signs a new certificate for this manager if its own has expired, and returns whether it did.</summary>
+    public required Func<bool> RenewExpiredCertificate { get; init; }
+
     /// <summary>Fails when the log does; the process must stop then.</summary>
     public Task Failure { get; }
 
@@ -102,8 +105,8 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         DurableStore store = log.Store;
         try
         {
+            _ = RenewExpired(log, keys, identity, time, logs);
             await services.StartAsync(ct).ConfigureAwait(false);
-            await RenewOwnCertificateAsync(store, keys, identity, time, ct).ConfigureAwait(false);
             var streams = new ActiveStreams();
             var parts = new ManagerParts(
                 store.Store,
@@ -176,7 +179,10 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             var gossip = new GossipRelay(
                 store.Store, new IPEndPoint(remote.Address, GossipRelay.Port), time, logs.CreateLogger<GossipRelay>());
             return new ManagerHost(
-                log, services, parts, leadership, server, joining, keyChange, transfer, gossip, addresses, own, fromHere);
+                log, services, parts, leadership, server, joining, keyChange, transfer, gossip, addresses, own, fromHere)
+            {
+                RenewExpiredCertificate = () => RenewExpired(log, keys, identity, time, logs),
+            };
         }
         catch
         {
@@ -223,24 +229,21 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         return failure.Task;
     }
 
-    private static async Task RenewOwnCertificateAsync(
-        DurableStore store, NodeKeyFile keys, NodeIdentitySource identity, TimeProvider time, CancellationToken ct)
+    private static bool RenewExpired(ManagerLog log, NodeKeyFile keys, NodeIdentitySource identity, TimeProvider time, ILoggerFactory logs)
     {
-        if (identity.Current.Certificate.NotAfter.ToUniversalTime() > time.GetUtcNow())
+        DateTime expiry = identity.Current.Certificate.NotAfter.ToUniversalTime();
+        bool isRenewed = OwnCertificate.RenewIfExpired(log.FindStoredCluster, keys, identity, time);
+        if (isRenewed)
         {
-            return;
+            ILogger logger = logs.CreateLogger<ManagerHost>();
+            LogRenewed(logger, expiry);
         }
-
-        // Nobody speaks with an expired certificate, so what is needed to renew it must be here.
-        ulong committed = store.Members.View.CommitIndex;
-        await store.Members.WaitForAsync(v => v.AppliedIndex >= committed, ct).ConfigureAwait(false);
-        if (store.Store.Read(ClusterObject.Find) is null && store.Members.View.Voters.Count() == 1)
-        {
-            // The stored commit index may lag. A lone manager learns the true one by electing itself, which needs no certificate.
-            await store.Members.TryCatchUpAsync(ct).ConfigureAwait(false);
-        }
-        OwnCertificate.RenewIfOver(store.Store, keys, identity, time);
+        return isRenewed;
     }
+
+    [LoggerMessage(
+        EventId = 2271, Level = LogLevel.Warning, Message = "This manager's certificate expired at {Expiry:u}; it has renewed it")]
+    private static partial void LogRenewed(ILogger logger, DateTimeOffset expiry);
 
     private static async Task ReachAsync(NodeIdentitySource identity, ulong self, ulong member, string address, CancellationToken ct) =>
         await (await ManagerLog.DialAsync(identity, self, member, address, ct).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
@@ -265,6 +268,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     {
         services.AddSingleton(parts.Authority);
         services.AddSingleton(parts.NodeCertificates);
+        services.AddSingleton(parts.ExpiredCertificates);
         services.AddSingleton(parts.Control);
         services.AddSingleton(parts.Why);
         services.AddSingleton(parts.Shares);
@@ -287,6 +291,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     {
         routes.MapGrpcService<CertificateAuthorityService>();
         routes.MapGrpcService<NodeCertificateService>();
+        routes.MapGrpcService<ExpiredCertificateService>();
         routes.MapGrpcService<ControlService>();
         routes.MapGrpcService<Skep.Manager.Why.WhyExplainer>();
         routes.MapGrpcService<Skep.Manager.Shares.SharesService>();

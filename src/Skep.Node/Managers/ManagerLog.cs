@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Identity;
 using Skep.Identity.Files;
@@ -10,6 +11,7 @@ using Skep.Raft;
 using Skep.Store.Durability;
 using Skep.Store.Groups;
 using Skep.Store.Members;
+using RaftMember = Skep.Raft.RaftMember;
 
 namespace Skep.Node.Managers;
 
@@ -100,6 +102,15 @@ internal sealed partial class ManagerLog : IAsyncDisposable
         await stream.DisposeAsync().ConfigureAwait(false);
         throw new OtherMemberException($"node {nodeId} answers there, and not the manager {member:x}");
     }
+
+    /// <summary>
+    /// The newest cluster object on this manager's disk, whether or not it is known to be committed. After a start, the store may be empty
+    /// until a leader is elected, and an election needs valid certificates.
+    /// </summary>
+    public Cluster? FindStoredCluster() => Host.ReadStoredCommands(DurableStore.GroupId, Store.Store.Version)
+        .SelectMany(static command => InternalRaftRequest.Parser.ParseFrom(command.Span).Action)
+        .LastOrDefault(static action => action.Cluster?.Spec?.Annotations?.Name == ClusterObject.Name)?.Cluster
+        ?? Store.Store.Read(ClusterObject.Find);
 
     /// <summary>Finishes what was proposed and closes all groups and the log. The objects can still be read.</summary>
     public ValueTask DisposeAsync() => Host.DisposeAsync();

@@ -35,6 +35,9 @@ internal sealed partial class ManagerRole(
     /// <summary>Fails when a manager's log does; the process must stop then.</summary>
     public Task Failure => _failure.Task;
 
+    /// <summary>Has the manager renew this node's expired certificate; false if none runs, or it cannot.</summary>
+    public bool RenewExpiredCertificate() => _manager?.RenewExpiredCertificate() == true;
+
     /// <summary>Starts the manager where there is to be one, and follows the certificate from then on.</summary>
     /// <exception cref="NodeStartException">The manager cannot be started.</exception>
     public async Task StartAsync()

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Docker.Swarmkit.V1;
 using Skep.Agent;
 using Skep.Api;
+using Skep.Identity;
 using Skep.Raft;
 using Skep.Store.Durability;
 using Skep.Store.Groups;
@@ -47,6 +48,13 @@ internal static class NodeMetrics
             "skep.agent.unreported_statuses", () => agent.UnreportedCount, description: "Statuses that no manager has acknowledged yet");
         return meter;
     }
+
+    /// <summary>The validity of the node's certificate.</summary>
+    public static void AddCertificate(Meter meter, NodeIdentitySource source, TimeProvider time) => meter.CreateObservableGauge(
+        "skep.node.certificate_remaining",
+        () => (source.Current.Certificate.NotAfter.ToUniversalTime() - time.GetUtcNow()).TotalSeconds,
+        "s",
+        "Time until the node's certificate expires; negative once it has");
 
     private static void AddGroup(Meter meter, string name, GroupMembers members, Func<RaftGroupMetrics> read)
     {

@@ -76,6 +76,23 @@ public sealed class RaftHost : IAsyncDisposable
     /// <summary>Whether the log has records of a group.</summary>
     public bool Holds(ulong groupId) => _log.Engine.Groups.Contains(groupId);
 
+    /// <summary>Reads the commands of a group that are on disk after an index, including those that may not be committed.</summary>
+    /// <exception cref="RaftLogException">A record is corrupt.</exception>
+    public IEnumerable<ReadOnlyMemory<byte>> ReadStoredCommands(ulong groupId, ulong afterIndex)
+    {
+        const int BatchSizeBytes = 1024 * 1024;
+        var source = new LogSource(_log.Engine, groupId);
+        while (source.ReadEntries(Math.Max(afterIndex + 1, source.FirstIndex), ulong.MaxValue, BatchSizeBytes) is [.., var last] entries)
+        {
+            foreach (LogRecord entry in entries.Where(static e => e.Type == RecordType.Command))
+            {
+                yield return entry.Payload;
+            }
+
+            afterIndex = last.Index;
+        }
+    }
+
     /// <summary>Opens the log, or begins one in an empty folder.</summary>
     /// <exception cref="RaftLogException">The folder cannot be opened; the derived type and message say why.</exception>
     public static async Task<RaftHost> OpenAsync(RaftHostOptions options, CancellationToken ct = default)

@@ -137,7 +137,7 @@ internal static class ApiMethods
     [
         ConsoleTunnel.Descriptor, DataPlane.Descriptor, Dispatcher.Descriptor, Health.Descriptor, LogBroker.Descriptor, NodeCA.Descriptor,
         Packages.Descriptor, Docker.Swarmkit.V1.Raft.Descriptor, RaftMembership.Descriptor, ResourceAllocator.Descriptor,
-        StreamsManagers.Descriptor, Unlocking.Descriptor, Watch.Descriptor,
+        ExpiredCertificates.Descriptor, StreamsManagers.Descriptor, Unlocking.Descriptor, Watch.Descriptor,
     ]).SelectMany(static service => service.Methods, static (_, method) => new ApiMethod(method, Closed));
 
     private static IEnumerable<ApiMethod> Rows(ServiceDescriptor service, params (string Methods, MethodRule Rule)[] rows) =>

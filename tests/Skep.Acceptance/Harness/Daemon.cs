@@ -13,6 +13,9 @@ internal sealed class Daemon(string folder, string name, string[] flags, string[
     /// <summary>The swarmd that the next start takes.</summary>
     public string Program { get; set; } = Programs.Swarmd;
 
+    /// <summary>How far its clock is ahead from the next start on.</summary>
+    public int ClockOffsetDays { get; set; }
+
     public string StateDirectory { get; } = Path.Combine(folder, name);
 
     public string LogPath { get; } = Path.Combine(folder, name + ".log");
@@ -60,6 +63,7 @@ internal sealed class Daemon(string folder, string name, string[] flags, string[
         ];
         var start = new ProcessStartInfo(command[0], command[1..]);
         start.Environment["LOG"] = LogPath;
+        ShiftedClock.Apply(start, ClockOffsetDays);
         _process?.Dispose();
         _process = Process.Start(start)!;
         return this;

@@ -29,6 +29,9 @@ internal sealed partial class SkepCluster : IAsyncDisposable
     /// <summary>The swarmd that its nodes start with.</summary>
     public string Program { get; set; } = Programs.Swarmd;
 
+    /// <summary>How far ahead the clocks of its nodes are at their first start.</summary>
+    public int ClockOffsetDays { get; init; }
+
     /// <summary>Control socket of the manager that is asked; node-1's unless a test asks another.</summary>
     public string Socket { get; private set; }
 
@@ -124,7 +127,7 @@ internal sealed partial class SkepCluster : IAsyncDisposable
     {
         // No engine unless a test brings one: what an engine of the machine does is not these tests' matter.
         string[] engine = flags.Contains("--engine-addr") ? [] : ["--engine-addr", "unix://" + Path.Combine(Folder, "no-engine.sock")];
-        var daemon = new Daemon(Folder, name, [.. flags, .. engine], wrapper) { Program = Program };
+        var daemon = new Daemon(Folder, name, [.. flags, .. engine], wrapper) { Program = Program, ClockOffsetDays = ClockOffsetDays };
         _daemons.Add(daemon);
         return daemon;
     }

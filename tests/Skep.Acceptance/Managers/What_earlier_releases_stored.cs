@@ -8,20 +8,22 @@ namespace Skep.Acceptance.Managers;
 
 /// <summary>
 /// What users of each release have on their disks, as eng/keep-release.sh wrote it into Released/. The managers' certificate in it
-/// is past its end after three months, and a manager renews its own.
+/// expires after three months, and a manager renews its own. Opening it with a clock 400 days ahead shows that nothing else expires.
 /// </summary>
 public sealed class What_earlier_releases_stored
 {
     public static readonly TheoryData<string> Releases = [.. Directory.EnumerateDirectories(Kept()).Select(
         static f => Path.GetFileName(f))];
 
+    public static readonly MatrixTheoryData<string, int> ReleasesNowAndLater = new(Releases.Select(static row => row.Data), [0, 400]);
+
     [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task A_state_directory_opens_with_all_that_was_in_it(string release)
+    [MemberData(nameof(ReleasesNowAndLater))]
+    public async Task A_state_directory_opens_with_all_that_was_in_it(string release, int daysAhead)
     {
         Programs.Need();
         string server = $"127.0.0.1:{SkepCluster.FreePort()}";
-        await using var c = new SkepCluster { Program = ReadablePrograms.Swarmd };
+        await using var c = new SkepCluster { Program = ReadablePrograms.Swarmd, ClockOffsetDays = daysAhead };
         (await Shell.RunAsync("tar", ["-xzf", Kept(release, "state.tar.gz"), "-C", c.Folder])).Ok.ToString();
         Directory.Move(Path.Combine(c.Folder, "state"), Path.Combine(c.Folder, "node-1"));
         await c.FoundAsync(["--coordination", server, .. Brokers.Flags()]);
@@ -39,12 +41,19 @@ public sealed class What_earlier_releases_stored
     }
 
     [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task A_backup_is_restored_with_all_that_was_in_it(string release)
+    [MemberData(nameof(ReleasesNowAndLater))]
+    public async Task A_backup_is_restored_with_all_that_was_in_it(string release, int daysAhead)
     {
-        await using var c = new SkepCluster();
-        await c.FoundAsync("--restore", Kept(release, "backup"), "--restore-passphrase-file", Kept(release, "passphrase"));
+        string server = $"127.0.0.1:{SkepCluster.FreePort()}";
+        await using var c = new SkepCluster { ClockOffsetDays = daysAhead };
+        await c.FoundAsync(
+            "--restore", Kept(release, "backup"), "--restore-passphrase-file", Kept(release, "passphrase"), "--coordination", server);
         await HasAllAsync(c, release);
+
+        // Fencing tokens come from the clock, also where the backup has no zxid.
+        await using CoordinationClient client = await CoordinationClient.ConnectAsync(server, TestContext.Current.CancellationToken);
+        await client.CreateAsync("/restored");
+        Assert.True((await client.GetDataAsync("/restored")).Stat.Czxid > 1_000_000_000_000_000);
     }
 
     [Theory]

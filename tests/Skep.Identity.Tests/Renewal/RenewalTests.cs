@@ -124,7 +124,7 @@ public sealed class RenewalTests
 
         public NodeRole NextRole { get; set; } = NodeRole.Worker;
 
-        // Timers reach a day at most, so that a long wait is made of days.
+        // A long wait is made of many timers.
         public void Advance(TimeSpan by)
         {
             for (; by > TimeSpan.FromHours(12); by -= TimeSpan.FromHours(12))

@@ -245,6 +245,31 @@ public sealed class JoinTests : IAsyncDisposable
         Assert.Contains("node gone", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_renewal_that_reaches_no_manager_ends_when_the_certificate_expires()
+    {
+        var source = new NodeIdentitySource(await JoinAsync(_token));
+        string? address = null;
+        Task renewing = Client(() => address).RenewAsync(source, Stop());
+
+        address = _server!.Address;
+        _time.Advance(TimeSpan.FromDays(100));
+
+        Assert.Contains("expired", (await Assert.ThrowsAsync<CertificateException>(() => renewing)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Managers_that_cannot_renew_an_expired_certificate_are_not_asked_for_a_new_node_instead()
+    {
+        var source = new NodeIdentitySource(await JoinAsync(_token));
+
+        JoinRefusedException refusal = await Assert.ThrowsAsync<JoinRefusedException>(
+            () => Client(() => _server!.Address).RenewExpiredAsync(source, _token.ToString(), Stop()));
+
+        Assert.Contains("Skep 0.3 or later", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(1, _authority.Issued);
+    }
+
     private static CancellationToken Stop() => new CancellationTokenSource(Patience).Token;
 
     private NodeCertificateClient Client(Func<string?> pick) =>

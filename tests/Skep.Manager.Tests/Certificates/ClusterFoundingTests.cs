@@ -122,12 +122,12 @@ public sealed class ClusterFoundingTests : IDisposable
         var later = new FakeTimeProvider(founder.Certificate.NotAfter.AddDays(1));
         var source = new NodeIdentitySource(NodeIdentityStore.Load(_state, _keys, later.GetUtcNow(), allowExpired: true)!);
 
-        Assert.True(OwnCertificate.RenewIfOver(_store, _keys, source, later));
+        Assert.True(OwnCertificate.RenewIfExpired(() => _store.Read(ClusterObject.Find), _keys, source, later));
 
         Assert.Equal(founder.Subject, source.Current.Subject);
         Assert.Equal(
             source.Current.Certificate.Thumbprint, NodeIdentityStore.Load(_state, _keys, later.GetUtcNow())!.Certificate.Thumbprint);
-        Assert.False(OwnCertificate.RenewIfOver(_store, _keys, source, later));
+        Assert.False(OwnCertificate.RenewIfExpired(() => _store.Read(ClusterObject.Find), _keys, source, later));
     }
 
     [Fact]

@@ -30,15 +30,28 @@ public sealed class NodeBlacklistTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_removed_founder_whose_certificate_the_cluster_never_saw_stays_out_for_a_whole_life()
+    public async Task A_removed_worker_whose_certificate_is_not_known_stays_out_for_a_whole_life()
     {
-        await _cluster.Store.UpdateAsync(tx => tx.Create(FirstCluster.CreateManager("founder", new())));
+        string id = await _cluster.JoinAsync();
 
-        await RemoveAsync("founder");
+        await RemoveAsync(id);
 
         Assert.Equal(
-            _cluster.Time.GetUtcNow() + TimeSpan.FromHours(2160),
-            _cluster.Object.BlacklistedCertificates["founder"].Expiry.ToDateTimeOffset());
+            _cluster.Time.GetUtcNow() + TimeSpan.FromHours(2160), _cluster.Object.BlacklistedCertificates[id].Expiry.ToDateTimeOffset());
+    }
+
+    [Theory]
+    [InlineData(NodeRole.Manager)]
+    [InlineData(NodeRole.Worker)]
+    public async Task A_removed_node_with_a_managers_certificate_stays_out_for_ever_because_it_can_renew_that_itself(NodeRole role)
+    {
+        await _cluster.Store.UpdateAsync(tx => tx.Create(FirstCluster.CreateManager("founder", new())));
+        await _cluster.ChangeAsync("founder", n => n.Role = role);
+        await RemoveAsync("founder");
+
+        await _cluster.ChangeAsync(c => NodeBlacklist.DropExpired(c, _cluster.Time.GetUtcNow().AddYears(10)));
+
+        Assert.Contains("founder", _cluster.Object.BlacklistedCertificates.Keys);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class What_nodes_say_of_their_machines
 
     public What_nodes_say_of_their_machines()
     {
-        _health = new NodeHealthService(_store);
+        _health = new NodeHealthService(_store, TimeProvider.System);
         Create("n1", "web-1", NodeStatus.Types.State.Ready);
     }
 

@@ -16,7 +16,7 @@ public abstract class WatchedCluster
     {
         Cluster.Change("n1", Shrink);
         Cluster.Change("n2", Shrink);
-        Health = new(Cluster.Store);
+        Health = new(Cluster.Store, Cluster.Time);
         (Explainer, Rows) = StartManager();
     }
 

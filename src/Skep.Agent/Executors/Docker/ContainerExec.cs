@@ -102,13 +102,22 @@ internal sealed class ContainerExec : IExecProcess
 
     public async Task ResizeAsync(TerminalSize size, CancellationToken ct)
     {
-        if (_hasTerminal && size is { Columns: > 0, Rows: > 0 })
+        if (!_hasTerminal || size is not { Columns: > 0, Rows: > 0 })
+        {
+            return;
+        }
+
+        try
         {
             await _engine.SendAsync(
                 HttpMethod.Post,
                 string.Create(CultureInfo.InvariantCulture, $"/exec/{_id}/resize?h={size.Rows}&w={size.Columns}"),
                 null,
                 ct);
+        }
+        catch (Exception e) when (e is EngineException or TaskTemporaryException)
+        {
+            // The engine refuses once the command has ended. Its output and its exit code are still to be read.
         }
     }
 

@@ -20,7 +20,9 @@ internal sealed record ResourceLimit(int Resource, ulong Soft, ulong Hard);
 /// <param name="ReadOnly">Whether the task may not write to it.</param>
 /// <param name="Recursive">Whether to include mounts below the source.</param>
 /// <param name="SizeBytes">The size of a tmpfs; 0 for the kernel's default.</param>
-/// <param name="Mode">The mode of a tmpfs's root folder.</param>
+/// <param name="Mode">
+/// The mode of a tmpfs's root folder. For a bind mount it is 0, or the mode with which the source becomes the property of the task's user.
+/// </param>
 internal sealed record TaskMount(string Source, string Target, bool ReadOnly, bool Recursive, long SizeBytes, uint Mode);
 
 /// <summary>A request to start a task. Users and groups are given as numbers.</summary>

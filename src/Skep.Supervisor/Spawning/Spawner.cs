@@ -140,7 +140,7 @@ internal sealed unsafe class Spawner : IEventSource, IDisposable
         int pid = 0, pidFd = -1, outRead = -1, errRead = -1;
         if (error is null)
         {
-            error = Try(() => TaskFolder.WriteState(folder, record));
+            error = GiveDirectories(job) ?? Try(() => TaskFolder.WriteState(folder, record));
         }
         if (error is null)
         {
@@ -166,6 +166,27 @@ internal sealed unsafe class Spawner : IEventSource, IDisposable
             return new Spawned(job, error);
         }
         return new Spawned(job, null, record, pidFd, outRead, errRead);
+    }
+
+    // Only the supervisor knows the user id of a task that names no user.
+    private static string? GiveDirectories(SpawnJob job)
+    {
+        foreach (TaskMount mount in job.Request.Mounts)
+        {
+            if (mount.Source.Length == 0 || mount.Mode == 0)
+            {
+                continue;
+            }
+            int fd = Libc.Open(mount.Source, Consts.OpenReadOnly | Consts.OpenDirectory | Consts.OpenNoFollow | Consts.OpenCloseOnExec);
+            bool given = fd >= 0 && Libc.FChMod(fd, mount.Mode & 0x1FF) == 0 && Libc.FChOwn(fd, job.Uid, job.Gid) == 0;
+            int error = Libc.LastError;
+            Pipes.Close(fd);
+            if (!given)
+            {
+                return $"cannot change the owner of {mount.Source}: {Libc.Describe(error)}";
+            }
+        }
+        return null;
     }
 
     private static string? Try(Action write)

@@ -43,6 +43,22 @@ public sealed class Connections_to_tasks(ThreeNodes nodes) : IClassFixture<Three
     }
 
     [Fact]
+    public async Task Exec_and_cp_see_the_private_directory_in_which_a_task_writes()
+    {
+        SkepCluster c = await nodes.GetAsync();
+        await c.CreateAsync("writer", "echo hi > out.txt; " + Sleep);
+        await c.RunsAsync("writer", 1);
+        await Wait.Until("the task has written", async () => (await c.CtlAsync("exec", "writer", "cat", "out.txt")).Output == "hi\n");
+        Assert.Equal("hi\n", await c.OkAsync("exec", "--user", "nobody", "writer", "sh", "-c", "cat $HOME/out.txt"));
+
+        string copy = Path.Combine(c.Folder, "out.txt");
+        await c.OkAsync("task", "cp", "writer:/run/skep-home/out.txt", copy);
+        await c.OkAsync("task", "cp", copy, "writer:/run/skep-home/in.txt");
+        Assert.Equal("hi\n", await c.OkAsync("exec", "writer", "cat", "in.txt"));
+        await c.RemoveAsync("writer");
+    }
+
+    [Fact]
     public async Task A_command_ends_when_nobody_looks_any_more()
     {
         SkepCluster c = await nodes.GetAsync();

@@ -14,12 +14,13 @@ internal sealed class ProcessController : IController, IExecController, IReachab
     private readonly ITaskDependencies _dependencies;
     private readonly ProcessExecutorOptions _options;
     private readonly SupervisorClient _supervisor;
+    private readonly TaskHomes _homes;
     private readonly ProcessFiles _files;
 
     public ProcessController(
-        SwarmTask task, ITaskDependencies dependencies, ProcessExecutorOptions options, SupervisorClient supervisor)
+        SwarmTask task, ITaskDependencies dependencies, ProcessExecutorOptions options, SupervisorClient supervisor, TaskHomes homes)
     {
-        (_task, _dependencies, _options, _supervisor) = (task, dependencies, options, supervisor);
+        (_task, _dependencies, _options, _supervisor, _homes) = (task, dependencies, options, supervisor, homes);
         _files = new ProcessFiles(request => ExecAsync(request, CancellationToken.None));
     }
 
@@ -50,7 +51,7 @@ internal sealed class ProcessController : IController, IExecController, IReachab
         if (!_supervisor.MayKnowTasks || await _supervisor.FindAsync(_task.Id, ct) is not { Phase: not TaskPhase.Starting })
         {
             await DisplayStart.WaitAsync(_dependencies.Display, ct);
-            await _supervisor.StartAsync(Request(), ct);
+            await _supervisor.StartAsync(await _homes.AddToAsync(Request(), _task), ct);
         }
     });
 
@@ -76,6 +77,7 @@ internal sealed class ProcessController : IController, IExecController, IReachab
         {
             await SupervisorErrors.TranslateAsync(() => _supervisor.StopAndRemoveAsync(_task.Id, ct));
         }
+        await _homes.RemoveAsync(_task.Id);
     }
 
     public async Task<ContainerStatus?> GetContainerStatusAsync(CancellationToken ct) =>

@@ -14,6 +14,7 @@ public sealed class ProcessExecutor : IExecutor
 {
     private readonly ProcessExecutorOptions _options;
     private readonly SupervisorClient _supervisor;
+    private readonly TaskHomes _homes;
 
     // Tasks that were started since the node started. They are recorded until leftovers have been removed, because they are not leftovers.
     private volatile ConcurrentDictionary<string, byte>? _begun = new(StringComparer.Ordinal);
@@ -24,6 +25,7 @@ public sealed class ProcessExecutor : IExecutor
     public ProcessExecutor(ProcessExecutorOptions options, ILoggerFactory loggers)
     {
         _options = options;
+        _homes = new TaskHomes(options.StateDir, loggers.CreateLogger<ProcessExecutor>());
         _supervisor = new SupervisorClient(new SupervisorLauncher(
             options.StateDir, options.SupervisorProgram ?? SupervisorLauncher.DefaultProgram, options.SupervisorIdle,
             loggers.CreateLogger<ProcessExecutor>()));
@@ -45,16 +47,15 @@ public sealed class ProcessExecutor : IExecutor
     public async Task RemoveOrphansAsync(IReadOnlySet<string> knownTaskIds, CancellationToken ct)
     {
         bool IsKnown(string id) => knownTaskIds.Contains(id) || _begun is not { } begun || begun.ContainsKey(id);
-        if (!_supervisor.MayKnowTasks)
+        if (_supervisor.MayKnowTasks)
         {
-            _begun = null;
-            return;
+            await SupervisorErrors.TranslateAsync(async () =>
+            {
+                IReadOnlyList<TaskReport> reports = await _supervisor.ListAsync(ct);
+                await Task.WhenAll(reports.Where(r => !IsKnown(r.TaskId)).Select(r => _supervisor.StopAndRemoveAsync(r.TaskId, ct)));
+            });
         }
-        await SupervisorErrors.TranslateAsync(async () =>
-        {
-            IReadOnlyList<TaskReport> reports = await _supervisor.ListAsync(ct);
-            await Task.WhenAll(reports.Where(r => !IsKnown(r.TaskId)).Select(r => _supervisor.StopAndRemoveAsync(r.TaskId, ct)));
-        });
+        await _homes.RemoveUnknownAsync(IsKnown);
         _begun = null;
     }
 
@@ -63,7 +64,7 @@ public sealed class ProcessExecutor : IExecutor
     {
         ArgumentNullException.ThrowIfNull(task);
         _begun?.TryAdd(task.Id, 0);
-        return new ProcessController(task, dependencies, _options, _supervisor);
+        return new ProcessController(task, dependencies, _options, _supervisor, _homes);
     }
 
     /// <summary>Disconnects from the supervisor, which keeps the tasks running.</summary>

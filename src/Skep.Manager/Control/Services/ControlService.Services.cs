@@ -50,7 +50,7 @@ public sealed partial class ControlService
         var service = new Service
         {
             Id = Ids.New(),
-            Spec = request.Spec.Clone(),
+            Spec = ProcessWorkdir.OfNew(request.Spec),
             SpecVersion = new(),
         };
         if (ServiceRules.IsJob(service.Spec))

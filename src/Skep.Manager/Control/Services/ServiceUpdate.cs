@@ -36,7 +36,7 @@ internal static class ServiceUpdate
         }
         service.PreviousSpec = service.Spec;
         service.PreviousSpecVersion = service.SpecVersion;
-        service.Spec = request.Spec.Clone();
+        service.Spec = ProcessWorkdir.OfUpdate(request.Spec, stored.Spec);
         // The version that the client has seen. It changes with each spec, and differs from the version that this write creates.
         service.SpecVersion = request.ServiceVersion.Clone();
         service.UpdateStatus = null;

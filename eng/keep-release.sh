@@ -5,7 +5,7 @@
 set -euo pipefail
 programs=$(realpath "$1") kept=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")/tests/Skep.Acceptance/Released/$2
 work=$(mktemp -d /tmp/skep-release.XXXXXX)
-export PATH="$programs:$PATH" SWARM_SOCKET=$work/swarm.sock SWARM_STREAMS=127.0.0.1:14292
+export PATH="$programs:$PATH" SWARM_SOCKET=$work/swarm.sock SWARM_STREAMS=127.0.0.1:14292 SWARM_NO_RESOLVE_IMAGE=1
 mkdir -p "$kept"
 
 swarmd -d "$work/state" --hostname node-1 --listen-control-api "$SWARM_SOCKET" --listen-remote-api 127.0.0.1:14242 \

@@ -1,6 +1,7 @@
 # Sourced by ./run: the tour.
 
 export PATH="$programs:$PATH"
+export SWARM_NO_RESOLVE_IMAGE=1 # the tour uses the images that the engine has
 state=$(mktemp -d /tmp/skep.XXXXXX)
 declare -A daemons ports
 

@@ -66,7 +66,8 @@ public sealed class LocalCluster : IAsyncDisposable
 
     /// <summary>Runs <c>swarmctl</c> against the cluster.</summary>
     public Task<string> SwarmctlAsync(params string[] arguments) =>
-        Machine.RunAsync(Swarmctl, arguments, new Dictionary<string, string> { ["SWARM_SOCKET"] = ControlSocket });
+        Machine.RunAsync(
+            Swarmctl, arguments, new Dictionary<string, string> { ["SWARM_SOCKET"] = ControlSocket, ["SWARM_NO_RESOLVE_IMAGE"] = "1" });
 
     /// <summary>Processor time of the three daemons and their supervisors, in this order.</summary>
     public (double Manager, double Workers, double Supervisors) CpuSeconds()

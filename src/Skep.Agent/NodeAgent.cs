@@ -56,6 +56,9 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     /// <summary>Has managers told what is wrong with this machine, now and at the begin of each session.</summary>
     public void ReportHealth(NodeHealthReport report) => _health.Set(report);
 
+    /// <summary>Replaces the findings about full disks, which are reported together with those of <see cref="ReportHealth"/>.</summary>
+    public void ReportDisks(IReadOnlyList<CheckFinding> findings) => _health.SetDisks(findings);
+
     /// <summary>Checks immediately whether the node's description has changed, for instance because of a new certificate.</summary>
     public void RefreshDescription()
     {

@@ -5,6 +5,9 @@ namespace Skep.Api;
 /// <summary>What a check of a machine has found, as <c>swarmd preflight</c> and <c>swarmctl node inspect</c> write it.</summary>
 public static class CheckLine
 {
+    /// <summary>The name of the finding with which a node reports a disk that is nearly full.</summary>
+    public const string FullDisk = "full-disk";
+
     /// <summary>The finding in one line: <c>warn  engine: nothing answers at …</c></summary>
     public static string Of(CheckFinding finding)
     {

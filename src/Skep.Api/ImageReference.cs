@@ -63,6 +63,13 @@ public sealed record ImageReference
         return true;
     }
 
+    /// <summary>An image's name as tables show it: without the digest, unless it has no tag.</summary>
+    public static string ForTable(string image) =>
+        image.IndexOf('@', StringComparison.Ordinal) is > 0 and int at && TryParse(image, out ImageReference? parsed)
+            && parsed.Tag is not null
+            ? image[..at]
+            : image;
+
     /// <summary>The short name, without defaults.</summary>
     public string Familiar
     {

@@ -11,22 +11,28 @@ internal sealed class HealthReports(TimeProvider time)
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
+    private NodeHealthReport? _checks;
+    private IReadOnlyList<CheckFinding> _disks = [];
     private NodeHealthReport? _latest;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Replaces what is told. Nothing is sent where it is the same as before.</summary>
+    /// <summary>Replaces the results of the machine's checks. Nothing is sent if they are the same as before.</summary>
     public void Set(NodeHealthReport report)
     {
         lock (_gate)
         {
-            if (report.Equals(_latest))
-            {
-                return;
-            }
+            _checks = report;
+            Combine();
+        }
+    }
 
-            _latest = report;
-            _changed.SetResult();
-            _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    /// <summary>Replaces the findings about full disks.</summary>
+    public void SetDisks(IReadOnlyList<CheckFinding> findings)
+    {
+        lock (_gate)
+        {
+            _disks = findings;
+            Combine();
         }
     }
 
@@ -56,6 +62,18 @@ internal sealed class HealthReports(TimeProvider time)
             }
 
             await changed.WaitAsync(ct);
+        }
+    }
+
+    private void Combine()
+    {
+        // Before the checks have run, an empty report would say that they have passed.
+        NodeHealthReport? report = _checks is null ? null : new() { Findings = { _checks.Findings, _disks } };
+        if (!Equals(report, _latest))
+        {
+            _latest = report;
+            _changed.SetResult();
+            _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
     }
 

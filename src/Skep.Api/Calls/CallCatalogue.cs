@@ -95,6 +95,7 @@ public static class CallCatalogue
         new(Skep + "Managers/CannotManage", Access.Managers, Answerer.Leader),
         new(Skep + "Managers/Backup", Access.Managers, Answerer.Leader),
         new(Skep + "NodeHealth/Show", Access.Managers, Answerer.LeaderForReads),
+        new(Skep + "NodeHealth/ListFullDisks", Access.Managers, Answerer.LeaderForReads),
 
         // What tasks and machines use.
         new(Skep + "Usage/Report", Access.Nodes, Answerer.Leader),

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Api;
 using Skep.Identity.Authorization;
 using Skep.Store;
 using Skep.V1;
@@ -15,6 +16,7 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
     private const int MaxFindings = 32;
     private const int MaxNameChars = 64;
     private const int MaxTextChars = 1000;
+    private const int MaxListedDisks = 20;
     private const int FirstCleanAt = 100;
 
     private readonly ConcurrentDictionary<string, NodeHealthReport> _reports = new(StringComparer.Ordinal);
@@ -74,6 +76,28 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
         }
 
         return Task.FromResult(answer);
+    }
+
+    /// <inheritdoc/>
+    public override Task<FullDisks> ListFullDisks(ListFullDisksRequest request, ServerCallContext context)
+    {
+        (string NodeId, string Text)[] reported =
+        [
+            .. _reports.SelectMany(
+                static r => r.Value.Findings.Where(static f => f.Name == CheckLine.FullDisk).Select(f => (r.Key, f.Text))),
+        ];
+
+        // The last report of a node that is down says nothing about the present.
+        List<FullDisk> disks = store.Read(view => reported
+            .Select(r => (Node: view.Get<Node>(r.NodeId), r.Text))
+            .Where(static r => r.Node?.Status?.State == NodeStatus.Types.State.Ready)
+            .Select(static r => new FullDisk { NodeId = r.Node!.Id, Hostname = r.Node.Description?.Hostname ?? "", Text = r.Text })
+            .ToList());
+        return Task.FromResult(new FullDisks
+        {
+            Total = (uint)disks.Count,
+            Disks = { disks.OrderBy(static d => d.Hostname, StringComparer.Ordinal).Take(MaxListedDisks) },
+        });
     }
 
     /// <summary>Tells the findings of any of the cluster's nodes, without looking through all nodes for each.</summary>

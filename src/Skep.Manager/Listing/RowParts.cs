@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
+using Skep.Api;
 using Skep.Manager.Control.Services;
 using Skep.V1;
 
@@ -10,8 +11,9 @@ internal static class RowParts
 {
     /// <summary>The image of a container, or the program of a process.</summary>
     public static string ImageOf(TaskSpec? spec) =>
-        (ServiceReferences.Process(spec) is { } process ? process.Command.Concat(process.Args).FirstOrDefault() : spec?.Container?.Image)
-        ?? "";
+        ServiceReferences.Process(spec) is { } process
+            ? process.Command.Concat(process.Args).FirstOrDefault() ?? ""
+            : ImageReference.ForTable(spec?.Container?.Image ?? "");
 
     /// <summary>The labels of an object.</summary>
     public static MapField<string, string> LabelsOf(Annotations? annotations) => annotations?.Labels ?? [];

@@ -4,6 +4,7 @@ using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using Skep.Agent;
 using Skep.Agent.Executors;
+using Skep.Agent.Executors.Docker;
 using Skep.Agent.Session;
 using Skep.Api;
 using Skep.Identity;
@@ -13,6 +14,7 @@ using Skep.Identity.Joining;
 using Skep.Identity.Keys;
 using Skep.Identity.Renewal;
 using Skep.Identity.Tls;
+using Skep.Node.Disks;
 using Skep.Node.Metrics;
 using Skep.Node.Packages;
 using Skep.Node.Services.Offers;
@@ -33,6 +35,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
     private readonly IExecutor _executor;
     private readonly NodeAgent _agent;
     private readonly Meter _meter;
+    private readonly DiskWatch _disks;
     private readonly CertificateRenewer _renewer;
     private readonly Remotes _remotes;
     private readonly Func<KnownManager, string> _addressOf;
@@ -56,7 +59,8 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _source = source;
         _time = time;
         _logger = logs.CreateLogger<AgentHost>();
-        _executor = NodeExecutors.Create(options, logs, time);
+        DockerExecutor containers = NodeExecutors.Containers(options, logs, time);
+        _executor = NodeExecutors.Create(containers, options, logs);
         var random = new Random();
         var remotes = new Remotes(
             FirstManagers(managerFromHere()), random, Save, options.JoinAddress is { } hint ? new KnownManager("", hint) : null);
@@ -106,6 +110,8 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _upgrade.LabelsChanged = _agent.RefreshDescription;
         _meter = NodeMetrics.OfAgent(_agent);
         NodeMetrics.AddCertificate(_meter, source, time);
+        _disks = new DiskWatch(options.StateDirectory, containers, _agent.ReportDisks, logs.CreateLogger<DiskWatch>());
+        _disks.AddMetrics(_meter);
     }
 
     /// <summary>Completes when the daemon is to start again with other programs.</summary>
@@ -137,6 +143,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _running = Task.WhenAll(
             Failure,
             Task.Run(() => _renewer.RunAsync(ct), CancellationToken.None),
+            _disks.RunAsync(_time, ct),
             Task.Run(() => FollowIdentityAsync(ct), CancellationToken.None));
         _upgrade.Start(_agent.Ready);
     }

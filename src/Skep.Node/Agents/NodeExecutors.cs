@@ -13,16 +13,14 @@ internal static class NodeExecutors
     private const string UnixScheme = "unix://";
 
     /// <exception cref="NodeStartException">The engine's address is none that an engine listens on.</exception>
-    public static IExecutor Create(NodeOptions options, ILoggerFactory logs, TimeProvider time) => new CompositeExecutor(
+    public static DockerExecutor Containers(NodeOptions options, ILoggerFactory logs, TimeProvider time) => new(
+        new DockerExecutorOptions { Socket = EngineSocket(options.EngineAddress), StateDirectory = options.StateDirectory, Time = time },
+        logs.CreateLogger<DockerExecutor>());
+
+    /// <summary>Combines the executor of containers with one of processes, and disposes both.</summary>
+    public static IExecutor Create(DockerExecutor containers, NodeOptions options, ILoggerFactory logs) => new CompositeExecutor(
     [
-        new DockerExecutor(
-            new DockerExecutorOptions
-            {
-                Socket = EngineSocket(options.EngineAddress),
-                StateDirectory = options.StateDirectory,
-                Time = time,
-            },
-            logs.CreateLogger<DockerExecutor>()),
+        containers,
         new ProcessExecutor(
             new ProcessExecutorOptions
             {

@@ -17,7 +17,7 @@ public static class NodeTasks
     {
         ArgumentNullException.ThrowIfNull(options);
         using var held = StateLock.Take(options.StateDirectory);
-        await using IExecutor executor = NodeExecutors.Create(options, logs, time);
+        await using IExecutor executor = NodeExecutors.Create(NodeExecutors.Containers(options, logs, time), options, logs);
         var agent = new NodeAgent(
             new AgentOptions
             {

@@ -89,7 +89,7 @@ internal static class ApiMethods
             ("RemoveNode UpdateCluster", Everywhere(Administer).Audited())),
         .. Rows(Managers.Descriptor, ("Status", Everywhere(View)), ("CannotManage Backup", Closed)),
         .. Rows(Volumes.Descriptor, ("List Inspect", Everywhere(View)), ("Release Remove", Everywhere(Operate).Audited())),
-        .. Rows(NodeHealth.Descriptor, ("Show", Everywhere(View)), ("Report", Closed)),
+        .. Rows(NodeHealth.Descriptor, ("Show ListFullDisks", Everywhere(View)), ("Report", Closed)),
         .. Rows(CA.Descriptor, ("GetRootCACertificate", Somewhere(View)), ("GetUnlockKey", Closed)),
     ];
 

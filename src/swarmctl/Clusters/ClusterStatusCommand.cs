@@ -15,6 +15,7 @@ internal static class ClusterStatusCommand
             .ConfigureAwait(false);
         status.Streams = await StreamsSection.ReadAsync(s, ct).ConfigureAwait(false);
         status.Workload = status.HasQuorum ? await WorkloadSection.ReadAsync(s, ct).ConfigureAwait(false) : null;
+        status.FullDisks = await DisksSection.ReadAsync(s, status, ct).ConfigureAwait(false);
         if (s.Json)
         {
             s.WriteJson(status);
@@ -41,6 +42,7 @@ internal static class ClusterStatusCommand
         {
             WorkloadSection.Write(s.Output, workload);
         }
+        DisksSection.Write(s.Output, status.FullDisks);
         if (status.Streams is { } streams)
         {
             StreamsSection.Write(s.Output, streams);

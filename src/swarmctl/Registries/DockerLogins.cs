@@ -44,10 +44,10 @@ internal sealed class DockerLogins
         }
     }
 
-    /// <summary>The login for a registry, in the form that nodes pass to their engine; null if the user has none.</summary>
+    /// <summary>The login for a registry; null if the user has none.</summary>
     /// <param name="domain">The registry's host, as in image names.</param>
     /// <param name="ct">Cancels the call.</param>
-    public async Task<string?> FindAsync(string domain, CancellationToken ct)
+    public async Task<RegistryLogin?> FindAsync(string domain, CancellationToken ct)
     {
         string server = domain == "docker.io" ? DockerHub : domain;
         string helper = Text(Member(Member(_config, "credHelpers"), HostOf(server))) is { Length: > 0 } own
@@ -55,7 +55,7 @@ internal sealed class DockerLogins
             : Text(Member(_config, "credsStore"));
         if (helper.Length > 0 && await CredentialHelper.AskAsync(helper, server, _searchPath, ct).ConfigureAwait(false) is { } kept)
         {
-            return Header(kept.User, kept.Secret, server, "");
+            return RegistryLogin.Of(server, kept.User, kept.Secret, "");
         }
         if (Member(_config, "auths") is not { ValueKind: JsonValueKind.Object } logins)
         {
@@ -67,7 +67,7 @@ internal sealed class DockerLogins
             {
                 (string user, string password) = UserOf(login.Value);
                 string token = Text(Member(login.Value, "identitytoken"));
-                return user.Length + token.Length > 0 ? Header(user, password, server, token) : null;
+                return user.Length + token.Length > 0 ? RegistryLogin.Of(server, user, password, token) : null;
             }
         }
         return null;
@@ -87,26 +87,6 @@ internal sealed class DockerLogins
             ? (parts[0], parts[1])
             : throw new UserException(
                 $"Docker's config file {Path} has a login that is not base64 of user:password; run docker login again");
-    }
-
-    // The content of the X-Registry-Auth header. A credential helper marks a token by a special user name.
-    private static string Header(string user, string secret, string server, string token)
-    {
-        bool isToken = user == "<token>";
-        using var bytes = new MemoryStream();
-        using (var json = new Utf8JsonWriter(bytes))
-        {
-            json.WriteStartObject();
-            json.WriteString("username", isToken ? "" : user);
-            json.WriteString("password", isToken ? "" : secret);
-            json.WriteString("serveraddress", server);
-            if (isToken || token.Length > 0)
-            {
-                json.WriteString("identitytoken", isToken ? secret : token);
-            }
-            json.WriteEndObject();
-        }
-        return Convert.ToBase64String(bytes.ToArray()).Replace('+', '-').Replace('/', '_');
     }
 
     // Old config files have URLs where new ones have host names.

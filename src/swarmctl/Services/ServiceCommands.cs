@@ -4,6 +4,7 @@ using Google.Protobuf.Collections;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Output;
+using Swarmctl.Registries;
 using Swarmctl.Tasks;
 using Swarmctl.Why;
 
@@ -50,6 +51,7 @@ internal static class ServiceCommands
         // SwarmKit's own command line always sends a restart policy, too.
         var spec = new ServiceSpec { Task = new() { Restart = SpecMerge.NewRestartPolicy() } };
         await SpecMerge.MergeAsync(s, spec, ct).ConfigureAwait(false);
+        await new ImagePin(s).ApplyAsync(spec.Task.Container, present: null, ct).ConfigureAwait(false);
         string? warning = await RoomWarning.FindAsync(s, null, spec, ct).ConfigureAwait(false);
         Service service = (await s.Control.CreateServiceAsync(new() { Spec = spec }, cancellationToken: ct).ConfigureAwait(false)).Service;
         if (warning is not null)
@@ -65,6 +67,7 @@ internal static class ServiceCommands
         TimeSpan? wait = FollowFlags.Read(s);
         string name = s.One(Words, "service ID missing");
         bool rollback = s.Flags.GetValue(ServiceFlags.RollbackNow);
+        var pin = new ImagePin(s);
         Service updated = await ServiceChange.MakeAsync(
             s,
             name,
@@ -72,6 +75,7 @@ internal static class ServiceCommands
             {
                 ServiceSpec before = spec.Clone();
                 await SpecMerge.MergeAsync(s, spec, ct).ConfigureAwait(false);
+                await pin.ApplyAsync(spec.Task.Container, before.Task?.Container?.Image, ct).ConfigureAwait(false);
                 if (!rollback && spec.Equals(before) && !ServiceFlags.ChangesEntries(s))
                 {
                     throw new UserException("no changes detected");

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
+using Swarmctl.Registries;
 
 namespace Swarmctl.Services;
 
@@ -30,6 +31,10 @@ internal static class ServiceFlags
         "kind");
     public static readonly Option<string> Hostname = CommonFlags.Text("--hostname", "container hostname");
     public static readonly Option<string> Image = CommonFlags.Text("--image", "container image");
+    public static readonly Option<bool> NoResolveImage = new("--no-resolve-image")
+    {
+        Description = $"do not pin the tag of --image to its digest in the registry (default if ${ImagePin.NoResolveVariable} is 1)",
+    };
     public static readonly Option<bool> Init = new("--init")
     {
         Description = "Run an init inside the container that forwards signals and reaps processes",
@@ -170,6 +175,7 @@ internal static class ServiceFlags
             Image,
             Init,
             Isolation,
+            NoResolveImage,
             OpenStdin,
             ReadOnly,
             StopGracePeriod,

@@ -18,7 +18,7 @@ internal static class SpecMerge
         spec.Annotations ??= new();
         task.ForceUpdate += s.Flags.GetValue(F.Force) ? 1u : 0;
         spec.Annotations.Name = s.Text(F.Name, spec.Annotations.Name);
-        F.Label.Merge(s, spec.Annotations.Labels);
+        MergeLabels(s, spec.Annotations);
         ModeMerge.Merge(s, spec);
         await ProgramMerge.MergeAsync(s, task, ct).ConfigureAwait(false);
         if (s.Flags.GetValue(F.WithRegistryAuth))
@@ -39,6 +39,17 @@ internal static class SpecMerge
 
     /// <summary>A policy that always restarts. The default value on the wire would mean never.</summary>
     public static RestartPolicy NewRestartPolicy() => new() { Condition = RestartPolicy.Types.RestartCondition.Any };
+
+    // Managers keep this label through every update, so a new list of labels does not drop it.
+    private static void MergeLabels(Session s, Annotations annotations)
+    {
+        annotations.Labels.Remove(WorkdirLabel.Name, out string? workdir);
+        F.Label.Merge(s, annotations.Labels);
+        if (workdir is not null)
+        {
+            annotations.Labels.TryAdd(WorkdirLabel.Name, workdir);
+        }
+    }
 
     private static void MergeRestart(Session s, ServiceSpec spec)
     {
@@ -84,7 +95,7 @@ internal static class SpecMerge
         var logins = DockerLogins.Read(s.Around);
         if (await logins.FindAsync(image.Domain, ct).ConfigureAwait(false) is { } login)
         {
-            container.PullOptions = new() { RegistryAuth = login };
+            container.PullOptions = new() { RegistryAuth = login.ToEngineHeader() };
         }
         else
         {

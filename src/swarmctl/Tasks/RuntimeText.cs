@@ -12,7 +12,7 @@ internal static class RuntimeText
     /// <summary>The image; for a process its program, so that the column is not empty.</summary>
     public static string Image(TaskSpec? spec) => spec?.RuntimeCase switch
     {
-        TaskSpec.RuntimeOneofCase.Container => spec.Container.Image,
+        TaskSpec.RuntimeOneofCase.Container => ImageReference.ForTable(spec.Container.Image),
         TaskSpec.RuntimeOneofCase.Generic => ProcessRuntime.TryUnpack(spec)?.Command.FirstOrDefault() ?? spec.Generic.Kind,
         _ => "",
     };

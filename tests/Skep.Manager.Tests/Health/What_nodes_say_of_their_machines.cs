@@ -65,6 +65,24 @@ public sealed class What_nodes_say_of_their_machines
         Assert.Empty((await ShowAsync("n2")).Findings);
     }
 
+    [Fact]
+    public async Task Lists_the_full_disks_of_ready_nodes_up_to_a_limit()
+    {
+        await ReportAsync("n1", "no engine");
+        for (int i = 10; i < 35; i++)
+        {
+            Create($"f{i}", $"full-{i}", i == 10 ? NodeStatus.Types.State.Down : NodeStatus.Types.State.Ready);
+            using var node = Call.From($"f{i}");
+            await _health.Report(new() { Findings = { new CheckFinding { Name = Skep.Api.CheckLine.FullDisk, Text = "95 %" } } }, node);
+        }
+
+        using var call = Call.From("manager");
+        FullDisks full = await _health.ListFullDisks(new(), call);
+
+        Assert.Equal((24u, 20), (full.Total, full.Disks.Count));
+        Assert.Equal(new FullDisk { NodeId = "f11", Hostname = "full-11", Text = "95 %" }, full.Disks[0]);
+    }
+
     private void Create(string id, string hostname, NodeStatus.Types.State state) => _store.UpdateAsync(tx => tx.Create(new Node
     {
         Id = id,

@@ -132,6 +132,13 @@ public sealed class UpdateTests : IAsyncLifetime
         (await RunAsync("--replicas 4")).Fails("--replicas can only be specified in --mode replicated");
     }
 
+    [Fact]
+    public async Task A_new_list_of_labels_keeps_the_label_of_the_working_directory()
+    {
+        _service.Spec.Annotations.Labels["skep.workdir"] = "private";
+        (await RunAsync("--label team=blue")).Fails("no changes detected");
+    }
+
     private async Task<ServiceSpec> SentAsync(string flags)
     {
         (await RunAsync(flags)).Succeeds();

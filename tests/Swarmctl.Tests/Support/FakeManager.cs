@@ -39,8 +39,8 @@ public sealed class FakeManager : IAsyncDisposable
     /// <summary>Why every answer may be out of date; null where none may.</summary>
     public string? MayBeStale { get; set; }
 
-    /// <summary>The environment that commands are run in.</summary>
-    public Dictionary<string, string> Variables { get; } = [];
+    /// <summary>The environment that commands are run in. No command contacts a registry unless a test asks for it.</summary>
+    public Dictionary<string, string> Variables { get; } = new() { ["SWARM_NO_RESOLVE_IMAGE"] = "1" };
 
     public FakeTimeProvider Clock { get; } = new(RedisCluster.Start);
 

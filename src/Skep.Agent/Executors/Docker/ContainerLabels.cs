@@ -7,6 +7,7 @@ namespace Skep.Agent.Executors.Docker;
 internal static class ContainerLabels
 {
     public const string TaskId = Swarm + "task.id";
+    public const string ServiceId = Swarm + "service.id";
     public const string StateDirectory = "io.skep.state-directory";
     private const string Swarm = "com.docker.swarm.";
 
@@ -28,7 +29,7 @@ internal static class ContainerLabels
         labels[TaskId] = task.Id;
         labels[Swarm + "task.name"] = ObjectNames.Of(task);
         labels[Swarm + "node.id"] = task.NodeId;
-        labels[Swarm + "service.id"] = task.ServiceId;
+        labels[ServiceId] = task.ServiceId;
         labels[Swarm + "service.name"] = task.ServiceAnnotations?.Name ?? "";
         labels[StateDirectory] = stateDirectory;
         return labels;

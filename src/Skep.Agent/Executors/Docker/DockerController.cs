@@ -41,6 +41,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _files = new ContainerFiles(services.Engine, _name);
         _stop = new ContainerStop(
             _name, task.Id, task.Spec.Container.StopGracePeriod?.ToTimeSpan() ?? ContainerStop.DefaultGrace, _watch, services);
+        services.Images.Hold(this, task.ServiceId, ImageReference.Tagged(task.Spec.Container.Image));
     }
 
     /// <summary>The engine's warnings when it created the container.</summary>
@@ -172,23 +173,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     public async Task RemoveAsync(CancellationToken ct)
     {
         await ShutdownAsync(ct);
-        try
-        {
-            await Engine.CallAsync(
-                (c, token) => c.Containers.RemoveContainerAsync(
-                    _name, new ContainerRemoveParameters { RemoveVolumes = true, Force = true }, token),
-                ct);
-        }
-        catch (EngineException e) when (e.StatusCode == HttpStatusCode.NotFound)
-        {
-            // The container does not exist.
-        }
-        catch (EngineException e) when (e.StatusCode == HttpStatusCode.Conflict)
-        {
-            throw new TaskTemporaryException(e.Message, e);
-        }
-
-        _watch.LookAgain();
+        await RemoveContainerAsync(ct);
         _services.StopMarks.Remove(_task.Id);
         _services.Files.Remove(_task.Id);
     }
@@ -243,6 +228,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     public ValueTask DisposeAsync()
     {
         _watch.Close();
+        _services.Images.Release(this);
         return ValueTask.CompletedTask;
     }
 
@@ -294,10 +280,44 @@ internal sealed class DockerController : IController, IReachableController, IExe
         }
     }
 
+    private async Task RemoveContainerAsync(CancellationToken ct)
+    {
+        try
+        {
+            await Engine.CallAsync(
+                (c, token) => c.Containers.RemoveContainerAsync(
+                    _name, new ContainerRemoveParameters { RemoveVolumes = true, Force = true }, token),
+                ct);
+        }
+        catch (EngineException e) when (e.StatusCode == HttpStatusCode.NotFound)
+        {
+            // The container does not exist.
+        }
+        catch (EngineException e) when (e.StatusCode == HttpStatusCode.Conflict)
+        {
+            throw new TaskTemporaryException(e.Message, e);
+        }
+
+        _watch.LookAgain();
+    }
+
     private async Task<ContainerInspectResponse> MakeAsync(CreateContainerParameters request, CancellationToken ct)
     {
         string auth = _task.Spec.Container.PullOptions?.RegistryAuth ?? "";
-        string? pulled = await _services.Pulls.PullAsync(request.Image, auth, ct);
+        string? pulled = await _services.Images.ProvideAsync(_task.ServiceId, request.Image, auth, ct);
+        _services.LogRotation.AddIfKnown(request.HostConfig!);
+        ContainerInspectResponse container = await CreateAsync(request, pulled, ct);
+        if (container.State?.Status == "created" && _services.LogRotation.AddIfMissing(request.HostConfig!, container.HostConfig!))
+        {
+            await RemoveContainerAsync(ct);
+            container = await CreateAsync(request, pulled, ct);
+        }
+
+        return container;
+    }
+
+    private async Task<ContainerInspectResponse> CreateAsync(CreateContainerParameters request, string? pulled, CancellationToken ct)
+    {
         try
         {
             CreateContainerResponse made = await CarryOutAsync((c, token) => c.Containers.CreateContainerAsync(request, token), ct);

@@ -3,6 +3,7 @@ using System.Net;
 using Docker.DotNet.Models;
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
+using Skep.Agent.Executors.Docker.Images;
 using EngineDescription = Docker.Swarmkit.V1.EngineDescription;
 using NodeDescription = Docker.Swarmkit.V1.NodeDescription;
 using Platform = Docker.Swarmkit.V1.Platform;
@@ -32,10 +33,35 @@ public sealed class DockerExecutor : IExecutor
             options,
             engine,
             new EngineEvents(engine, options.StateDirectory, options.Time, logger),
-            new ImagePulls(engine, options.MaxPulls, logger),
+            new NodeImages(engine, options, logger),
+            new LogRotation(engine, options.Time),
             new TaskFiles(Path.Combine(options.StateDirectory, "worker", "files")),
             new StopMarks(Path.Combine(options.StateDirectory, "worker", "stopping")),
             logger);
+    }
+
+    /// <summary>The directory of the engine's images and containers; null until the engine has been described.</summary>
+    public string? DataRoot { get; private set; }
+
+    /// <summary>
+    /// Removes images that this node has pulled, the oldest first. It keeps those of containers and tasks, the last two of each service
+    /// that has a task here, and those that have received another name.
+    /// </summary>
+    /// <param name="isEnough">Called before each image; true ends the removal.</param>
+    /// <param name="ct">Cancels the removal.</param>
+    /// <returns>The number of images removed.</returns>
+    /// <exception cref="TaskTemporaryException">The engine does not respond, or refuses a request.</exception>
+    public async Task<int> RemoveUnusedImagesAsync(Func<bool> isEnough, CancellationToken ct)
+    {
+        try
+        {
+            // Until the node has read its tasks from the disk, their images are not protected.
+            return _begun is null ? await _services.Images.RemoveUnusedAsync(isEnough, ct) : 0;
+        }
+        catch (EngineException e)
+        {
+            throw new TaskTemporaryException(e.Message, e);
+        }
     }
 
     /// <inheritdoc/>
@@ -45,6 +71,7 @@ public sealed class DockerExecutor : IExecutor
     public async Task<NodeDescription> DescribeAsync(CancellationToken ct)
     {
         SystemInfoResponse info = await Ask((c, token) => c.System.GetSystemInfoAsync(token), ct);
+        DataRoot = info.DockerRootDir;
         var description = new NodeDescription
         {
             Hostname = info.Name ?? "",
@@ -106,7 +133,7 @@ public sealed class DockerExecutor : IExecutor
     public async ValueTask DisposeAsync()
     {
         await _services.Events.DisposeAsync();
-        _services.Pulls.Dispose();
+        _services.Images.Dispose();
         _services.Engine.Dispose();
         _services.Files.Release();
     }

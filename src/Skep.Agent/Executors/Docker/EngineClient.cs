@@ -29,6 +29,7 @@ internal sealed class EngineClient : IDisposable
     private readonly SemaphoreSlim _requests;
     private readonly SemaphoreSlim _opening = new(1, 1);
     private volatile Session? _session;
+    private int _outages;
 
     public EngineClient(DockerExecutorOptions options)
     {
@@ -37,6 +38,9 @@ internal sealed class EngineClient : IDisposable
         _http = new HttpClient(_transport.CreateHandler()) { BaseAddress = EngineTransport.Address, Timeout = Timeout.InfiniteTimeSpan };
         _requests = new SemaphoreSlim(options.MaxRequests);
     }
+
+    /// <summary>Changes whenever the engine was not reachable, after which it may have another configuration.</summary>
+    public int Outages => Volatile.Read(ref _outages);
 
     public void Dispose()
     {
@@ -235,6 +239,7 @@ internal sealed class EngineClient : IDisposable
     {
         // Another engine may answer next time.
         _session = null;
+        Interlocked.Increment(ref _outages);
         return new TaskTemporaryException($"the engine at {_options.Socket} does not answer: {Reason(e.GetBaseException())}", e);
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Skep.Agent.Executors.Docker.Images;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -7,7 +8,8 @@ internal sealed record EngineServices(
     DockerExecutorOptions Options,
     EngineClient Engine,
     EngineEvents Events,
-    ImagePulls Pulls,
+    NodeImages Images,
+    LogRotation LogRotation,
     TaskFiles Files,
     StopMarks StopMarks,
     ILogger Logger);

@@ -3,10 +3,10 @@ using Docker.DotNet;
 using Docker.DotNet.Models;
 using Microsoft.Extensions.Logging;
 
-namespace Skep.Agent.Executors.Docker;
+namespace Skep.Agent.Executors.Docker.Images;
 
-/// <summary>Pulls images. If several tasks need the same image, it is pulled once.</summary>
-internal sealed class ImagePulls(EngineClient engine, int maxPulls, ILogger logger) : IDisposable
+/// <summary>Pulls images, and records those that are new to the engine. If several tasks need the same image, it is pulled once.</summary>
+internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger ledger, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromHours(1);
     private readonly ConcurrentDictionary<(string Image, string Auth), Lazy<Pull>> _running = new();
@@ -56,7 +56,7 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ILogger logg
                 await _room.WaitAsync(pull.Token);
                 try
                 {
-                    return await RunAsync(key.Image, key.Auth, pull.Token);
+                    return await PullAndRecordAsync(key.Image, key.Auth, pull.Token);
                 }
                 finally
                 {
@@ -69,6 +69,40 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ILogger logg
             }
         });
         return pull;
+    }
+
+    private async Task<string?> PullAndRecordAsync(string image, string registryAuth, CancellationToken ct)
+    {
+        // The engine may have the same image under another name, which a pull does not tell.
+        HashSet<string> before;
+        try
+        {
+            before = await engine.ImageIdsAsync(ct);
+        }
+        catch (EngineException e)
+        {
+            ImageLog.NotListed(logger, image, e.Message);
+            return await RunAsync(image, registryAuth, ct);
+        }
+
+        if (await RunAsync(image, registryAuth, ct) is { } failure)
+        {
+            return failure;
+        }
+
+        try
+        {
+            if (await engine.FindImageAsync(image, ct) is { } pulled && !before.Contains(pulled.Id))
+            {
+                ledger.Add(pulled);
+            }
+        }
+        catch (EngineException e)
+        {
+            ImageLog.NotListed(logger, image, e.Message);
+        }
+
+        return null;
     }
 
     private async Task<string?> RunAsync(string image, string registryAuth, CancellationToken ct)

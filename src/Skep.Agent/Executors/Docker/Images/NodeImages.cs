@@ -1,0 +1,149 @@
+using System.Collections.Concurrent;
+using Docker.DotNet.Models;
+using Microsoft.Extensions.Logging;
+
+namespace Skep.Agent.Executors.Docker.Images;
+
+/// <summary>Provides the images of this node's tasks, and removes those that it has pulled and no longer needs.</summary>
+internal sealed class NodeImages : IDisposable
+{
+    private readonly EngineClient _engine;
+    private readonly ILogger _logger;
+    private readonly ImageLedger _ledger;
+    private readonly ImagePulls _pulls;
+    private readonly ConcurrentDictionary<object, (string ServiceId, string Image)> _held = new();
+
+    // Held while an image is checked and removed. So either the check sees a new task, or that task sees that the image is gone.
+    private readonly SemaphoreSlim _removing = new(1);
+
+    public NodeImages(EngineClient engine, DockerExecutorOptions options, ILogger logger)
+    {
+        (_engine, _logger) = (engine, logger);
+        _ledger = new ImageLedger(Path.Combine(options.StateDirectory, "worker", "images.json"), logger);
+        _pulls = new ImagePulls(engine, options.MaxPulls, _ledger, logger);
+    }
+
+    /// <summary>Protects the image of a task from removal, until <see cref="Release"/> is called with the same owner.</summary>
+    public void Hold(object owner, string serviceId, string image) => _held[owner] = (serviceId, image);
+
+    public void Release(object owner) => _held.TryRemove(owner, out _);
+
+    /// <summary>Pulls an image that is held, unless it is pinned to a digest and the engine has it.</summary>
+    /// <returns>Why the pull failed; null if it succeeded or was not needed.</returns>
+    /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
+    public async Task<string?> ProvideAsync(string serviceId, string image, string registryAuth, CancellationToken ct)
+    {
+        await _removing.WaitAsync(ct);
+        _removing.Release();
+        if (serviceId.Length > 0)
+        {
+            _ledger.Use(serviceId, image);
+        }
+
+        return await HasPinnedAsync(image, ct) ? null : await _pulls.PullAsync(image, registryAuth, ct);
+    }
+
+    /// <inheritdoc cref="DockerExecutor.RemoveUnusedImagesAsync"/>
+    public async Task<int> RemoveUnusedAsync(Func<bool> isEnough, CancellationToken ct)
+    {
+        if (_ledger.Content.Pulled.Length == 0)
+        {
+            return 0;
+        }
+
+        IList<ContainerListResponse> containers = await _engine.CallAsync(
+            (c, token) => c.Containers.ListContainersAsync(new ContainersListParameters { All = true }, token), ct);
+        HashSet<string> neededIds = [.. containers.Select(static c => c.ImageID)];
+        HashSet<string> resolved = [], gone = [];
+        int removed = 0;
+        try
+        {
+            foreach (PulledImage pulled in _ledger.Content.Pulled.Where(p => !neededIds.Contains(p.Id)).TakeWhile(_ => !isEnough()))
+            {
+                await _removing.WaitAsync(ct);
+                try
+                {
+                    foreach (string name in NeededNames(containers).Where(resolved.Add))
+                    {
+                        if (await _engine.FindImageAsync(name, ct) is { } needed)
+                        {
+                            neededIds.Add(needed.Id);
+                        }
+                    }
+
+                    if (await _engine.FindImageAsync(pulled.Id, ct) is not { } present)
+                    {
+                        gone.Add(pulled.Id);
+                    }
+                    else if (!neededIds.Contains(pulled.Id) && present.Names.All(pulled.Names.Contains) && await RemoveAsync(pulled, ct))
+                    {
+                        gone.Add(pulled.Id);
+                        removed++;
+                    }
+                }
+                finally
+                {
+                    _removing.Release();
+                }
+            }
+        }
+        finally
+        {
+            _ledger.Forget(gone);
+        }
+
+        return removed;
+    }
+
+    public void Dispose()
+    {
+        _pulls.Dispose();
+        _removing.Dispose();
+    }
+
+    private async Task<bool> HasPinnedAsync(string image, CancellationToken ct)
+    {
+        try
+        {
+            return image.Contains('@', StringComparison.Ordinal) && await _engine.FindImageAsync(image, ct) is not null;
+        }
+        catch (EngineException)
+        {
+            // The pull reports what is wrong with the name.
+            return false;
+        }
+    }
+
+    // The images of the node's tasks, and the last two of each service that has a task or a container here.
+    private HashSet<string> NeededNames(IEnumerable<ContainerListResponse> containers)
+    {
+        (string ServiceId, string Image)[] held = [.. _held.Values];
+        HashSet<string?> services =
+        [
+            .. held.Select(static h => h.ServiceId),
+            .. containers.Select(static c => c.Labels?.TryGetValue(ContainerLabels.ServiceId, out string? id) == true ? id : null),
+        ];
+        return
+        [
+            .. held.Select(static h => h.Image),
+            .. _ledger.Content.Services.Where(s => services.Contains(s.ServiceId))
+                .SelectMany(static s => (string[])[s.Latest, s.Previous ?? s.Latest]),
+        ];
+    }
+
+    private async Task<bool> RemoveAsync(PulledImage image, CancellationToken ct)
+    {
+        string name = image.Names.FirstOrDefault() ?? image.Id;
+        try
+        {
+            await _engine.RemoveImageAsync(image.Id, ct);
+            ImageLog.Removed(_logger, name);
+            return true;
+        }
+        catch (EngineException e)
+        {
+            ImageLog.Kept(_logger, name, e.Message);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Skep.Agent.Executors.Docker;
+using Skep.Api;
+using Skep.V1;
+
+namespace Skep.Node.Disks;
+
+/// <summary>
+/// Watches the disks of the state directory and of the engine's data root. It reports one that is nearly full, and frees the engine's by
+/// removing unused images.
+/// </summary>
+/// <param name="stateDirectory">The node's state directory.</param>
+/// <param name="engine">The executor of containers.</param>
+/// <param name="report">Receives the findings after each measurement.</param>
+/// <param name="logger">Receives changes.</param>
+internal sealed partial class DiskWatch(
+    string stateDirectory, DockerExecutor engine, Action<IReadOnlyList<CheckFinding>> report, ILogger<DiskWatch> logger)
+{
+    private const string State = "state";
+    private const string Engine = "engine";
+
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
+
+    private volatile Disk[] _disks = [];
+    private long _removedImages;
+
+    public void AddMetrics(Meter meter)
+    {
+        IEnumerable<Measurement<long>> Each(Func<DiskSpace, long> value) =>
+            _disks.Select(d => new Measurement<long>(value(d.Space), new KeyValuePair<string, object?>("disk", d.Kind)));
+        meter.CreateObservableGauge(
+            "skep.agent.disk_nearly_full", () => Each(static s => s.IsNearlyFull ? 1 : 0), description: "Whether the disk is nearly full");
+        meter.CreateObservableGauge("skep.agent.disk_available", () => Each(static s => s.AvailableBytes), "By", "Free space of the disk");
+        meter.CreateObservableCounter(
+            "skep.agent.images_removed", () => Interlocked.Read(ref _removedImages), description: "Images removed to free disk space");
+    }
+
+    /// <summary>Runs until it is cancelled.</summary>
+    public async Task RunAsync(TimeProvider time, CancellationToken ct)
+    {
+        using var timer = new PeriodicTimer(Period, time);
+        do
+        {
+            // A file system that hangs must not keep the node from stopping.
+            await Task.Run(() => CheckAsync(ct), ct).WaitAsync(ct).ConfigureAwait(false);
+        }
+        while (await timer.WaitForNextTickAsync(ct).ConfigureAwait(false));
+    }
+
+    private async Task CheckAsync(CancellationToken ct)
+    {
+        Measure();
+        if (Array.Find(_disks, static d => d is { Kind: Engine, Space.IsNearlyFull: true }) is not { } full)
+        {
+            return;
+        }
+        try
+        {
+            int removed = await engine.RemoveUnusedImagesAsync(() => DiskSpace.Of(full.Directory)?.HasMargin != false, ct)
+                .ConfigureAwait(false);
+            Interlocked.Add(ref _removedImages, removed);
+        }
+        catch (Exception e) when (!ct.IsCancellationRequested)
+        {
+            // The reports must continue, whatever the engine returns.
+            LogNotFreed(logger, e.Message);
+        }
+        Measure();
+    }
+
+    private void Measure()
+    {
+        static Disk[] At(string kind, string? directory) =>
+            !string.IsNullOrEmpty(directory) && DiskSpace.Of(directory) is { } space ? [new(kind, directory, space)] : [];
+        Disk[] disks = [.. At(State, stateDirectory), .. At(Engine, engine.DataRoot)];
+        foreach (Disk disk in disks)
+        {
+            bool wasFull = _disks.Any(d => d.Kind == disk.Kind && d.Space.IsNearlyFull);
+            if (disk.Space.IsNearlyFull && !wasFull)
+            {
+                LogFull(logger, disk.Text);
+            }
+            else if (!disk.Space.IsNearlyFull && wasFull)
+            {
+                LogFreed(logger, disk.Directory, disk.Space);
+            }
+        }
+        _disks = disks;
+        report([.. disks.Where(static d => d.Space.IsNearlyFull).Select(
+            static d => new CheckFinding { Name = CheckLine.FullDisk, Level = CheckFinding.Types.Level.Warning, Text = d.Text })]);
+    }
+
+    [LoggerMessage(EventId = 2721, Level = LogLevel.Warning, Message = "A disk is nearly full: {Text}")]
+    private static partial void LogFull(ILogger logger, string text);
+
+    [LoggerMessage(EventId = 2722, Level = LogLevel.Information, Message = "The disk of {Directory} has free space again: {Space} used")]
+    private static partial void LogFreed(ILogger logger, string directory, DiskSpace space);
+
+    [LoggerMessage(EventId = 2723, Level = LogLevel.Warning, Message = "Unused images could not be removed: {Reason}")]
+    private static partial void LogNotFreed(ILogger logger, string reason);
+
+    private sealed record Disk(string Kind, string Directory, DiskSpace Space)
+    {
+        public string Text => Kind == Engine
+            ? $"{Space} used under {Directory}, the engine's data root. The node removes unused images that it pulled; "
+                + "docker system df shows what else uses the space"
+            : $"{Space} used under {Directory}, the state directory. The node stops when this disk is full: free space, or enlarge it";
+    }
+}

@@ -18,6 +18,7 @@ using Skep.Manager.Logs;
 using Skep.Manager.Loops;
 using Skep.Manager.Membership;
 using Skep.Manager.Metering;
+using Skep.Manager.Moves;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Roles;
 using Skep.Manager.Scheduling;
@@ -93,6 +94,7 @@ public sealed class ManagerParts : IAsyncDisposable
         var waiting = new WaitingTasks();
         Shares = new SharesService(store, () => fleet.Read(static f => f.Roles.Copy()));
         Why = new WhyExplainer(store, waiting, fleet, time) { Outputs = new(hub, time) };
+        Moves = new MovesService(store, fleet, time, logs.CreateLogger<MovesService>());
         Dispatcher = new DispatcherService(dispatcher, addresses.SeenBy);
         LogBroker = new LogBrokerService(hub);
         Logs = new LogsService(hub);
@@ -152,6 +154,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Lists, releases and removes local volumes.</summary>
     public VolumesService Volumes { get; }
+
+    /// <summary>Begins drains and rebalances.</summary>
+    public MovesService Moves { get; }
 
     /// <summary>Lists objects and their history in pages.</summary>
     public ListsService Lists { get; }

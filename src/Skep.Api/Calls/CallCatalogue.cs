@@ -112,6 +112,9 @@ public static class CallCatalogue
         new(Skep + "Volumes/Release", Access.Managers, Answerer.Leader),
         new(Skep + "Volumes/Remove", Access.Managers, Answerer.Leader),
 
+        new(Skep + "Moves/DrainNode", Access.Managers, Answerer.Leader),
+        new(Skep + "Moves/RebalanceService", Access.Managers, Answerer.Leader),
+
         // Rows that are ready to show.
         .. Reads("Lists", "Services", "Tasks", "Nodes", "Secrets", "Configs", "Networks", "History"),
         .. Reads("StreamsOverview", "Brokers", "Topics", "Partitions", "Groups", "Status"),

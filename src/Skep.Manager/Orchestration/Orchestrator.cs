@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Loops;
+using Skep.Manager.Moves;
 using Skep.Store;
 
 namespace Skep.Manager.Orchestration;
@@ -72,6 +73,12 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
                 case Service service:
                     Note(service);
                     break;
+                case Resource resource when StoredMoves.Drains.Read(resource) is (string nodeId, _):
+                    _dirtyNodes.Add(nodeId);
+                    break;
+                case Resource resource when StoredMoves.Rebalances.Read(resource) is (string serviceId, _):
+                    _dirtyServices.Add(serviceId);
+                    break;
                 case Node node when NodeChanges.Matter(change.Kind, node, change.Old as Node):
                     _dirtyServices.UnionWith(_globalServices);
                     if (NodeChanges.MatterToPlacedTasks(change.Kind, node, change.Old as Node))
@@ -114,13 +121,14 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         await store.BatchAsync(steps, (tx, step) => PlanWriter.Write(tx, step, time.GetUtcNow()), ct).ConfigureAwait(false);
     }
 
-    // Not every change of a task needs a decision: only an update waits for a task to be placed or to run.
+    // Not every change of a task needs a decision: only updates and handovers wait for a task to be placed, ready or running.
     private bool Matters(StoreChangeKind kind, SwarmTask task, SwarmTask? old) =>
         kind != StoreChangeKind.Update
         || old is null
         || task.HasEnded()
         || task.DesiredState != old.DesiredState
-        || ((task.Observed() == TaskState.Running || task.NodeId != old.NodeId)
+        || ((task.Observed() is TaskState.Ready or TaskState.Running || task.NodeId != old.NodeId || task.Status?.Err != old.Status?.Err
+                || (old.Observed() < TaskState.Assigned && task.Observed() >= TaskState.Assigned))
             && _memories.GetValueOrDefault(task.ServiceId) is not { IsUpToDate: true });
 
     private void MarkServicesOfNodes()

@@ -18,9 +18,14 @@ internal sealed class SchedulerCore
     private readonly Dictionary<string, SwarmTask> _preassigned = new(StringComparer.Ordinal);
     private readonly FailureLog _failures = new();
     private readonly Placer _placer;
+    private readonly Successors _successors;
 
     /// <summary>Knows nothing yet.</summary>
-    public SchedulerCore() => _placer = new(Fleet, _failures);
+    public SchedulerCore()
+    {
+        _placer = new(Fleet, _failures);
+        _successors = new(Fleet, _placer);
+    }
 
     /// <summary>The nodes and what is on them.</summary>
     public Fleet Fleet { get; } = new();
@@ -67,17 +72,20 @@ internal sealed class SchedulerCore
     }
 
     /// <summary>Decides on every task that waits. What was decided counts at once; see <see cref="TakeBack"/>.</summary>
-    public List<Decision> Decide(DateTimeOffset now)
+    public List<Decision> Decide(DateTimeOffset now) => _successors.WhileRetired(() => Round(now));
+
+    private List<Decision> Round(DateTimeOffset now)
     {
         var decisions = new List<Decision>();
         var bound = new List<Unplaced>();
         foreach (SwarmTask task in _preassigned.Values.ToList())
         {
-            DecidePreassigned(task, decisions, bound);
+            _successors.WithoutPredecessor(task, () => DecidePreassigned(task, decisions, bound));
         }
         Volumes.BeginRound();
         var placement = new FairPlacement(Fleet, _placer, Volumes, now);
         placement.Run(Groups(decisions));
+        _successors.PlaceLeft(placement, now);
         foreach (Placed p in placement.Placed)
         {
             _unassigned.Remove(p.Task.Id);
@@ -111,6 +119,7 @@ internal sealed class SchedulerCore
     /// <summary>The task of a decision is gone.</summary>
     public bool Forget(string taskId)
     {
+        _successors.Forget(taskId);
         bool waited = _unassigned.Remove(taskId) | _preassigned.Remove(taskId);
         return Fleet.Remove(taskId) || waited;
     }
@@ -149,6 +158,7 @@ internal sealed class SchedulerCore
 
     private bool Put(SwarmTask task, SwarmTask? old, DateTimeOffset now)
     {
+        _successors.Note(task);
         TaskState state = task.Status?.State ?? TaskState.New;
         if (state < TaskState.Pending)
         {

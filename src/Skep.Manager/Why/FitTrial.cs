@@ -118,7 +118,7 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
         long added = Math.Max(0, replicas - kept.Count);
         if (kept.Count > replicas)
         {
-            kept = [.. ReplicatedServices.InOrderOfKeeping(kept).Take((int)replicas)];
+            kept = [.. ReplicatedServices.InOrderOfKeeping(plan, kept).Take((int)replicas)];
         }
         var trial = new Trial(task, nodes);
         var staying = kept.SelectMany(static s => s.Wanted).Select(static t => t.Id).ToHashSet(StringComparer.Ordinal);

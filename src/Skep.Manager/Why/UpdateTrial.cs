@@ -26,31 +26,42 @@ internal sealed class UpdateTrial(Trial trial, UpdateSettings settings, Func<Pla
         int begun = 0;
         while (begun < replaced.Count && _waiting.Count < settings.Parallelism)
         {
-            Slot slot = replaced[begun++];
-            if (!settings.StartFirst)
-            {
-                Remove(slot);
-            }
-            _waiting.Enqueue(slot);
+            _waiting.Enqueue(replaced[begun++]);
             PlaceWaiting();
         }
+
         long held = replaced.Skip(begun).Count(s => s.Wanted.Any(hasPlace));
         long without = _added + _waiting.Count + replaced.Count - begun - held;
-        return (without, held + (settings.StartFirst ? _waiting.Count(s => s.Wanted.Any(hasPlace)) : 0));
+        return (without, held + _waiting.Count(s => s.Wanted.Any(hasPlace)));
     }
 
     private void PlaceWaiting()
     {
         _added -= trial.Place(_added);
-        while (_waiting.Count > 0 && trial.Place(1) == 1)
+        while (_waiting.TryPeek(out Slot? slot) && TryReplace(slot))
         {
-            Slot slot = _waiting.Dequeue();
-            if (settings.StartFirst)
-            {
-                Remove(slot);
-                _added -= trial.Place(_added);
-            }
+            _waiting.Dequeue();
+            _added -= trial.Place(_added);
         }
+    }
+
+    // With stop-first the new task may use what the old one holds. Either way the old one runs on if the new one does not fit.
+    private bool TryReplace(Slot slot)
+    {
+        if (settings.StartFirst && trial.Place(1) == 0)
+        {
+            return false;
+        }
+        Remove(slot);
+        if (settings.StartFirst || trial.Place(1) == 1)
+        {
+            return true;
+        }
+        foreach (PlannedTask old in slot.Wanted.Where(Handover.HasStarted))
+        {
+            trial.PutBack(old.Task);
+        }
+        return false;
     }
 
     private void Remove(Slot slot)

@@ -274,6 +274,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.Shares);
         services.AddSingleton(parts.Volumes);
         services.AddSingleton(parts.Lists);
+        services.AddSingleton(parts.Moves);
         services.AddSingleton(parts.Dispatcher);
         services.AddSingleton(parts.LogBroker);
         services.AddSingleton(parts.Logs);
@@ -297,6 +298,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<Skep.Manager.Shares.SharesService>();
         routes.MapGrpcService<Skep.Manager.Volumes.VolumesService>();
         routes.MapGrpcService<Skep.Manager.Listing.ListsService>();
+        routes.MapGrpcService<Skep.Manager.Moves.MovesService>();
         routes.MapGrpcService<Skep.Manager.Dispatch.DispatcherService>();
         routes.MapGrpcService<Skep.Manager.Logs.LogBrokerService>();
         routes.MapGrpcService<Skep.Manager.Logs.LogsService>();

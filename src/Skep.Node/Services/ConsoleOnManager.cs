@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Manager.Control;
+using Skep.Manager.Moves;
 using Skep.Manager.Shares;
 using Skep.Manager.Volumes;
 using Skep.Node.Services.WebConsole;
@@ -68,6 +69,7 @@ internal sealed class ConsoleOnManager : INodeService
             .AddSingleton(new LoginsService(_users, store, _passwords, audit, _node.Time))
             .AddSingleton(new ControlSocketAudit(store, audit));
         services.AddGrpc()
+            .AddServiceOptions<MovesService>(Audited)
             .AddServiceOptions<ControlService>(Audited).AddServiceOptions<StreamsRightsService>(Audited)
             .AddServiceOptions<ClusterUsers>(Audited).AddServiceOptions<PeopleService>(Audited)
             .AddServiceOptions<SharesService>(Audited).AddServiceOptions<FrameworksService>(Audited)

@@ -169,7 +169,11 @@ public sealed class NodeState
         Version++;
         FreeNanoCpus += use.NanoCpus;
         FreeMemoryBytes += use.MemoryBytes;
-        _generic?.Return(use.Generic);
+        if (use.Generic.Count > 0)
+        {
+            // A successor that waits for this task may have been given the same named resources.
+            _generic?.Return(use.Generic.Where(r => r.NamedResourceSpec is null || !_tasks.Values.Any(other => other.Generic.Contains(r))));
+        }
         foreach (HostPort port in use.HostPorts)
         {
             if (--_hostPorts![port] == 0)
@@ -193,7 +197,11 @@ public sealed class NodeState
         return true;
     }
 
-    private void Put(string taskId, TaskUse use)
+    /// <summary>What is counted for a task that is here.</summary>
+    internal TaskUse UseOf(string taskId) => _tasks![taskId];
+
+    /// <summary>Counts a task.</summary>
+    internal void Put(string taskId, TaskUse use)
     {
         Remove(taskId);
         Version++;
@@ -232,8 +240,8 @@ public sealed class NodeState
         _activeByService[serviceId] = _activeByService.GetValueOrDefault(serviceId) + tasks;
     }
 
-    // What was counted for a task, kept so that exactly that is given back.
-    private sealed record TaskUse(
+    /// <summary>What was counted for a task, kept so that exactly that is given back.</summary>
+    internal sealed record TaskUse(
         string ServiceId,
         bool Active,
         long NanoCpus,

@@ -161,6 +161,37 @@ public sealed class Fleet
         return true;
     }
 
+    /// <summary>Changes whether a task counts when tasks are spread. It keeps its resources.</summary>
+    /// <returns>Whether that has changed.</returns>
+    public bool SetActive(string taskId, bool active)
+    {
+        if (!_homes.TryGetValue(taskId, out Home home) || home.Number < 0 || _nodes[home.Number]!.UseOf(taskId).Active == active)
+        {
+            return false;
+        }
+        NodeState node = _nodes[home.Number]!;
+        node.Put(taskId, node.UseOf(taskId) with { Active = active });
+        Recount(home);
+        return true;
+    }
+
+    /// <summary>Removes a task for the duration of a decision, which gets the number of its node, or -1 if it holds nothing.</summary>
+    public bool Without(string taskId, Func<int, bool> decide)
+    {
+        if (!_homes.TryGetValue(taskId, out Home home) || home.Number < 0)
+        {
+            return decide(-1);
+        }
+        NodeState node = _nodes[home.Number]!;
+        NodeState.TaskUse use = node.UseOf(taskId);
+        Remove(taskId);
+        bool result = decide(home.Number);
+        Leave(taskId, home.Number);
+        node.Put(taskId, use);
+        Arrive(taskId, home);
+        return result;
+    }
+
     /// <summary>By node number: may such a task run there, going by the node alone? False for numbers not in use.</summary>
     public ReadOnlySpan<bool> NodeOnly(TaskRequirements task)
     {

@@ -47,6 +47,17 @@ public sealed class Trial
         }
     }
 
+    /// <summary>Counts a task again that was removed.</summary>
+    public void PutBack(SwarmTask task)
+    {
+        if (_nodes.TryGetValue(task.NodeId, out NodeState? node) && NodeState.Holds(task))
+        {
+            int before = Room.On(node, _asked);
+            node.Put(task);
+            _free += Room.On(node, _asked) - before;
+        }
+    }
+
     /// <summary>Ends the trial: the nodes as they are when all their places are taken.</summary>
     public IReadOnlyCollection<NodeState> Fill()
     {

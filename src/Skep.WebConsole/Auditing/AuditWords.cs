@@ -41,6 +41,8 @@ internal static class AuditWords
             RemoveNetworkRequest r => Stored<Network>(r.NetworkId),
             UpdateNodeRequest r => Stored<Node>(r.NodeId),
             RemoveNodeRequest r => Stored<Node>(r.NodeId),
+            DrainNodeRequest r => Stored<Node>(r.NodeId),
+            RebalanceServiceRequest r => Stored<Service>(r.ServiceId),
             UpdateClusterRequest r => (r.ClusterId, r.Spec?.Annotations?.Name),
             RemoveTaskRequest r => Stored<SwarmTask>(r.TaskId),
             ClientFrame { Request: { } r } => Stored<SwarmTask>(r.TaskId),
@@ -69,6 +71,7 @@ internal static class AuditWords
     {
         UpdateServiceRequest { Rollback: UpdateServiceRequest.Types.Rollback.Previous } => "rollback",
         UpdateServiceRequest r => Changes(view.Get<Service>(r.ServiceId)?.Spec, r.Spec),
+        RebalanceServiceRequest { DryRun: true } => "dry run",
         UpdateNodeRequest r => Changes(view.Get<Node>(r.NodeId)?.Spec, r.Spec),
         UpdateClusterRequest { Rotation: { } keys } when keys.CalculateSize() > 0 => $"rotates {Changes(new KeyRotation(), keys)}",
         UpdateClusterRequest r => Changes(view.Get<Cluster>(r.ClusterId)?.Spec, r.Spec),

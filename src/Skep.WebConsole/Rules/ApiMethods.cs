@@ -87,6 +87,10 @@ internal static class ApiMethods
             ("UpdateNode", Of<UpdateNodeRequest>(Everywhere(Operate).Needs, RequestChecks.UpdateNode).Audited()),
             ("GetCluster ListClusters", Everywhere(Administer)), // they hold the join tokens
             ("RemoveNode UpdateCluster", Everywhere(Administer).Audited())),
+        .. Rows(
+            Moves.Descriptor,
+            ("DrainNode", Everywhere(Operate).Audited()),
+            ("RebalanceService", On<Service, RebalanceServiceRequest>(Operate, static r => r.ServiceId).Audited())),
         .. Rows(Managers.Descriptor, ("Status", Everywhere(View)), ("CannotManage Backup", Closed)),
         .. Rows(Volumes.Descriptor, ("List Inspect", Everywhere(View)), ("Release Remove", Everywhere(Operate).Audited())),
         .. Rows(NodeHealth.Descriptor, ("Show ListFullDisks", Everywhere(View)), ("Report", Closed)),

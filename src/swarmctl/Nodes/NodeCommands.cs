@@ -15,6 +15,9 @@ namespace Swarmctl.Nodes;
 /// <summary><c>swarmctl node …</c></summary>
 internal static class NodeCommands
 {
+    /// <summary>SwarmKit's error for a change that changes nothing.</summary>
+    public const string AlreadySet = "node attribute was already set to the requested value";
+
     private static readonly Argument<string[]> Words = CommandFactory.Words("node ID");
     private static readonly Option<bool> Quiet = CommonFlags.Quiet("Only display IDs");
     private static readonly Option<bool> AllTasks = CommonFlags.AllTasks();
@@ -33,8 +36,7 @@ internal static class NodeCommands
             "Demote a node from a manager to a worker",
             (s, ct) => ChangeAsync(s, n => n.DesiredRole = NodeRole.Worker, ct),
             Words),
-        CommandFactory.Make(
-            "drain", "Drain a node", (s, ct) => ChangeAsync(s, n => n.Availability = NodeSpec.Types.Availability.Drain, ct), Words),
+        DrainCommand.Make(),
         CommandFactory.Make("inspect", "Inspect a node", InspectAsync, Words, AllTasks),
         CommandFactory.Make("ls", "List nodes", ListAsync, Filter, Quiet),
         CommandFactory.Make(
@@ -155,9 +157,12 @@ internal static class NodeCommands
         }
     }
 
-    private static async Task ChangeAsync(Session s, Action<NodeSpec> change, CancellationToken ct)
+    private static Task ChangeAsync(Session s, Action<NodeSpec> change, CancellationToken ct) =>
+        ChangeAsync(s, s.One(Words, "node ID missing"), change, ct);
+
+    /// <summary>Changes a node's spec.</summary>
+    public static async Task ChangeAsync(Session s, string name, Action<NodeSpec> change, CancellationToken ct)
     {
-        string name = s.One(Words, "node ID missing");
         NodeSpec? wanted = null;
         await VersionedChange.MakeAsync(
             () => s.NodeAsync(name, ct),
@@ -170,7 +175,7 @@ internal static class NodeCommands
                 {
                     return Label.Single.Any(s.Has)
                         ? node
-                        : throw new UserException("node attribute was already set to the requested value");
+                        : throw new UserException(AlreadySet);
                 }
                 return (await s.Control.UpdateNodeAsync(new()
                 {

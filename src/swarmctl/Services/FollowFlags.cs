@@ -8,26 +8,27 @@ namespace Swarmctl.Services;
 /// <summary>The flags that make a command wait for the services that it changes.</summary>
 internal static class FollowFlags
 {
-    public static readonly Option<bool> Detach = new("--detach")
-    {
-        Description =
-            "return at once (the default); with --detach=false the command waits until the service has converged, and fails with "
-            + "the reason if it cannot",
-        DefaultValueFactory = _ => true,
-    };
+    public static readonly Option<bool> Detach = DetachUntil("the service has converged, and fails with the reason if it cannot");
 
     public static readonly Option<string> Timeout = CommonFlags.Text(
         "--timeout", "with --detach=false: how long to wait before the command fails", "duration");
 
     public static readonly Option[] All = [Detach, Timeout];
 
+    /// <summary>The flag <c>--detach</c> of a command that can wait for something.</summary>
+    public static Option<bool> DetachUntil(string what) => new("--detach")
+    {
+        Description = $"return at once (the default); with --detach=false the command waits until {what}",
+        DefaultValueFactory = _ => true,
+    };
+
     /// <summary>
     /// How long to wait; null to return at once. Call this before changing anything, so that a wrong flag changes nothing.
     /// </summary>
     /// <exception cref="UserException">The time is not a duration, or is given without --detach=false.</exception>
-    public static TimeSpan? Read(Session s)
+    public static TimeSpan? Read(Session s, Option<bool>? detach = null)
     {
-        bool waits = !s.Flags.GetValue(Detach);
+        bool waits = !s.Flags.GetValue(detach ?? Detach);
         if (!s.Has(Timeout))
         {
             return waits ? System.Threading.Timeout.InfiniteTimeSpan : null;

@@ -27,6 +27,7 @@ internal static class ServiceCommands
         ServiceLogs.Command(),
         CommandFactory.Make("ls", "List services", ListAsync, Filter, Quiet),
         CommandFactory.Make("ps", "List the tasks of services", ListTasksAsync, Words, TaskFilter, TaskHistory.Quiet),
+        RebalanceCommand.Make(),
         RemoveCommand.Make("Remove a service", Words, "service ID missing", RemoveAsync),
         CommandFactory.Make(
             "rollback", "Restore the spec that a service had before its last update", RollBackAsync, [Words, .. FollowFlags.All]),

@@ -166,6 +166,23 @@ public sealed class Services_of_containers(ContainerNodes nodes) : IClassFixture
     }
 
     [Fact]
+    public async Task A_mistyped_tag_pauses_the_update_and_the_only_task_runs_on()
+    {
+        (SkepCluster c, _) = await nodes.GetAsync();
+        await c.OkAsync("service", "create", "--name", "typo", "--image", "redis:3.0.5");
+        SwarmTask before = (await c.RunsAsync("typo", 1))[0];
+
+        Said update = await c.CtlAsync("service", "update", "typo", "--image", "redis:typo", "--detach=false");
+
+        Assert.Equal(255, update.Exit);
+        Assert.Matches("update paused(.|\n)*redis:typo", await c.OkAsync("service", "why", "typo"));
+        await c.OkAsync("service", "rollback", "typo", "--detach=false");
+        SwarmTask after = Assert.Single(await c.RunningAsync("typo"));
+        Assert.Equal((before.Id, before.Status.Container.Pid), (after.Id, after.Status.Container.Pid));
+        await c.RemoveAsync("typo");
+    }
+
+    [Fact]
     public async Task Agents_killed_containers_killed_and_an_engine_started_again_leave_as_many_containers_as_asked_for()
     {
         (SkepCluster c, DockerEngine engine) = await nodes.GetAsync();

@@ -59,7 +59,9 @@ public sealed class History_of_changes : WatchedCluster
     public void A_node_that_goes_down_shows_up_for_its_services_and_a_change_of_leader_does_not()
     {
         Deploy(Scale(4));
-        Array.ForEach([State.Unknown, State.Ready, State.Down, State.Ready], state => Cluster.Set("n2", state));
+        Array.ForEach([State.Unknown, State.Ready, State.Down], state => Cluster.Set("n2", state));
+        Cluster.Run(1);
+        Cluster.Set("n2", State.Ready);
         Cluster.Set("n2", NodeSpec.Types.Availability.Drain);
         Cluster.Change("n2", n => n.Spec.Annotations.Labels["disk"] = "ssd");
 

@@ -64,16 +64,18 @@ public sealed class GlobalServiceTests
     }
 
     [Fact]
-    public void A_node_that_was_down_gets_a_new_task_when_its_old_one_has_stopped()
+    public void A_node_that_was_down_during_an_update_is_updated_when_it_returns()
     {
         Create();
         _manager.Set("n1", NodeStatus.Types.State.Down);
-        _manager.Run(5);
-        Assert.Equal(2, _manager.Running().Count);
+        _manager.Update(LittleManager.Image("redis:2"));
+        _manager.Run(30);
+        Assert.Equal(UpdateStatus.Types.UpdateState.Completed, _manager.Service().UpdateStatus.State);
+        Assert.Equal(["redis:1", "redis:2", "redis:2"], _manager.Wanted().Select(t => t.Spec.Container.Image));
+
         _manager.Set("n1", NodeStatus.Types.State.Ready);
-        SwarmTask next = _manager.Wanted().Single(t => t.NodeId == "n1");
-        Assert.Equal(TaskState.Ready, next.DesiredState);
-        _manager.RunUntilRunning(3);
+        _manager.Run(5);
+        Assert.Equal(["redis:2", "redis:2", "redis:2"], _manager.Running().Select(t => t.Spec.Container.Image));
     }
 
     [Fact]

@@ -88,13 +88,13 @@ public sealed class JobTests
     }
 
     [Fact]
-    public void The_task_of_a_job_moves_away_from_a_drained_node()
+    public void The_task_of_a_job_moves_away_from_a_drained_node_at_the_deadline()
     {
         _manager.FateOf = _ => Fate.CompletesAfter(10);
         Create(total: 1, concurrent: 1);
         _manager.RunUntil(() => _manager.Running().Count == 1, "it runs");
         string node = _manager.Running()[0].NodeId;
-        _manager.Set(node, NodeSpec.Types.Availability.Drain);
+        _manager.Drain(node, deadlineSeconds: 5);
         _manager.RunUntil(() => Complete() == 1, "it is complete");
         Assert.NotEqual(node, _manager.Tasks().Single(t => t.Status.State == TaskState.Complete).NodeId);
     }
@@ -107,7 +107,7 @@ public sealed class JobTests
         Create(total: 1, concurrent: 1);
         _manager.RunUntil(() => _manager.Running().Count == 1, "it runs");
         SwarmTask old = _manager.Running()[0];
-        _manager.Set(old.NodeId, NodeSpec.Types.Availability.Drain);
+        _manager.Drain(old.NodeId, deadlineSeconds: 0);
         Assert.NotEqual(old.Id, Assert.Single(_manager.Wanted()).Id);
         _manager.Write(tx =>
         {

@@ -190,13 +190,13 @@ public sealed class RestartTests
     }
 
     [Fact]
-    public void The_tasks_of_a_drained_node_move_at_once_but_one_runs_at_a_time()
+    public void The_tasks_of_a_node_that_is_drained_with_deadline_zero_move_at_once_but_one_runs_at_a_time()
     {
         _manager.StopsFor = TimeSpan.FromSeconds(4);
         Create(r => r.Delay = LittleManager.Seconds(30));
         _manager.RunUntilRunning(1);
         SwarmTask old = _manager.Running()[0];
-        _manager.Set(old.NodeId, NodeSpec.Types.Availability.Drain);
+        _manager.Drain(old.NodeId, deadlineSeconds: 0);
         SwarmTask next = Assert.Single(_manager.Wanted());
         Assert.NotEqual(old.Id, next.Id);
         Assert.Equal(TaskState.Ready, next.DesiredState);

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Grpc.Core;
 using Skep.Manager.Orchestration;
 
 namespace Skep.Manager.Tests.Orchestration;
@@ -39,6 +40,7 @@ public sealed class SimulationTests
     {
         var manager = new LittleManager(nodes: 4, seed);
         Random random = manager.Random;
+        manager.HasScheduler = seed % 2 == 1;
         var promises = new Promises(manager);
         double trouble = random.NextDouble() * 0.3;
         manager.FateOf = task => FateOf(task, seed, trouble);
@@ -76,7 +78,7 @@ public sealed class SimulationTests
         ref string id = ref services[random.Next(services.Length)];
         string node = $"n{random.Next(1, 5)}";
         bool exists = manager.Service(id) is not null;
-        switch (random.Next(12))
+        switch (random.Next(14))
         {
             case 0 when exists && random.Next(3) == 0:
                 manager.Remove(id);
@@ -110,6 +112,24 @@ public sealed class SimulationTests
             case 11:
                 manager.Change(node, n => n.Spec.Annotations.Labels["zone"] = random.Next(2) == 0 ? "a" : "b");
                 break;
+            case 12:
+                manager.Drain(node, random.Next(30));
+                break;
+            case 13 when exists:
+                Rebalance(manager, id);
+                break;
+        }
+    }
+
+    private static void Rebalance(LittleManager manager, string id)
+    {
+        try
+        {
+            manager.Rebalance(id);
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
+        {
+            // The service is not replicated, or is being updated.
         }
     }
 
@@ -133,6 +153,10 @@ public sealed class SimulationTests
         if (random.Next(4) == 0)
         {
             spec.Task.Placement = new() { Constraints = { "node.labels.zone!=b" } };
+        }
+        if (random.Next(3) == 0)
+        {
+            spec.Task.Resources = new() { Reservations = new() { MemoryBytes = 1L << 30 } };
         }
         spec.Task.Restart = new()
         {

@@ -29,15 +29,15 @@ public sealed class UpdateTests
     }
 
     [Fact]
-    public void The_new_task_is_prepared_while_the_old_one_stops_and_starts_when_it_has()
+    public void The_old_task_stops_when_the_new_one_is_ready_which_starts_when_it_has_stopped()
     {
         Create(1);
         _manager.StopsFor = TimeSpan.FromSeconds(3);
         _manager.Update(LittleManager.Image("redis:2"));
-        Assert.Equal([TaskState.Shutdown, TaskState.Ready], _manager.Tasks().Select(t => t.DesiredState));
+        Assert.Equal([TaskState.Running, TaskState.Ready], _manager.Tasks().Select(t => t.DesiredState));
         _manager.Run(2);
         Assert.Equal([TaskState.Running, TaskState.Ready], _manager.Tasks().Select(t => t.Status.State));
-        Assert.Equal(TaskState.Ready, _manager.Tasks()[1].DesiredState);
+        Assert.Equal([TaskState.Shutdown, TaskState.Ready], _manager.Tasks().Select(t => t.DesiredState));
         _manager.Run(2);
         Assert.Equal([TaskState.Shutdown, TaskState.Running], _manager.Tasks().Select(t => t.Status.State));
     }
@@ -84,16 +84,22 @@ public sealed class UpdateTests
     }
 
     [Fact]
-    public void A_change_to_stop_first_during_an_update_stops_the_old_task_at_once()
+    public void A_change_to_stop_first_frees_an_update_that_waits_for_the_old_tasks_resources()
     {
-        Create(1, u => u.Order = Order.StartFirst);
-        _manager.PreparesFor = TimeSpan.FromHours(1);
+        _manager.HasScheduler = true;
+        _manager.Create(s =>
+        {
+            s.Task.Resources = new() { Reservations = new() { MemoryBytes = 1L << 40 } };
+            s.Update = new() { Parallelism = 1, Order = Order.StartFirst };
+        });
+        _manager.RunUntilRunning(3);
         _manager.Update(LittleManager.Image("redis:2"));
-        _manager.Run(5);
-        Assert.Equal(2, _manager.Wanted().Count);
+        _manager.Run(30);
+        Assert.Equal(3, RunningOf("redis:1"));
+
         _manager.Update(s => s.Update.Order = Order.StopFirst);
-        _manager.Run(5);
-        Assert.Equal("redis:2", Assert.Single(_manager.Wanted()).Spec.Container.Image);
+        RunUntilState(State.Completed);
+        Assert.Equal(3, RunningOf("redis:2"));
     }
 
     [Fact]
@@ -117,7 +123,7 @@ public sealed class UpdateTests
         Create(4);
         _manager.Update(LittleManager.Image("nowhere"));
         RunUntilState(State.Paused);
-        Assert.Equal(3, RunningOf("redis:1"));
+        Assert.Equal(4, RunningOf("redis:1"));
     }
 
     [Fact]

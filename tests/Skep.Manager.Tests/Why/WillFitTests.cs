@@ -116,9 +116,9 @@ public sealed class WillFitTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, 4, 4)]
-    [InlineData(2, 3, 3)]
-    [InlineData(0, 2, 0)]
+    [InlineData(1, 4, 5)]
+    [InlineData(2, 3, 5)]
+    [InlineData(0, 0, 5)]
     public async Task An_update_waits_for_tasks_without_room_and_leaves_the_others_as_they_are(uint parallelism, int fitting, int held)
     {
         Service service = await Running(5, Memory(2));

@@ -10,7 +10,12 @@ import { pairsOf } from "../text/pairs";
 const CHANGES = {
   Activate: { spec: { availability: "ACTIVE" }, effect: "It takes new tasks again." },
   Pause: { spec: { availability: "PAUSE" }, effect: "Its tasks go on, and it takes no new ones." },
-  Drain: { spec: { availability: "DRAIN" }, effect: "Its tasks stop, and start on other nodes if those have room." },
+  Drain: {
+    spec: { availability: "DRAIN" },
+    effect:
+      "Its tasks move to other nodes by each service's update settings, and those left after 10 minutes stop. " +
+      "Tasks that are tied to a volume stop at once, without a replacement.",
+  },
   Promote: { spec: { desired_role: "MANAGER" }, effect: "It becomes a manager, and gets the cluster's whole state with its secrets." },
   Demote: { spec: { desired_role: "WORKER" }, effect: "It becomes a worker, and stops counting for the quorum." },
 } as const;

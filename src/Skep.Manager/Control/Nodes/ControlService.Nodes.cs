@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Certificates;
+using Skep.Manager.Moves;
 using Skep.Store;
 using Timestamp = Google.Protobuf.WellKnownTypes.Timestamp;
 
@@ -61,6 +62,7 @@ public sealed partial class ControlService
                 node = ToChange(stored, request.NodeVersion);
                 node.Spec = request.Spec.Clone();
                 tx.Update(node);
+                StoredMoves.FollowAvailability(tx, stored, node, _time.GetUtcNow());
             },
             context).ConfigureAwait(false);
         LogChange("node", request.NodeId, request.NodeId, "updated");
@@ -90,6 +92,7 @@ public sealed partial class ControlService
                     Orphan(tx, id);
                 }
                 tx.Remove<Node>(node.Id);
+                StoredMoves.Drains.Remove(tx, node.Id);
             },
             context).ConfigureAwait(false);
         await _store.BatchAsync(orphans.Skip(OrphansInOneTransaction), Orphan).ConfigureAwait(false);

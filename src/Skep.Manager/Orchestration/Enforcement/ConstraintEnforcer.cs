@@ -52,9 +52,16 @@ internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) 
     private IEnumerable<SwarmTask> NoLongerFitting(string nodeId)
     {
         (Node? node, List<SwarmTask> tasks) = store.Read(view => (view.Get<Node>(nodeId), view.TasksByNode(nodeId).ToList()));
-        return node is not null && NodeEligibility.TakesNew(node)
-            ? Feasibility.NoLongerFitting(node, tasks.Where(IsEnforced).OrderBy(TaskFacts.CreatedAt))
-            : [];
+        if (node is null || !NodeEligibility.TakesNew(node))
+        {
+            return [];
+        }
+
+        // A successor that waits beside its predecessor shares that task's reservation.
+        List<SwarmTask> enforced = tasks.FindAll(IsEnforced);
+        HashSet<string?> ids = [.. enforced.Select(static t => t.Id)];
+        return Feasibility.NoLongerFitting(
+            node, enforced.Where(t => !ids.Contains(Succession.InheritsFrom(t))).OrderBy(TaskFacts.CreatedAt));
     }
 
     // The scheduler checks tasks without a node, and tasks that have ended need no check.

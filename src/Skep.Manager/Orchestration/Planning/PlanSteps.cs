@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.V1;
 
 namespace Skep.Manager.Orchestration;
 
@@ -38,6 +39,9 @@ internal enum UpdateTransition
 
 /// <summary>Changes the state of a service's update, unless the service has got another spec meanwhile.</summary>
 internal sealed record UpdateStep(string ServiceId, ServiceSpec Spec, UpdateTransition Transition, string Message) : PlanStep;
+
+/// <summary>Removes the record of a rebalance, unless another has replaced it meanwhile.</summary>
+internal sealed record EndRebalanceStep(string ServiceId, StoredRebalance Rebalance) : PlanStep;
 
 /// <summary>Removes a service whose last task is gone.</summary>
 internal sealed record RemoveServiceStep(string ServiceId) : PlanStep;

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Manager.Moves;
 using Skep.Store;
 
 namespace Skep.Manager.Orchestration;
@@ -20,6 +21,9 @@ internal static class PlanWriter
                 break;
             case UpdateStep update:
                 WriteUpdate(tx, update, Timestamp.FromDateTimeOffset(now));
+                break;
+            case EndRebalanceStep end when end.Rebalance.Equals(StoredMoves.Rebalances.Find(tx, end.ServiceId)):
+                StoredMoves.Rebalances.Remove(tx, end.ServiceId);
                 break;
             case RemoveServiceStep remove:
                 if (tx.Get<Service>(remove.ServiceId) is { PendingDelete: true } && !tx.TasksByService(remove.ServiceId).Any())

@@ -14,7 +14,7 @@ internal sealed class ServiceMemory
     /// <summary>The current update, or null.</summary>
     public Updater? Updater { get; set; }
 
-    /// <summary>Whether the last plan found no update under way, and no slot in which an old task waits for a new one to run.</summary>
+    /// <summary>Whether the last plan found no update, handover or move in progress.</summary>
     public bool IsUpToDate { get; set; }
 
     /// <summary>The time in which changes wait for the next plan, or null.</summary>

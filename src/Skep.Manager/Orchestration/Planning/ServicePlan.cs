@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.V1;
 
 namespace Skep.Manager.Orchestration;
 
@@ -47,6 +48,14 @@ internal sealed class ServicePlan
         ? TaskState.Complete
         : TaskState.Running;
 
+    /// <summary>The settings of the current or last update, which may be a rollback.</summary>
+    public UpdateSettings Settings => field ??= UpdateSettings.Of(Service.Spec, Updater.IsRollback(Service));
+
+    private DirtyCheck Check => field ??= new(Service);
+
+    /// <summary>Whether an update must replace a task.</summary>
+    public bool IsDirty(PlannedTask task) => Check.IsDirty(task.Task, NodeOf(task));
+
     /// <summary>Requests another plan at this time or earlier.</summary>
     public void Wake(DateTimeOffset at)
     {
@@ -70,7 +79,8 @@ internal sealed class ServicePlan
     public PlannedTask Create(Slot slot, TaskState desired) => Replace(slot, [], desired);
 
     /// <summary>Creates a task in a slot and shuts others down, in one step. The new task waits only for these.</summary>
-    public PlannedTask Replace(Slot slot, IEnumerable<PlannedTask> old, TaskState desired)
+    public PlannedTask Replace(
+        Slot slot, IEnumerable<PlannedTask> old, TaskState desired, Succession? succession = null, string nodeId = "")
     {
         var moves = new List<TaskMove>();
         foreach (PlannedTask task in old)
@@ -88,7 +98,9 @@ internal sealed class ServicePlan
             task.Desired = TaskState.Shutdown;
             moves.Add(new(task.Id, TaskState.Shutdown));
         }
-        var added = new PlannedTask(NewTask.Of(Service, Snapshot.Cluster, slot.Key, desired, _newId(), Now));
+        SlotKey place = nodeId.Length > 0 ? slot.Key with { NodeId = nodeId } : slot.Key;
+        var added = new PlannedTask(NewTask.Of(Service, Snapshot.Cluster, place, desired, _newId(), Now));
+        added.Task.Annotations = succession?.ToAnnotations();
         slot.Tasks.Add(added);
         Memory.Hold(added.Id, Now);
         _steps.Add(new TaskStep(Snapshot.ServiceId, [added.Task], moves));
@@ -98,6 +110,9 @@ internal sealed class ServicePlan
     /// <summary>Changes the state of the service's update.</summary>
     public void Update(UpdateTransition transition, string message) =>
         _steps.Add(new UpdateStep(Snapshot.ServiceId, Service.Spec, transition, message));
+
+    /// <summary>Removes the record of a rebalance that has nothing left to do.</summary>
+    public void EndRebalance(StoredRebalance rebalance) => _steps.Add(new EndRebalanceStep(Snapshot.ServiceId, rebalance));
 
     /// <summary>Removes the service itself.</summary>
     public void RemoveService() => _steps.Add(new RemoveServiceStep(Snapshot.ServiceId));

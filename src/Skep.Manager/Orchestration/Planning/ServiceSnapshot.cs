@@ -1,5 +1,7 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Moves;
 using Skep.Store;
+using Skep.V1;
 
 namespace Skep.Manager.Orchestration;
 
@@ -7,6 +9,7 @@ namespace Skep.Manager.Orchestration;
 internal sealed class ServiceSnapshot
 {
     private readonly Dictionary<string, Node?> _nodes;
+    private readonly Dictionary<string, StoredDrain> _drains = new(StringComparer.Ordinal);
 
     /// <summary>Creates a snapshot from given objects.</summary>
     public ServiceSnapshot(
@@ -40,6 +43,15 @@ internal sealed class ServiceSnapshot
                 _nodes[task.NodeId] = view.Get<Node>(task.NodeId);
             }
         }
+        foreach (Node node in Nodes.Where(StoredMoves.IsDrained))
+        {
+            if (StoredMoves.Drains.Find(view, node.Id) is { } drain)
+            {
+                _drains[node.Id] = drain;
+            }
+        }
+        Rebalance = StoredMoves.Rebalances.Find(view, serviceId);
+        HasMoves = Rebalance is not null || (_drains.Count > 0 && Tasks.Any(t => t.IsWanted() && _drains.ContainsKey(t.NodeId)));
     }
 
     /// <summary>The service's id.</summary>
@@ -54,6 +66,12 @@ internal sealed class ServiceSnapshot
     /// <summary>The cluster object, for default settings.</summary>
     public Cluster? Cluster { get; }
 
+    /// <summary>The service's rebalance, or null.</summary>
+    public StoredRebalance? Rebalance { get; }
+
+    /// <summary>Whether a drain or a rebalance has tasks of the service left to move.</summary>
+    public bool HasMoves { get; }
+
     /// <summary>For a global service all nodes, otherwise the nodes of its tasks.</summary>
     public IEnumerable<Node> Nodes => _nodes.Values.OfType<Node>();
 
@@ -62,4 +80,7 @@ internal sealed class ServiceSnapshot
 
     /// <summary>A node; null if it is gone or the id is empty.</summary>
     public Node? NodeOf(string nodeId) => _nodes.GetValueOrDefault(nodeId);
+
+    /// <summary>The drain of a node; null if it is not drained, or without a deadline.</summary>
+    public StoredDrain? DrainOf(string nodeId) => _drains.GetValueOrDefault(nodeId);
 }

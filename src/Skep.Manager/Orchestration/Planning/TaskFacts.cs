@@ -18,6 +18,9 @@ internal static class TaskFacts
     /// <summary>When the task was created.</summary>
     public static DateTimeOffset CreatedAt(this SwarmTask task) => TimeOf(task.Meta?.CreatedAt);
 
+    /// <summary>When the task was last written.</summary>
+    public static DateTimeOffset UpdatedAt(this SwarmTask task) => TimeOf(task.Meta?.UpdatedAt);
+
     /// <summary>
     /// When the task's state was reported. It prefers the manager's time to the agent's, and Docker's first report has no time.
     /// </summary>

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Moves;
 
 namespace Skep.Manager.Orchestration;
 
@@ -17,17 +18,21 @@ internal static class RestartSupervisor
     /// <summary>Replaces the tasks of a slot that have ended or lost their node.</summary>
     public static void Restart(ServicePlan plan, Slot slot)
     {
-        foreach (PlannedTask task in slot.Wanted.ToList())
+        Handover.Continue(plan, slot);
+        List<PlannedTask> wanted = [.. slot.Wanted];
+        if (wanted is not [.., PlannedTask task])
         {
-            bool lost = task.Task.NodeId.Length > 0 && TaskFacts.IsLost(plan.NodeOf(task));
-            if (IsOver(plan, task))
-            {
-                RestartEnded(plan, slot, task, lost);
-            }
-            else if (lost)
-            {
-                MoveAway(plan, slot, task);
-            }
+            return;
+        }
+
+        bool lost = Handover.IsOnLostNode(plan, task);
+        if (IsOver(plan, task))
+        {
+            RestartEnded(plan, slot, task, lost);
+        }
+        else if (lost)
+        {
+            LeaveNode(plan, slot, task, isSuccessor: wanted.Count > 1);
         }
     }
 
@@ -36,16 +41,22 @@ internal static class RestartSupervisor
     {
         foreach (PlannedTask task in slot.Tasks)
         {
-            if (task.Desired >= TaskState.Running)
+            // A node that is down has not seen the order to stop the predecessor, and would run both when it returns.
+            if (task.Desired >= TaskState.Running || (task.Task.NodeId.Length > 0 && TaskFacts.IsUnreachable(plan.NodeOf(task))))
             {
                 continue;
             }
+
             DateTimeOffset until = plan.Memory.HeldUntil(slot, task);
+            if (until <= plan.Now && Handover.WaitsForPredecessor(slot, task))
+            {
+                continue;
+            }
             if (until <= plan.Now && IsInTheWay(plan, slot, task))
             {
-                TimeSpan grace = ServiceDefaults.StopGracePeriodOf(task.Task.Spec) + StopMargin;
-                until = task.Task.CreatedAt() + (grace > StopTimeout ? grace : StopTimeout);
+                until = StopDeadline(plan, slot, task);
             }
+
             if (until > plan.Now)
             {
                 plan.Wake(until);
@@ -97,20 +108,53 @@ internal static class RestartSupervisor
         }
         history.RecordRestart(task.Task, plan.Now);
         TimeSpan delay = lostNode ? TimeSpan.Zero : history.DelayOf(task.Task.Spec);
-        PlannedTask next = plan.Replace(slot, [task], TaskState.Ready);
+        PlannedTask next = Succeed(plan, slot, task);
         plan.Memory.Hold(next.Id, plan.Now + delay, history.AttemptsAt(task.Task.Spec?.Restart, plan.Now));
     }
 
     // The task itself has not failed: its successor starts immediately and does not count as a restart attempt.
-    private static void MoveAway(ServicePlan plan, Slot slot, PlannedTask task)
+    private static void LeaveNode(ServicePlan plan, Slot slot, PlannedTask task, bool isSuccessor)
     {
-        if (!plan.Memory.HistoryOf(slot).MayRestart(task.Task))
+        bool mayRestart = plan.Memory.HistoryOf(slot).MayRestart(task.Task);
+        Node? node = plan.NodeOf(task);
+        bool stopsNow = isSuccessor || Handover.MustLeave(plan, task)
+            || (!mayRestart && StoredMoves.IsDrained(node) && plan.Goal != TaskState.Complete);
+        if (!mayRestart && !isSuccessor)
         {
-            plan.Move(task, TaskState.Shutdown);
+            // Without a successor nothing is gained by stopping a task whose node is only silent.
+            if (stopsNow)
+            {
+                plan.Move(task, TaskState.Shutdown);
+            }
             return;
         }
-        DateTimeOffset held = plan.Memory.HeldUntil(slot, task);
-        PlannedTask next = plan.Replace(slot, [task], TaskState.Ready);
-        plan.Memory.Hold(next.Id, held > plan.Now ? held : plan.Now);
+
+        if (stopsNow || TaskFacts.IsUnreachable(node))
+        {
+            DateTimeOffset held = plan.Memory.HeldUntil(slot, task);
+            PlannedTask next = stopsNow || task.Desired < TaskState.Running || task.Observed < TaskState.Assigned
+                ? Succeed(plan, slot, task)
+                : Handover.Begin(plan, slot, task, HandoverCause.NodeDown);
+            plan.Memory.Hold(next.Id, held > plan.Now ? held : plan.Now);
+        }
     }
+
+    // Stops a task and creates the next. That inherits the task's part in a handover, and in a move that other slots wait for.
+    private static PlannedTask Succeed(ServicePlan plan, Slot slot, PlannedTask task)
+    {
+        var succession = Succession.Of(task.Task);
+        return Handover.PredecessorOf(slot, task) is { } old
+            ? Handover.Begin(plan, slot, old, succession?.Cause ?? HandoverCause.Update)
+            : plan.Replace(slot, [task], TaskState.Ready, plan.Snapshot.HasMoves ? succession : null);
+    }
+
+    // The timeout runs from the order to stop, which is the old task's last change and may come long after the new task was created.
+    private static DateTimeOffset StopDeadline(ServicePlan plan, Slot slot, PlannedTask task) => slot.Tasks
+        .TakeWhile(t => t != task)
+        .Where(t => !t.IsWanted && !TaskFacts.IsOutOfTheWay(t.Task, plan.NodeOf(t)))
+        .Max(old =>
+        {
+            TimeSpan grace = ServiceDefaults.StopGracePeriodOf(old.Task.Spec) + StopMargin;
+            return (old.Task.IsWanted() ? plan.Now : old.Task.UpdatedAt()) + (grace > StopTimeout ? grace : StopTimeout);
+        });
 }

@@ -19,12 +19,12 @@ internal static class GlobalJobs
             {
                 slots[key] = slot = new(key);
             }
-            if (!eligibility.IsFor(node))
+            if (!eligibility.MayStayOn(node))
             {
                 ShutDown(plan, slot);
                 continue;
             }
-            if (NodeEligibility.TakesNew(node))
+            if (NodeEligibility.TakesNew(node) && !TaskFacts.IsUnreachable(node))
             {
                 if (JobTasks.StateOf(plan, slot) == JobSlotState.Free)
                 {

@@ -14,7 +14,7 @@ internal static class GlobalServices
         var started = new List<Slot>();
         foreach (Node node in plan.Snapshot.Nodes.OrderBy(static n => n.Id, StringComparer.Ordinal))
         {
-            if (!eligibility.IsFor(node))
+            if (!eligibility.MayStayOn(node))
             {
                 continue;
             }
@@ -24,7 +24,7 @@ internal static class GlobalServices
                 slots[key] = slot = new(key);
             }
             started.Add(slot);
-            if (NodeEligibility.TakesNew(node))
+            if (NodeEligibility.TakesNew(node) && !TaskFacts.IsUnreachable(node))
             {
                 Fill(plan, slot);
                 filled.Add(slot);
@@ -36,6 +36,7 @@ internal static class GlobalServices
         }
         ShutDownElsewhere(plan, slots.Values.Except(started));
         UpdateSupervisor.Update(plan, slots, filled);
+        plan.Memory.IsUpToDate &= started.TrueForAll(static s => s.Wanted.Count() <= 1);
         foreach (Slot slot in started)
         {
             RestartSupervisor.Start(plan, slot);
@@ -55,9 +56,10 @@ internal static class GlobalServices
         }
     }
 
-    // A paused node accepts no new tasks, so a task that has ended there gets no successor until the node is active again.
+    // A node that is paused or down accepts no new tasks, so a task that has ended there gets no successor until it does.
     private static void GiveUpEnded(ServicePlan plan, Slot slot)
     {
+        Handover.Continue(plan, slot);
         foreach (PlannedTask task in slot.Wanted.Where(static t => t.HasEnded).ToList())
         {
             plan.Move(task, TaskState.Shutdown);

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Moves;
 using Skep.Scheduling;
 
 namespace Skep.Manager.Orchestration;
@@ -11,8 +12,11 @@ internal sealed class NodeEligibility(Service service)
     private readonly TaskRequirements _requirements = TaskRequirements.Of(service);
 
     /// <summary>Whether the service should have a task on the node.</summary>
-    public bool IsFor(Node? node) => !TaskFacts.IsLost(node)
-        && Feasibility.Fits(_requirements, new NodeState(node!), FeasibilityFilters.Constraints | FeasibilityFilters.Platform);
+    public bool IsFor(Node? node) => !TaskFacts.IsUnreachable(node) && MayStayOn(node!);
+
+    /// <summary>Whether a task that the node has may stay. It may on a node that is down, since no other node can take it.</summary>
+    public bool MayStayOn(Node node) => !StoredMoves.IsDrained(node)
+        && Feasibility.Fits(_requirements, new NodeState(node), FeasibilityFilters.Constraints | FeasibilityFilters.Platform);
 
     /// <summary>Whether the node accepts new tasks; a paused node only keeps those it has.</summary>
     public static bool TakesNew(Node node) =>

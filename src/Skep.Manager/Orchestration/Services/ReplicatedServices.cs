@@ -38,6 +38,7 @@ internal static class ReplicatedServices
             RestartSupervisor.Restart(plan, slot);
         }
         UpdateSupervisor.Update(plan, slots, filled);
+        MoveSupervisor.Move(plan, filled);
         foreach (Slot slot in filled)
         {
             RestartSupervisor.Start(plan, slot);
@@ -49,26 +50,27 @@ internal static class ReplicatedServices
     /// Sorts slots by how important it is to keep them: running ones first, then the first slot of each node, the second of each node, and
     /// so on. So scaling down removes tasks from the nodes that have most.
     /// </summary>
-    public static List<Slot> InOrderOfKeeping(IEnumerable<Slot> slots)
+    public static List<Slot> InOrderOfKeeping(ServicePlan plan, IEnumerable<Slot> slots)
     {
         var copies = new Dictionary<string, int>(StringComparer.Ordinal);
         var ranked = new List<(Slot Slot, bool Runs, int Copy)>();
-        foreach (Slot slot in slots.OrderBy(static s => !Runs(s)).ThenBy(static s => s.Key.Slot))
+        foreach (Slot slot in slots.OrderBy(s => !Runs(plan, s)).ThenBy(static s => s.Key.Slot))
         {
-            string node = slot.Wanted.FirstOrDefault()?.Task.NodeId ?? "";
-            // A slot without a node is the cheapest to remove.
+            string node = slot.Wanted.FirstOrDefault(t => !Handover.IsOnLostNode(plan, t))?.Task.NodeId ?? "";
+            // A slot without a node to stay on is the cheapest to remove.
             int copy = node.Length == 0 ? int.MaxValue : copies[node] = copies.GetValueOrDefault(node) + 1;
-            ranked.Add((slot, Runs(slot), copy));
+            ranked.Add((slot, Runs(plan, slot), copy));
         }
         return [.. ranked.OrderBy(static r => !r.Runs).ThenBy(static r => r.Copy).ThenBy(static r => r.Slot.Key.Slot).Select(
             static r => r.Slot)];
     }
 
-    private static bool Runs(Slot slot) => slot.Tasks.Exists(static t => t.IsWanted && t.Observed == TaskState.Running);
+    private static bool Runs(ServicePlan plan, Slot slot) =>
+        slot.Tasks.Exists(t => t.IsWanted && t.Observed == TaskState.Running && !TaskFacts.IsUnreachable(plan.NodeOf(t)));
 
     private static List<Slot> ScaleDown(ServicePlan plan, List<Slot> filled, int replicas)
     {
-        List<Slot> order = InOrderOfKeeping(filled);
+        List<Slot> order = InOrderOfKeeping(plan, filled);
         foreach (Slot slot in order.Skip(replicas))
         {
             RemoveAll(plan, slot);

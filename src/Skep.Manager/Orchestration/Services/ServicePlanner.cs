@@ -40,6 +40,10 @@ internal static class ServicePlanner
         {
             plan.Move(new(task), TaskState.Remove);
         }
+        if (plan.Snapshot.Rebalance is { } rebalance)
+        {
+            plan.EndRebalance(rebalance);
+        }
         if (plan.Snapshot is { Service: not null, Tasks.Count: 0 })
         {
             plan.RemoveService();

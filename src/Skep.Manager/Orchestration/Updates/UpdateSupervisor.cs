@@ -12,16 +12,8 @@ internal static class UpdateSupervisor
     public static void Update(ServicePlan plan, IReadOnlyDictionary<SlotKey, Slot> all, IReadOnlyList<Slot> kept)
     {
         Service service = plan.Service;
-        var check = new DirtyCheck(service);
-        bool startFirst = UpdateSettings.Of(service.Spec, Updater.IsRollback(service)).StartFirst;
-        var dirty = new List<Slot>();
-        foreach (Slot slot in kept)
-        {
-            if (!Settle(plan, slot, check, startFirst))
-            {
-                dirty.Add(slot);
-            }
-        }
+        List<Slot> dirty = [.. kept.Where(slot => !HasCurrentTask(plan, slot))];
+
         UpdateStatus.Types.UpdateState? state = service.UpdateStatus?.State;
         ServiceMemory memory = plan.Memory;
         memory.IsUpToDate = false;
@@ -35,41 +27,29 @@ internal static class UpdateSupervisor
             bool underWay = state is UpdateStatus.Types.UpdateState.Updating or UpdateStatus.Types.UpdateState.RollbackStarted;
             if (paused || (dirty.Count == 0 && !underWay))
             {
-                memory.IsUpToDate = kept.All(static s => s.Tasks.Count == 1 || s.Wanted.Count() <= 1);
+                memory.IsUpToDate = !plan.Snapshot.HasMoves && kept.All(static s => s.Tasks.Count == 1 || s.Wanted.Count() <= 1);
                 return;
             }
-            memory.Updater = Updater.Begin(plan, kept, dirty, check);
+            memory.Updater = Updater.Begin(plan, kept, dirty);
         }
-        memory.Updater.Step(plan, all, dirty, check);
+        memory.Updater.Step(plan, all, dirty);
         if (memory.Updater.IsOver)
         {
             memory.Updater = null;
         }
     }
 
-    // With start-first, both tasks of a slot should run for a while. As soon as the new one runs, the others stop. This needs no active
-    // update, so it also works with a new leader or a paused update. If the service has changed to stop-first, the old tasks stop
-    // immediately, because the new one may need their port, for example. Returns false if an update must still create a task with the
-    // current spec.
-    private static bool Settle(ServicePlan plan, Slot slot, DirtyCheck check, bool startFirst)
+    // False if an update must still create a task with the current spec.
+    private static bool HasCurrentTask(ServicePlan plan, Slot slot)
     {
-        List<PlannedTask> wanted = [.. slot.Wanted];
-        if (wanted.Count == 0)
+        IReadOnlyList<PlannedTask> filling = FilledSlots.Filling(plan, slot);
+        if (filling.Count == 0 || filling.Any(t => !plan.IsDirty(t)))
         {
-            return FilledSlots.Filling(plan, slot) is not [PlannedTask last, ..] || !check.IsDirty(last.Task, plan.NodeOf(last));
+            return true;
         }
-        List<PlannedTask> clean = wanted.FindAll(t => !check.IsDirty(t.Task, plan.NodeOf(t)));
-        if (clean.Count > 0 && wanted.Count > 1 && (clean.Find(static t => t.Observed == TaskState.Running)
-            ?? (clean.Count == wanted.Count || !startFirst ? clean[^1] : null)) is { } stays)
-        {
-            foreach (PlannedTask task in wanted)
-            {
-                if (task != stays)
-                {
-                    plan.Move(task, TaskState.Shutdown);
-                }
-            }
-        }
-        return clean.Count > 0;
+
+        // The new task failed beside the old one, and its restart policy allows no other. Only the next update tries again.
+        return plan.Service.UpdateStatus?.StartedAt is { } since && Handover.WasGivenUp(slot, filling[0], since.ToDateTimeOffset())
+            && slot.Newest is { Observed: TaskState.Complete or TaskState.Failed or TaskState.Rejected } last && !plan.IsDirty(last);
     }
 }

@@ -19,22 +19,16 @@ internal sealed class UpdatedSlot
     /// <summary>The end of the pause after the slot; null until its task runs.</summary>
     public DateTimeOffset? PausedUntil { get; private set; }
 
-    /// <summary>Creates the new task of a slot, and stops the old one, unless the new one must run first.</summary>
+    /// <summary>Creates the new task of a slot. The newest old task that has started runs on until the new one can take over.</summary>
     public static UpdatedSlot Begin(ServicePlan plan, Slot slot, UpdateSettings settings, UpdatedTasks made)
     {
-        PlannedTask task;
-        if (settings.StartFirst)
-        {
-            // One old task, the newest running one, continues to run. Others are left from an earlier update and stop.
-            List<PlannedTask> wanted = [.. slot.Wanted];
-            PlannedTask? stays = wanted.FindLast(static t => t.Observed == TaskState.Running) ?? wanted.LastOrDefault();
-            bool mustWait = wanted.Count > 1 || RestartSupervisor.IsInTheWay(plan, slot);
-            task = plan.Replace(slot, wanted.Where(t => t != stays), mustWait ? TaskState.Ready : plan.Goal);
-        }
-        else
-        {
-            task = plan.Replace(slot, slot.Wanted.ToList(), TaskState.Ready);
-        }
+        List<PlannedTask> wanted = [.. slot.Wanted];
+        PlannedTask? stays = wanted.FindLast(static t => t.Observed == TaskState.Running)
+            ?? (settings.StartFirst ? wanted.FindLast(static t => !t.HasEnded) : wanted.FindLast(Handover.HasStarted));
+        PlannedTask task = stays is null
+            ? plan.Replace(slot, wanted, TaskState.Ready)
+            : Handover.Begin(plan, slot, stays, HandoverCause.Update);
+
         made.Add(slot.Key, task.Id);
         return new(slot.Key, task.Id);
     }
@@ -47,7 +41,7 @@ internal sealed class UpdatedSlot
 
     /// <summary>Continues with the slot.</summary>
     /// <returns>True when the slot is done.</returns>
-    public bool Step(ServicePlan plan, Slot? slot, UpdateSettings settings, UpdatedTasks made, DirtyCheck check)
+    public bool Step(ServicePlan plan, Slot? slot, UpdateSettings settings, UpdatedTasks made)
     {
         if (slot is null)
         {
@@ -55,7 +49,7 @@ internal sealed class UpdatedSlot
         }
         if (PausedUntil is null)
         {
-            PlannedTask? task = Follow(plan, slot, made, check);
+            PlannedTask? task = Follow(plan, slot, made);
             if (task is not null && task.Observed < TaskState.Running)
             {
                 return false;
@@ -71,14 +65,14 @@ internal sealed class UpdatedSlot
     }
 
     // The new task may have lost its node meanwhile; then wait for its replacement.
-    private PlannedTask? Follow(ServicePlan plan, Slot slot, UpdatedTasks made, DirtyCheck check)
+    private PlannedTask? Follow(ServicePlan plan, Slot slot, UpdatedTasks made)
     {
         PlannedTask? task = slot.Tasks.Find(t => t.Id == _taskId);
         if (task is not null && (task.IsWanted || task.HasEnded))
         {
             return task;
         }
-        task = slot.Tasks.FindLast(t => t.IsWanted && !check.IsDirty(t.Task, plan.NodeOf(t)));
+        task = slot.Tasks.FindLast(t => t.IsWanted && !plan.IsDirty(t));
         if (task is not null)
         {
             _taskId = task.Id;

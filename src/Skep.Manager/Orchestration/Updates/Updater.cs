@@ -33,8 +33,7 @@ internal sealed class Updater
     /// <param name="plan">The plan, which receives the start of the update.</param>
     /// <param name="slots">All slots that the service keeps.</param>
     /// <param name="dirty">The slots that do not match the spec.</param>
-    /// <param name="check">Checks whether a task matches the spec.</param>
-    public static Updater Begin(ServicePlan plan, IReadOnlyCollection<Slot> slots, IReadOnlyCollection<Slot> dirty, DirtyCheck check)
+    public static Updater Begin(ServicePlan plan, IReadOnlyCollection<Slot> slots, IReadOnlyCollection<Slot> dirty)
     {
         Service service = plan.Service;
         if (service.UpdateStatus is not { } status
@@ -52,7 +51,7 @@ internal sealed class Updater
         DateTimeOffset since = status.StartedAt?.ToDateTimeOffset() ?? plan.Now;
         var begun = slots
             .Except(dirty)
-            .Select(slot => (Slot: slot, Task: slot.Tasks.Find(t => t.Task.CreatedAt() >= since && !check.IsDirty(t.Task, plan.NodeOf(t)))))
+            .Select(slot => (Slot: slot, Task: slot.Tasks.Find(t => t.Task.CreatedAt() >= since && !plan.IsDirty(t))))
             .Where(static s => s.Task is not null)
             .ToList();
         var updater = new Updater(service, false, dirty.Count + begun.Count);
@@ -73,12 +72,12 @@ internal sealed class Updater
     public bool IsOver { get; private set; }
 
     /// <summary>Continues as far as possible.</summary>
-    public void Step(ServicePlan plan, IReadOnlyDictionary<SlotKey, Slot> slots, IReadOnlyCollection<Slot> dirty, DirtyCheck check)
+    public void Step(ServicePlan plan, IReadOnlyDictionary<SlotKey, Slot> slots, IReadOnlyCollection<Slot> dirty)
     {
         _made.Observe(slots, plan.Now);
         foreach (UpdatedSlot slot in _working.Values.ToList())
         {
-            if (slot.Step(plan, slots.GetValueOrDefault(slot.Key), _settings, _made, check))
+            if (slot.Step(plan, slots.GetValueOrDefault(slot.Key), _settings, _made))
             {
                 _working.Remove(slot.Key);
                 _lastDoneAt = plan.Now;

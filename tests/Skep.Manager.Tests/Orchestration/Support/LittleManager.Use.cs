@@ -1,6 +1,10 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.Logging.Abstractions;
+using Skep.Manager.Moves;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Scheduling;
+using Skep.V1;
 
 namespace Skep.Manager.Tests.Orchestration;
 
@@ -59,14 +63,24 @@ internal sealed partial class LittleManager
 
     public void Change(string nodeId, Action<Node> change) => Write(tx =>
     {
-        Node node = tx.Get<Node>(nodeId)!.Clone();
+        Node stored = tx.Get<Node>(nodeId)!;
+        Node node = stored.Clone();
         change(node);
         tx.Update(node);
+        StoredMoves.FollowAvailability(tx, stored, node, Now);
     });
 
     public void Set(string nodeId, NodeSpec.Types.Availability availability) => Change(nodeId, n => n.Spec.Availability = availability);
 
     public void Set(string nodeId, NodeStatus.Types.State state) => Change(nodeId, n => n.Status.State = state);
+
+    /// <summary>Drains a node through the real service.</summary>
+    public DrainNodeResponse Drain(string nodeId, double? deadlineSeconds = null) => Call(moves =>
+        moves.DrainNode(new() { NodeId = nodeId, Deadline = deadlineSeconds is { } seconds ? Seconds(seconds) : null }, null!));
+
+    /// <summary>Rebalances a service through the real service.</summary>
+    public RebalanceServiceResponse Rebalance(string id = Web, bool dryRun = false) =>
+        Call(moves => moves.RebalanceService(new() { ServiceId = id, DryRun = dryRun }, null!));
 
     public Service Service(string id = Web) => Store.Read(v => v.Get<Service>(id))!;
 
@@ -87,6 +101,16 @@ internal sealed partial class LittleManager
 
     /// <summary>An image, as the label of a version.</summary>
     public static Action<ServiceSpec> Image(string image) => s => s.Task.Container.Image = image;
+
+    private T Call<T>(Func<MovesService, Task<T>> call)
+    {
+        var fleet = new SharedFleet();
+        fleet.Set(Store.Read(SchedulerCore.From).Fleet);
+        Task<T> response = call(new(Store, fleet, Time, NullLogger<MovesService>.Instance));
+        Wait(response);
+        Settle();
+        return response.GetAwaiter().GetResult();
+    }
 
     private static void StartJobAgain(Service service)
     {

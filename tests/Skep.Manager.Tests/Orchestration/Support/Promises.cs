@@ -48,6 +48,7 @@ internal sealed class Promises
         List<SwarmTask> others = _manager.Store.Read(
             static v => v.List<SwarmTask>().Where(t => v.Get<Service>(t.ServiceId) is null || t.DesiredState == TaskState.Remove).ToList());
         Require(others.Count == 0, $"{others.Count} tasks are left over");
+        Require(!_manager.Store.Read(static v => v.List<Resource>().Any()), "a drain or a rebalance is left over");
         foreach (IGrouping<(string, ulong, string), SwarmTask> slot in _manager.Store.Read(static v => v.List<SwarmTask>().ToList())
             .GroupBy(t => (t.ServiceId, t.Slot, IsGlobal(_manager.Service(t.ServiceId)) ? t.NodeId : "")))
         {
@@ -85,7 +86,8 @@ internal sealed class Promises
                 t => (t.Slot, global ? t.NodeId : "", JobTasks.IterationOf(t))))
             {
                 Require(
-                    slot.Count(static t => t.IsWanted() && t.Observed() != TaskState.Complete) <= most,
+                    slot.Count(static t => t.IsWanted() && t.Observed() != TaskState.Complete) <= 2
+                        && slot.Count(static t => t.DesiredState is TaskState.Running or TaskState.Complete && !t.HasEnded()) <= most,
                     $"{slot.Count(static t => t.IsWanted())} tasks are wanted in slot {slot.Key} of {service.Id}");
                 int alive = slot.Count(t => t.Observed() == TaskState.Running && !IsOutOfReach(t.NodeId));
                 // A task that a node which was lost still runs comes on top of its successors, until the node has stopped it.
@@ -94,8 +96,10 @@ internal sealed class Promises
             }
             if (service.Spec.ReplicatedJob is { } job)
             {
-                int busy = tasks.Count(
-                    t => t.IsWanted() && t.Observed() != TaskState.Complete && JobTasks.IterationOf(t) == NewTask.JobIterationOf(service));
+                int busy = tasks
+                    .Where(t => t.IsWanted() && t.Observed() != TaskState.Complete)
+                    .Where(t => JobTasks.IterationOf(t) == NewTask.JobIterationOf(service))
+                    .DistinctBy(static t => t.Slot).Count();
                 Require(
                     busy <= (job.MaxConcurrent == 0 ? int.MaxValue : (int)job.MaxConcurrent), $"{busy} tasks of job {service.Id} at once");
             }

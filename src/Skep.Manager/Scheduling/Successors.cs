@@ -1,0 +1,74 @@
+using Docker.Swarmkit.V1;
+using Skep.Manager.Orchestration;
+using Skep.Scheduling;
+
+namespace Skep.Manager.Scheduling;
+
+/// <summary>
+/// The tasks that start only after their predecessor has stopped. Each is placed while its predecessor still runs, so that it can pull its
+/// image meanwhile, and may use what that task holds. It cannot use what another slot's predecessor holds, which may stop later. Pure.
+/// </summary>
+internal sealed class Successors(Fleet fleet, Placer placer)
+{
+    private readonly Dictionary<string, string> _predecessors = new(StringComparer.Ordinal);
+
+    /// <summary>Takes note of a task's current state.</summary>
+    public void Note(SwarmTask task)
+    {
+        if (!task.HasEnded() && Succession.InheritsFrom(task) is { } predecessor)
+        {
+            _predecessors[task.Id] = predecessor;
+        }
+        else
+        {
+            Forget(task.Id);
+        }
+    }
+
+    /// <summary>Takes note that a task is gone.</summary>
+    public void Forget(string taskId) => _predecessors.Remove(taskId);
+
+    /// <summary>Runs a round in which predecessors count neither for spreading tasks nor as replicas on their node.</summary>
+    public T WhileRetired<T>(Func<T> round)
+    {
+        List<string> retired = [.. _predecessors.Values.Where(id => fleet.SetActive(id, false))];
+        T result = round();
+        retired.ForEach(id => fleet.SetActive(id, true));
+        return result;
+    }
+
+    /// <summary>Decides about a task as if its predecessor had stopped.</summary>
+    public void WithoutPredecessor(SwarmTask task, Action decide) => fleet.Without(_predecessors.GetValueOrDefault(task.Id, ""), _ =>
+    {
+        decide();
+        return true;
+    });
+
+    /// <summary>Places those of the tasks that a round has left which fit once their predecessor has stopped.</summary>
+    public void PlaceLeft(FairPlacement placement, DateTimeOffset now)
+    {
+        if (_predecessors.Count == 0)
+        {
+            return;
+        }
+        foreach ((TaskRequirements asked, List<SwarmTask> tasks, RoleShortage? shortage) in placement.Left)
+        {
+            // Unless only its role's limit held a task back, its predecessor's node is the only one that can have changed.
+            bool mayFitElsewhere = shortage is not null;
+            tasks.RemoveAll(task => _predecessors.TryGetValue(task.Id, out string? predecessor) && fleet.Without(predecessor, number =>
+            {
+                if (number < 0 || fleet.Roles.Shortage(fleet.Roles.RoleOf(task.ServiceId), asked.Quantities) is not null)
+                {
+                    return false;
+                }
+                if (Feasibility.Fits(asked, fleet[number]))
+                {
+                    placement.Placed.Add(new(task, number, fleet.Place(task.Id, asked, number)));
+                    return true;
+                }
+                return mayFitElsewhere = mayFitElsewhere && placer.Place(asked, [task], now, placement.Placed) == 1;
+            }));
+        }
+        placement.Left.RemoveAll(static left => left.Tasks.Count == 0);
+    }
+}

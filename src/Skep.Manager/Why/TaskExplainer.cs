@@ -134,10 +134,13 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         .TakeWhile(t => t.Id != task.Id)
         .LastOrDefault(static t => t is { IsWanted: true, HasEnded: false })?.Task;
 
-    private static Reason Overlap(SwarmTask old) => new()
+    private Reason Overlap(SwarmTask old) => new()
     {
         Kind = Kind.WaitsForOld,
-        Summary = "the previous task keeps running until a replacement is ready",
+        Summary = cluster.DrainOf(old.NodeId)?.Deadline.ToDateTimeOffset() is { } deadline && cluster.NodeOf(old) is { } node
+            ? $"{ObjectNames.Of(node)} is drained: the previous task keeps running until a replacement is ready, or until the deadline in "
+                + GoDuration.Format(TimeSpan.FromSeconds(Math.Max(0, Math.Ceiling((deadline - cluster.Now).TotalSeconds))))
+            : "the previous task keeps running until a replacement is ready",
         TaskId = old.Id,
     };
 

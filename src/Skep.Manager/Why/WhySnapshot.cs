@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Control.Services;
+using Skep.Manager.Moves;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
@@ -57,6 +58,9 @@ internal sealed class WhySnapshot(
 
     /// <summary>The node of a task, or null.</summary>
     public Node? NodeOf(SwarmTask task) => Once(_nodes, task.NodeId, static (view, key) => view.Get<Node>(key));
+
+    /// <summary>The drain of a node, or null.</summary>
+    public StoredDrain? DrainOf(string nodeId) => store.Read(view => StoredMoves.Drains.Find(view, nodeId));
 
     /// <summary>Whether a task has not ended, and its node is down.</summary>
     public bool IsLost(SwarmTask task) => LostTasks.IsLost(task, NodeOf(task));

@@ -1,6 +1,7 @@
 # Sourced by ./test: runs test projects, several at a time, and counts.
 
-at_a_time=2 passed=0 failed=0 skipped=0 failures=
+at_a_time=2 full='' passed=0 failed=0 skipped=0 failures=
+allowed_skips=tests/allowed-skips.txt
 declare -A running=()
 rm -f "$log"/*.xml
 
@@ -15,7 +16,7 @@ project_of() {
 
 need_test_packages() {
   need_packages clang:clang zlib1g-dev:/usr/include/zlib.h docker.io:/usr/sbin/dockerd redis-server:redis-server busybox-static:/bin/busybox \
-    postgresql:/usr/lib/postgresql iproute2:/usr/sbin/ip nftables:/usr/sbin/nft openssl:openssl faketime:faketime zsh:zsh fish:fish \
+    postgresql:/usr/lib/postgresql iproute2:/usr/sbin/ip nftables:/usr/sbin/nft openssl:openssl faketime:faketime zsh:zsh fish:fish groff-base:/usr/bin/groff \
     python3-kafka:/usr/lib/python3/dist-packages/kafka/protocol/produce.py python3-snappy:/usr/lib/python3/dist-packages/snappy/snappy.py \
     python3-lz4:/usr/lib/python3/dist-packages/lz4/frame/__init__.py kcat:/usr/bin/kcat \
     python3-confluent-kafka:/usr/lib/python3/dist-packages/confluent_kafka/__init__.py docker-registry:/usr/bin/docker-registry \
@@ -72,25 +73,47 @@ finish_one() {
   count "$project" "$status"
 }
 
+# The skipped tests of a project as CLASS.METHOD, one line for each case of a theory.
+skipped_tests() {
+  grep -oE '<test [^>]* result="(Skip|NotRun)"[^>]*' "$log/$1.xml" | sed -nE 's/.* type="([^"]*)".* method="([^"]*)".*/\1.\2/p' || true
+}
+
+may_be_skipped() { awk -v entry="$1:" '$1 == entry && NF > 1 { found = 1 } END { exit !found }' "$allowed_skips"; }
+
 count() {
-  local project=$1 status=$2 out="$log/$1.txt" line f s t
+  local project=$1 status=$2 out="$log/$1.txt" line f s t p test allowed=0
   line=$(grep -E ' Total: [0-9]+' "$out" | tail -n 1 || true)
-  number() { sed -nE "s/.*$1: *([0-9]+).*/\1/p" <<<"$line"; }
+  number() { sed -nE "s/.*$1: *([0-9]+).*/\1/p" <<<"$line" | grep . || echo 0; }
   if [ -z "$line" ]; then
     tail -n 40 "$out"
     say "$project ended with $status before it had counted its tests; all it said is in $out"
     failed=$((failed + 1))
     return
   fi
-  f=$(($(number Failed) + $(number Errors))) s=$(number Skipped) t=$(number Total)
+  f=$(($(number Failed) + $(number Errors))) s=$(($(number Skipped) + $(number 'Not Run'))) t=$(number Total)
+  p=$((t - $(number Failed) - s))
   if [ "$f" = 0 ] && [ "$status" != 0 ]; then f=1; fi
   if [ "$f" -gt 0 ]; then
     cat "$out"
     failures+=$(grep -F '[FAIL]' -A 5 "$out" | cut -c -400 || true)$'\n'
   fi
   grep -E '\[SKIP\]' -A 1 "$out" || true
-  say "$project: $((t - f - s)) passed, $f failed, $s skipped in $(seconds_of "$project") s"
-  passed=$((passed + t - f - s)) failed=$((failed + f)) skipped=$((skipped + s))
+  if [ -n "$full" ] && [ "$s" -gt 0 ]; then
+    for test in $(skipped_tests "$project"); do
+      if may_be_skipped "$test"; then
+        allowed=$((allowed + 1))
+      else
+        failures+="$test was skipped; $out says why. Provide what it needs, or list it with a reason in $allowed_skips."$'\n'
+      fi
+    done
+    f=$((f + s - allowed)) s=$allowed
+  fi
+  if [ "$t" = 0 ] && [ "$f" = 0 ]; then
+    f=1
+    failures+="$project ran no test."$'\n'
+  fi
+  say "$project: $p passed, $f failed, $s skipped in $(seconds_of "$project") s"
+  passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
 }
 
 summary() {

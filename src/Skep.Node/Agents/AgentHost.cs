@@ -80,6 +80,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _renewer = new CertificateRenewer(source, renewal.RenewAsync, time, random, logs.CreateLogger<CertificateRenewer>());
         _upgrade = new NodeUpgrade(
             options,
+            new NodePrograms(AppContext.BaseDirectory),
             new PackageStore(Path.Combine(options.StateDirectory, "packages"), AppContext.BaseDirectory),
             () => ManagerChannel.As(source, AnyManager()),
             time,

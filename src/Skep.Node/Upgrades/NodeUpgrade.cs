@@ -11,11 +11,14 @@ namespace Skep.Node.Upgrades;
 /// <summary>
 /// Exchanges this node's programs for those of a package when the node's label asks for it. The daemon then starts again in the same
 /// process, with the new programs. If these do not serve, <see cref="UpgradeWatch"/> puts the former ones back.
+/// <see cref="UpgradeHistory"/> decides which requests count.
 /// </summary>
 internal sealed partial class NodeUpgrade : IAsyncDisposable
 {
     private static readonly TimeSpan FetchWithin = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan FetchPause = TimeSpan.FromSeconds(1);
+
+    private const string AskAgain = "to install that package, run swarmctl cluster upgrade again";
 
     private readonly string _stateDirectory;
     private readonly string? _whyNot;
@@ -27,21 +30,28 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<string, string> _labels = new();
     private readonly TaskCompletionSource _restart = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<string?> _firstRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SemaphoreSlim _changed = new(0, 1);
     private readonly CancellationTokenSource _stopping = new();
     private volatile string? _request;
     private Task _running = Task.CompletedTask;
 
     /// <param name="options">How the node runs.</param>
+    /// <param name="programs">The node's binaries.</param>
     /// <param name="packages">Where the package is kept, so that a manager can hand it on.</param>
     /// <param name="connect">Connects to a manager.</param>
     /// <param name="time">Paces attempts.</param>
     /// <param name="logger">Told what happens.</param>
     public NodeUpgrade(
-        NodeOptions options, PackageStore packages, Func<GrpcChannel> connect, TimeProvider time, ILogger<NodeUpgrade> logger)
+        NodeOptions options,
+        NodePrograms programs,
+        PackageStore packages,
+        Func<GrpcChannel> connect,
+        TimeProvider time,
+        ILogger<NodeUpgrade> logger)
     {
         _stateDirectory = options.StateDirectory;
-        (_folder, _programs) = (new UpgradeFolder(_stateDirectory), new NodePrograms(AppContext.BaseDirectory));
+        (_folder, _programs) = (new UpgradeFolder(_stateDirectory), programs);
         (_packages, _connect, _time, _logger) = (packages, connect, time, logger);
         _whyNot = _programs.WhyNot(options);
         Tell();
@@ -64,6 +74,7 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
     public void Want(string? request)
     {
         _request = request;
+        _firstRequest.TrySetResult(request);
         try
         {
             _changed.Release();
@@ -84,11 +95,15 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
 
     private async Task RunAsync(Task serving, CancellationToken ct)
     {
-        if (_folder.Trial is { } trial)
+        if (_folder.Trial is { } overtaken && !_programs.IsFrom(_folder.Next) && !_programs.IsFrom(_folder.Before))
+        {
+            Fail(overtaken, $"other binaries were installed on the node during the upgrade; {AskAgain}", rollBack: false);
+        }
+        else if (_folder.Trial is { } trial)
         {
             if (!_programs.IsFrom(_folder.Next))
             {
-                GoBack(trial, "the machine stopped while the programs were exchanged");
+                Fail(trial, "the machine stopped while the programs were exchanged", rollBack: true);
                 _restart.TrySetResult();
                 return;
             }
@@ -102,33 +117,84 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
             }
         }
 
-        while (_whyNot is null)
+        if (_whyNot is not null)
+        {
+            return;
+        }
+
+        await AdoptBinariesAsync(ct).ConfigureAwait(false);
+        do
         {
             await _changed.WaitAsync(ct).ConfigureAwait(false);
-            string? installed = _folder.Installed(_programs.Mark);
-            if (_request is not { Length: > 0 } request || request == installed || request == _folder.Failed?.Request)
-            {
-                continue;
-            }
+        }
+        while (!await HandleAsync(_request, mayPredateBinaries: false, ct).ConfigureAwait(false));
+        _restart.TrySetResult();
+    }
 
-            try
-            {
-                if (PackageLabels.DigestOf(request) == PackageLabels.DigestOf(installed))
-                {
-                    _folder.Succeed(request, _programs.Mark);
-                    Tell();
-                    continue;
-                }
+    // Binaries that came from elsewhere, such as apt, take precedence over the request that is waiting when they first run.
+    private async Task AdoptBinariesAsync(CancellationToken ct)
+    {
+        string mark = _programs.Mark;
+        if (_folder.Served == mark)
+        {
+            return;
+        }
 
-                await ExchangeAsync(request, ct).ConfigureAwait(false);
-                _restart.TrySetResult();
-                return;
-            }
-            catch (Exception e) when (!ct.IsCancellationRequested)
+        string? waiting = await _firstRequest.Task.WaitAsync(ct).ConfigureAwait(false);
+        if (_folder.Installed(mark) is null && waiting is not null)
+        {
+            _ = await HandleAsync(waiting, mayPredateBinaries: true, ct).ConfigureAwait(false);
+            if (waiting == _folder.Fulfilled)
             {
-                GoBack(request, e is RpcException rpc ? rpc.Status.Detail : e.Message);
+                string digest = PackageLabels.DigestOf(waiting);
+                LogKeeps(_logger, digest);
             }
         }
+
+        try
+        {
+            _folder.NoteServed(mark);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogNotRecorded(_logger, e.Message);
+        }
+    }
+
+    /// <returns>Whether the binaries were replaced.</returns>
+    private async Task<bool> HandleAsync(string? request, bool mayPredateBinaries, CancellationToken ct)
+    {
+        if (string.IsNullOrEmpty(request))
+        {
+            return false;
+        }
+
+        try
+        {
+            var history = new UpgradeHistory(_folder.Fulfilled, _folder.Installed(_programs.Mark) is not null, _folder.Failed?.Request);
+            switch (history.StepFor(request, mayPredateBinaries))
+            {
+                case UpgradeStep.Install:
+                    await ExchangeAsync(request, ct).ConfigureAwait(false);
+                    return true;
+                case UpgradeStep.Confirm:
+                    _folder.Succeed(request, _programs.Mark);
+                    Tell();
+                    break;
+                case UpgradeStep.RefuseOverOtherInstallation:
+                    Fail(request, $"other binaries were installed on the node before it got the request; {AskAgain}", rollBack: false);
+                    break;
+                case UpgradeStep.RefuseAsOutdated:
+                    Fail(request, $"the request is older than the last one that the node carried out; {AskAgain}", rollBack: false);
+                    break;
+            }
+        }
+        catch (Exception e) when (!ct.IsCancellationRequested)
+        {
+            Fail(request, e is RpcException rpc ? rpc.Status.Detail : e.Message, rollBack: true);
+        }
+
+        return false;
     }
 
     private async Task ExchangeAsync(string request, CancellationToken ct)
@@ -147,12 +213,12 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
         UpgradeWatch.Start(_stateDirectory, _programs.Daemon);
     }
 
-    private void GoBack(string request, string why)
+    private void Fail(string request, string why, bool rollBack)
     {
         LogFailed(_logger, request, why);
         try
         {
-            if (_folder.Trial is not null)
+            if (rollBack && _folder.Trial is not null)
             {
                 _programs.Replace(_folder.Before);
             }
@@ -229,4 +295,16 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
         Level = LogLevel.Error,
         Message = "The programs of package {Digest} cannot be used, and this node goes on with those it had: {Reason}")]
     private static partial void LogFailed(ILogger logger, string digest, string reason);
+
+    [LoggerMessage(
+        EventId = 2714,
+        Level = LogLevel.Information,
+        Message = "This node keeps the binaries that were installed on it after its upgrade to package {Digest}")]
+    private static partial void LogKeeps(ILogger logger, string digest);
+
+    [LoggerMessage(
+        EventId = 2715,
+        Level = LogLevel.Warning,
+        Message = "Cannot record which binaries this node runs, so it will refuse an upgrade that is requested while it is down: {Reason}")]
+    private static partial void LogNotRecorded(ILogger logger, string reason);
 }

@@ -11,7 +11,7 @@ namespace Skep.Node.Upgrades;
 /// <c>installed</c>: the last request that was fulfilled, and what its swarmd looks like. <c>trial</c>: the request whose programs are
 /// being tried. <c>why</c>: why these do not start, if they could say so. <c>locked</c>: there while they wait for an unlock key.
 /// <c>failed</c>: the request that could not be fulfilled, and why. <c>before/</c>, <c>next/</c>: the programs to go back to, and to go
-/// on to.
+/// on to. <c>served</c>: what the swarmd looks like that last learned the node's label from a manager.
 /// </remarks>
 internal sealed class UpgradeFolder(string stateDirectory)
 {
@@ -46,6 +46,12 @@ internal sealed class UpgradeFolder(string stateDirectory)
     /// <summary>The request that failed, and why; null if the last one did not.</summary>
     public (string Request, string Why)? Failed => Read("failed")?.Split('\n', 2) is [var request, var why] ? (request, why) : null;
 
+    /// <summary>The last request that was fulfilled, whatever has been installed since; null if there is none.</summary>
+    public string? Fulfilled => Read("installed")?.Split('\n')[0];
+
+    /// <summary>What the swarmd looks like that last learned the node's label; null if none has recorded it.</summary>
+    public string? Served => Read("served");
+
     /// <summary>The request that is being tried; null if none is.</summary>
     public string? Trial => Read("trial");
 
@@ -70,6 +76,9 @@ internal sealed class UpgradeFolder(string stateDirectory)
 
     /// <summary>Notes that the programs of a request are tried from here on.</summary>
     public void Try(string request) => Write("trial", request);
+
+    /// <summary>Records that a swarmd has learned the node's label: later requests were made after it was installed.</summary>
+    public void NoteServed(string mark) => Write("served", mark);
 
     /// <summary>Notes why programs that are being tried do not start.</summary>
     public void Explain(string why)

@@ -39,10 +39,11 @@ internal static class ClusterUpgradeCommand
             throw new UserException($"invalid argument \"{atATime}\" for --parallel: expected 1 to 1000");
         }
         string digest = Digest(path);
-        var plan = UpgradePlan.Of(await NodesAsync(s, ct).ConfigureAwait(false), digest, (int)atATime);
+        IReadOnlyList<Node> nodes = await NodesAsync(s, ct).ConfigureAwait(false);
+        var plan = UpgradePlan.Of(nodes, digest, (int)atATime);
         await TellAsync(s, plan, ct).ConfigureAwait(false);
         s.Connection.TriesAgain = true;
-        string request = PackageLabels.Request(digest, s.Now.ToUnixTimeMilliseconds());
+        string request = PackageLabels.Request(digest, UpgradePlan.NextAttempt(nodes, s.Now));
         int all = plan.Steps.Sum(step => step.Count);
         var done = new HashSet<string>();
         foreach (Node away in plan.Away)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.V1;
@@ -36,6 +37,16 @@ internal sealed record UpgradePlan(
             [.. kinds[Kind.Away]]);
     }
 
+    /// <summary>
+    /// The number of a new request: the time, but above every number that the nodes know. A node refuses a request with a lower number
+    /// than its last one, and that may have come from a machine whose clock was ahead.
+    /// </summary>
+    public static long NextAttempt(IEnumerable<Node> nodes, DateTimeOffset now) => nodes
+        .SelectMany(static n => (string?[])[PackageLabels.InstalledOn(n), WantedOn(n)])
+        .Select(static request => long.TryParse(request?.Split('@')[^1], CultureInfo.InvariantCulture, out long known) ? known + 1 : 0)
+        .Append(now.ToUnixTimeMilliseconds())
+        .Max();
+
     /// <summary>Why a step must not begin, or is not over yet; null if all managers are well.</summary>
     public static string? Trouble(ManagersStatus managers)
     {
@@ -51,6 +62,9 @@ internal sealed record UpgradePlan(
             ? $"{awaited.Hostname} should be a manager and is not one yet: {awaited.Why}"
             : null;
     }
+
+    private static string? WantedOn(Node node) =>
+        node.Spec?.Annotations?.Labels.TryGetValue(PackageLabels.Wanted, out string? request) == true ? request : null;
 
     private static bool IsManager(Node node) => node.ManagerStatus is not null || node.Spec?.DesiredRole == NodeRole.Manager;
 

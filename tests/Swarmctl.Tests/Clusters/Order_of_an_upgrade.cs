@@ -16,6 +16,12 @@ public sealed class Order_of_an_upgrade
         Assert.Equal(["m1", "m3", "m2", "w1 w2", "w3"], plan.Steps.Select(step => string.Join(' ', step.Select(n => n.Id))));
     }
 
+    [Theory]
+    [InlineData(9000, 9000)]
+    [InlineData(1000, 5001)]
+    public void Follows_earlier_upgrades_whatever_the_clock_says(long now, long attempt) => Assert.Equal(
+        attempt, UpgradePlan.NextAttempt([Node("w1"), Node("w2", package: "former@5000")], DateTimeOffset.FromUnixTimeMilliseconds(now)));
+
     [Fact]
     public void Leaves_out_who_has_it_who_cannot_and_who_is_away()
     {

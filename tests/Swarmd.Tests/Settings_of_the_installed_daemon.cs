@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Skep.Node;
 using Swarmd.Install;
 
 namespace Swarmd.Tests;
@@ -49,6 +50,34 @@ public sealed class Settings_of_the_installed_daemon
             """,
             after);
     }
+
+    [Fact]
+    public void Lose_the_flags_that_are_unset()
+    {
+        const string before =
+            """
+            coordination = "2181"
+            # its name
+            hostname = "one"
+            default-addr-pool = [
+              "10.20.0.0/16",
+            ]
+            mistyped = true
+
+            """;
+        string[] flags = ["--unset", "coordination", "--unset=--default-addr-pool", "--unset", "streams", "--autolock"];
+
+        string after = Merge(before, [.. flags, "--unset", "mistyped"]);
+
+        Assert.Equal("# its name\nhostname = \"one\"\nautolock = true\n", after);
+        Assert.Equal(after, Merge(after, flags));
+    }
+
+    [Theory]
+    [InlineData("there is no such flag; the nearest is coordination", "--unset", "cordination")]
+    [InlineData("--streams is both given and unset", "--unset", "streams", "--streams", "9092")]
+    public void Refuse_to_unset_what_cannot_be_meant(string error, params string[] flags) =>
+        Assert.Contains(error, Assert.Throws<NodeStartException>(() => Merge(null, flags)).Message, StringComparison.Ordinal);
 
     [Fact]
     public void Do_not_change_by_the_same_command()

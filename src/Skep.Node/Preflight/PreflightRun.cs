@@ -54,6 +54,14 @@ public static class PreflightRun
         return RunAsync(options, ignored, withRare: true, ct);
     }
 
+    /// <summary>The id of the cluster that the machine is in, if the join token belongs to another one; otherwise null.</summary>
+    public static string? ClusterInTheWay(NodeOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        StateFacts state = StateFolder.Read(options.StateDirectory);
+        return JoinsAnother(state, options) ? state.Member?.ClusterId : null;
+    }
+
     /// <summary>Runs all checks, or only those that cost next to nothing.</summary>
     internal static async Task<IReadOnlyList<CheckResult>> RunAsync(
         NodeOptions options, IReadOnlyCollection<string> ignored, bool withRare, CancellationToken ct)
@@ -99,11 +107,11 @@ public static class PreflightRun
         }
     }
 
-    private static CheckResult Cluster(PreflightFacts run)
-    {
-        RootCa? root = run.State.Member is null ? null : NodeIdentityStore.LoadRoot(new StateDirectory(run.Options.StateDirectory));
-        return ClusterCheck.Decide(run.State, root is not null && NodeHost.IsForAnother(root, run.Options));
-    }
+    private static CheckResult Cluster(PreflightFacts run) => ClusterCheck.Decide(run.State, JoinsAnother(run.State, run.Options));
+
+    private static bool JoinsAnother(StateFacts state, NodeOptions options) =>
+        state.Member is not null && NodeIdentityStore.LoadRoot(new StateDirectory(options.StateDirectory)) is RootCa root
+        && NodeHost.IsForAnother(root, options);
 
     private static CheckResult Address(PreflightFacts run)
     {

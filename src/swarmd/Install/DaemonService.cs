@@ -8,7 +8,7 @@ internal abstract class DaemonService
     /// <summary>The service of this machine: systemd's, or without systemd a process that nobody starts again.</summary>
     /// <param name="stateDirectory">The daemon's.</param>
     public static DaemonService OfThisMachine(string stateDirectory) =>
-        Directory.Exists("/run/systemd/system") ? new SystemdService() : new LooseDaemon(stateDirectory);
+        Directory.Exists("/run/systemd/system") ? new SystemdService(SystemCommand.TryAsync) : new LooseDaemon(stateDirectory);
 
     /// <summary>What people call it.</summary>
     public abstract string Name { get; }

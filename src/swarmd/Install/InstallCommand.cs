@@ -21,6 +21,7 @@ internal static class InstallCommand
         {
             command.Options.Add(flag);
         }
+        command.Options.Add(SettingsFile.Unset);
         command.SetAction((parsed, ct) => run(stop => RunAsync(parsed, stop), ct));
         return command;
     }
@@ -37,6 +38,7 @@ internal static class InstallCommand
         string before = SettingsFile.Read() ?? "";
         string settings = SettingsFile.Merge(before.Length > 0 ? before : null, given);
         NodeOptions options = Check(settings);
+        RefuseOtherCluster(before, given, options);
         var service = DaemonService.OfThisMachine(options.StateDirectory);
         bool runs = await service.RunsAsync(ct).ConfigureAwait(false);
         await CheckMachineAsync(options, ct).ConfigureAwait(false);
@@ -70,6 +72,24 @@ internal static class InstallCommand
         if (!Environment.IsPrivilegedProcess)
         {
             throw new NodeStartException($"only root can {command} a service of the machine: sudo swarmd {command} …");
+        }
+    }
+
+    /// <summary>Refuses a join that would not happen, because the daemon stays in the cluster of its state directory.</summary>
+    /// <param name="before">The settings file as it was.</param>
+    /// <param name="given">The command line.</param>
+    /// <param name="options">What both add up to.</param>
+    /// <exception cref="NodeStartException">The command line has a new join token, which belongs to another cluster.</exception>
+    internal static void RefuseOtherCluster(string before, ParseResult given, NodeOptions options)
+    {
+        // The token with which the node once joined looks foreign, too, after the cluster's root CA was rotated.
+        if (given.GetValue(DaemonFlags.JoinToken) is { Length: > 0 } token && !before.Contains(token, StringComparison.Ordinal)
+            && !options.IgnoredChecks.Contains("cluster") && PreflightRun.ClusterInTheWay(options) is { } cluster)
+        {
+            throw new NodeStartException(
+                $"nothing was changed: this machine is in cluster {cluster}, and --join-token belongs to another cluster. To stay, omit "
+                + "--join-addr and --join-token. To join the other cluster, first delete this node with its data: "
+                + "sudo swarmd uninstall --delete-data");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using Skep.Api;
 using Skep.Linux;
 using Skep.Node;
 using Tomlyn.Parsing;
@@ -20,6 +21,13 @@ internal static class SettingsFile
 
         """;
 
+    /// <summary>The flag of <c>install</c> that removes others from the file.</summary>
+    public static Option<string[]> Unset { get; } = new("--unset")
+    {
+        Description = "Remove a flag from the settings so that its default applies, as in --unset coordination (repeatable)",
+        HelpName = "flag",
+    };
+
     /// <summary>What the file says; null if there is none.</summary>
     public static string? Read() => File.Exists(FilePath) ? File.ReadAllText(FilePath) : null;
 
@@ -31,11 +39,12 @@ internal static class SettingsFile
     }
 
     /// <summary>
-    /// Adds flags to the text of a file. Those that it has with other values are replaced; everything else stays as it is.
+    /// Adds flags to the text of a file. Those that it has with other values are replaced, and those that <see cref="Unset"/> names are
+    /// removed; everything else stays as it is.
     /// </summary>
     /// <param name="text">The file; null if there is none.</param>
     /// <param name="given">The command line.</param>
-    /// <exception cref="NodeStartException">The file cannot be understood.</exception>
+    /// <exception cref="NodeStartException">The file cannot be understood, or a flag cannot be unset.</exception>
     public static string Merge(string? text, ParseResult given)
     {
         DocumentSyntax file = SyntaxParser.Parse(text ?? "", FilePath, validate: false);
@@ -48,6 +57,14 @@ internal static class SettingsFile
         List<string> lines = [.. (text ?? Head).TrimEnd('\n').Split('\n')];
         var known = file.KeyValues
             .GroupBy(ConfigFile.KeyOf).ToDictionary(static pairs => pairs.Key, static pairs => pairs.First());
+        foreach (string key in (given.GetValue(Unset) ?? []).Select(static name => name.TrimStart('-')))
+        {
+            CheckUnset(key, known.ContainsKey(key), given);
+            foreach (KeyValueSyntax pair in file.KeyValues.Where(pair => ConfigFile.KeyOf(pair) == key))
+            {
+                Strike(pair, lines);
+            }
+        }
         var added = new List<string>();
         foreach (Option flag in DaemonFlags.All.Where(f => given.GetResult(f) is { Implicit: false } && IsKept(f)))
         {
@@ -59,10 +76,7 @@ internal static class SettingsFile
                 {
                     continue;
                 }
-                for (int i = pair.Span.Start.Line; i <= pair.Value!.Span.End.Line; i++)
-                {
-                    lines[i] = "\0";
-                }
+                Strike(pair, lines);
             }
             added.Add(line);
         }
@@ -73,6 +87,30 @@ internal static class SettingsFile
     public static Option? OfOneStart(ParseResult given) =>
         ((Option[])[DaemonFlags.Restore, DaemonFlags.RestoreAsNew, DaemonFlags.RestorePassphraseFile, DaemonFlags.ForceNewCluster,
             DaemonFlags.UnlockKey]).FirstOrDefault(f => given.GetResult(f) is { Implicit: false });
+
+    // A key that is no flag can be removed, too: the daemon does not start with it.
+    private static void CheckUnset(string key, bool isInFile, ParseResult given)
+    {
+        Option? flag = DaemonFlags.All.FirstOrDefault(f => f.Name == "--" + key);
+        if (flag is null && !isInFile)
+        {
+            string nearest = DaemonFlags.All.Select(static f => f.Name.TrimStart('-')).MinBy(name => EditDistance.Of(key, name))!;
+            throw new NodeStartException($"--unset {key}: there is no such flag; the nearest is {nearest}");
+        }
+        if (flag is not null && given.GetResult(flag) is { Implicit: false })
+        {
+            throw new NodeStartException($"{flag.Name} is both given and unset: omit one of the two");
+        }
+    }
+
+    // The lines stay until the end, so that the numbers of the others remain valid.
+    private static void Strike(KeyValueSyntax pair, List<string> lines)
+    {
+        for (int i = pair.Span.Start.Line; i <= pair.Value!.Span.End.Line; i++)
+        {
+            lines[i] = "\0";
+        }
+    }
 
     private static bool IsKept(Option flag) => flag != DaemonFlags.Config && flag != DaemonFlags.ShowVersion;
 

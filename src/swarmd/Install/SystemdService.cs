@@ -6,7 +6,8 @@ using Skep.Node;
 namespace Swarmd.Install;
 
 /// <summary>The daemon as the systemd unit <c>swarmd.service</c>.</summary>
-internal sealed class SystemdService : DaemonService
+/// <param name="run">Runs <c>systemctl</c> and <c>journalctl</c>.</param>
+internal sealed class SystemdService(Func<string, string[], CancellationToken, Task<(int ExitCode, string Output)>> run) : DaemonService
 {
     private const string Unit = "swarmd.service";
     private static readonly TimeSpan StartWithin = TimeSpan.FromMinutes(2);
@@ -38,20 +39,25 @@ internal sealed class SystemdService : DaemonService
         {
             WholeFile.Write(OwnUnit, Encoding.UTF8.GetBytes(text), WholeFile.Public);
         }
-        await SystemCommand.RunAsync("systemctl", ["daemon-reload"], ct).ConfigureAwait(false);
+        await SystemctlAsync(["daemon-reload"], ct).ConfigureAwait(false);
         return changes;
     }
 
     public override async Task<bool> RunsAsync(CancellationToken ct) =>
-        (await SystemCommand.TryAsync("systemctl", ["is-active", "--quiet", Unit], ct).ConfigureAwait(false)).ExitCode == 0;
+        (await run("systemctl", ["is-active", "--quiet", Unit], ct).ConfigureAwait(false)).ExitCode == 0;
 
     public override async Task StartAsync(string programs, CancellationToken ct)
     {
-        await SystemCommand.RunAsync("systemctl", ["enable", "--quiet", Unit], ct).ConfigureAwait(false);
-        await SystemCommand.RunAsync("systemctl", ["stop", Unit], ct).ConfigureAwait(false);
-        await SystemCommand.RunAsync("systemctl", ["start", "--no-block", Unit], ct).ConfigureAwait(false);
+        bool wasEnabled = await ShowAsync("UnitFileState", ct).ConfigureAwait(false) == "enabled";
+        await SystemctlAsync(["enable", "--quiet", Unit], ct).ConfigureAwait(false);
+        await SystemctlAsync(["stop", Unit], ct).ConfigureAwait(false);
+        // Until the new start begins, systemd would report the state and the restarts of an earlier attempt. The command fails for a unit
+        // that is not loaded, which has neither.
+        _ = await run("systemctl", ["reset-failed", Unit], ct).ConfigureAwait(false);
+        string since = FormattableString.Invariant($"--since=@{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() / 1000m:0.000}");
+        await SystemctlAsync(["start", "--no-block", Unit], ct).ConfigureAwait(false);
         long began = Stopwatch.GetTimestamp();
-        while (await StateAsync(ct).ConfigureAwait(false) is var state and not "active")
+        while (await ShowAsync("ActiveState", ct).ConfigureAwait(false) is var state and not "active")
         {
             // The unit starts a daemon again that has ended.
             bool hasFailed = state == "failed" || await ShowAsync("NRestarts", ct).ConfigureAwait(false) is not ("0" or "");
@@ -60,24 +66,35 @@ internal sealed class SystemdService : DaemonService
                 await Task.Delay(Pause, ct).ConfigureAwait(false);
                 continue;
             }
-            string said = (await SystemCommand.TryAsync("journalctl", ["-u", Unit, "-n", "20", "-o", "cat", "--no-pager"], ct)
+            string said = (await run("journalctl", ["-u", Unit, since, "-n", "20", "-o", "cat", "--no-pager"], ct)
                 .ConfigureAwait(false)).Output;
             string what = hasFailed ? "swarmd does not start"
                 : $"swarmd does not serve after {StartWithin.TotalMinutes:0} minutes, and goes on trying";
-            throw new NodeStartException(
-                $"{what}. It said last:\n{said}\nAll of it: journalctl -u swarmd");
+            if (hasFailed && !wasEnabled)
+            {
+                // A first installation that failed must not keep restarting, nor start with the machine.
+                await SystemctlAsync(["disable", "--now", "--quiet", Unit], ct).ConfigureAwait(false);
+                what += ", and its service stays disabled";
+            }
+            throw new NodeStartException($"{what}. It said last:\n{said}\nAll of it: journalctl -u swarmd");
         }
     }
 
-    private static Task<string> StateAsync(CancellationToken ct) => ShowAsync("ActiveState", ct);
-
-    private static async Task<string> ShowAsync(string property, CancellationToken ct) =>
-        (await SystemCommand.TryAsync("systemctl", ["show", "--value", "--property", property, Unit], ct).ConfigureAwait(false)).Output;
-
     public override async Task RemoveAsync(CancellationToken ct)
     {
-        _ = await SystemCommand.TryAsync("systemctl", ["disable", "--now", "--quiet", Unit], ct).ConfigureAwait(false);
+        _ = await run("systemctl", ["disable", "--now", "--quiet", Unit], ct).ConfigureAwait(false);
         File.Delete(OwnUnit);
-        await SystemCommand.RunAsync("systemctl", ["daemon-reload"], ct).ConfigureAwait(false);
+        await SystemctlAsync(["daemon-reload"], ct).ConfigureAwait(false);
+    }
+
+    private async Task<string> ShowAsync(string property, CancellationToken ct) =>
+        (await run("systemctl", ["show", "--value", "--property", property, Unit], ct).ConfigureAwait(false)).Output;
+
+    private async Task SystemctlAsync(string[] arguments, CancellationToken ct)
+    {
+        if (await run("systemctl", arguments, ct).ConfigureAwait(false) is (not 0, var output))
+        {
+            throw new NodeStartException($"`systemctl {string.Join(' ', arguments)}` failed: {output}");
+        }
     }
 }

@@ -130,6 +130,7 @@ public sealed class ManagerParts : IAsyncDisposable
             new FailureRecorderLoop(store, time, logs.CreateLogger<FailureRecorderLoop>()),
             usage,
             connections,
+            new GuiRunReaperLoop(store, time, logs.CreateLogger<GuiRunReaperLoop>()),
             .. serviceLoops,
         ];
     }

@@ -49,6 +49,10 @@ internal static class LoopbackPort
             {
                 s.Errors.WriteLine("Error: " + (ControlConnection.Unreachable(e, s.Connection.Socket) ?? e.Status.Detail));
             }
+            catch (UserException e)
+            {
+                s.Errors.WriteLine("Error: " + e.Message);
+            }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {
                 // This machine's side has gone.

@@ -55,6 +55,7 @@ internal static partial class RunCommand
         await RemoveLeftoversAsync(s, ct).ConfigureAwait(false);
         Service service = (await s.Control.CreateServiceAsync(
             new() { Spec = await SpecAsync(s, words, ct).ConfigureAwait(false) }, cancellationToken: ct).ConfigureAwait(false)).Service;
+        using var watchdog = RunWatchdog.Start(s.Connection.Socket, service.Id);
         try
         {
             await FollowAsync(s, display, service, ct).ConfigureAwait(false);
@@ -108,8 +109,12 @@ internal static partial class RunCommand
         await Task.WhenAny(logs, Task.Delay(TimeSpan.FromMilliseconds(200), s.Time, ct)).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);
         await logs.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        s.ExitCode = ended?.Status.Container?.ExitCode ?? 0;
-        if (ended?.Status is { State: not TaskState.Complete } status && s.ExitCode == 0)
+        if (ended is null)
+        {
+            throw new UserException("the program's exit code is unknown: its service has been removed");
+        }
+        s.ExitCode = ended.Status.Container?.ExitCode ?? 0;
+        if (ended.Status is { State: not TaskState.Complete } status && s.ExitCode == 0)
         {
             throw new UserException($"the program did not run: {WireNames.Of(status.State)}, {status.Err}");
         }
@@ -119,7 +124,15 @@ internal static partial class RunCommand
     {
         if (display is not null)
         {
-            return (await ScreenFlags.ShowAsync(s, display, task, ct).ConfigureAwait(false)).Reason;
+            ViewerEnd end = await ScreenFlags.ShowAsync(s, display, task, ct).ConfigureAwait(false);
+            if (end.IsCutOff && !ct.IsCancellationRequested)
+            {
+                s.Around.Warn(
+                    "the windows have closed because the connection to the task was cut. That happens when swarmd restarts on the task's "
+                    + "node or on the leading manager, when the network fails, and with --take-over elsewhere. The programs of a service "
+                    + "with --gui browser survive all of these");
+            }
+            return end.Reason;
         }
 
         // The page is there until the program ends.
@@ -146,7 +159,7 @@ internal static partial class RunCommand
         }
     }
 
-    // Those of runs whose command was killed.
+    // Those of runs whose command was lost with its machine. Managers of version 0.2.0 do not remove them.
     private static async Task RemoveLeftoversAsync(Session s, CancellationToken ct)
     {
         var filter = new ListServicesRequest { Filters = new() { Labels = { [DisplayLabel.OfRun] = DisplayViewer.UserHere } } };

@@ -23,6 +23,7 @@ internal static class CopyCommand
         {
             throw new UserException("cp needs a source and a destination, such as: swarmctl task cp web.1:/etc/hosts .");
         }
+        Array.ForEach(words, NonUtf8Names.CheckArgument);
         ((string? Task, string Path) from, (string? Task, string Path) to) = (Parse(words[0]), Parse(words[1]));
         if ((from.Task is null) == (to.Task is null))
         {
@@ -82,6 +83,10 @@ internal static class CopyCommand
         if (from != Archive && !Path.Exists(from))
         {
             throw new UserException($"{from}: there is no such file or folder on this machine");
+        }
+        if (from != Archive)
+        {
+            NonUtf8Names.CheckSource(from);
         }
         using TaskChannel channel = await TaskChannel.OpenAsync(
             s, new() { TaskId = taskId, Copy = new() { Path = path, IntoTask = true } }, ct).ConfigureAwait(false);

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Net.Sockets;
-using Docker.Swarmkit.V1;
 using Swarmctl.Connection;
 
 namespace Swarmctl.Tasks;
@@ -23,8 +22,8 @@ internal static class PortForwardCommand
         }
 
         (int Local, int Port)[] ports = [.. words[1..].Select(Parse)];
-        SwarmTask task = await RunningTask.FindAsync(s, words[0], ct).ConfigureAwait(false);
-        await Task.WhenAll(ports.Select(p => ListenAsync(s, task.Id, p.Local, p.Port, ct))).ConfigureAwait(false);
+        var task = new FollowedTask(s, words[0], await RunningTask.FindAsync(s, words[0], ct).ConfigureAwait(false));
+        await Task.WhenAll(ports.Select(p => ListenAsync(s, task, p.Local, p.Port, ct))).ConfigureAwait(false);
     }
 
     private static (int Local, int Port) Parse(string word)
@@ -37,16 +36,17 @@ internal static class PortForwardCommand
                 $"invalid port \"{word}\": expected PORT or LOCAL:PORT, such as 80 or 8080:80; 0:80 takes any free port");
     }
 
-    private static async Task ListenAsync(Session s, string taskId, int local, int port, CancellationToken ct)
+    private static async Task ListenAsync(Session s, FollowedTask task, int local, int port, CancellationToken ct)
     {
         using TcpListener listener = LoopbackPort.Listen(local, $"{local + 1}:{port}");
         s.Output.WriteLine($"Forwarding {listener.LocalEndpoint} to port {port}; interrupt to end");
         s.Output.Flush();
-        await LoopbackPort.ServeAsync(s, listener, client => CarryAsync(s, client, taskId, port, ct), ct).ConfigureAwait(false);
+        await LoopbackPort.ServeAsync(s, listener, client => CarryAsync(s, client, task, port, ct), ct).ConfigureAwait(false);
     }
 
-    private static async Task CarryAsync(Session s, TcpClient client, string taskId, int port, CancellationToken ct)
+    private static async Task CarryAsync(Session s, TcpClient client, FollowedTask task, int port, CancellationToken ct)
     {
+        string taskId = await task.IdAsync(ct).ConfigureAwait(false);
         NetworkStream stream = client.GetStream();
         using TaskChannel channel = await TaskChannel.OpenAsync(
             s, new() { TaskId = taskId, Port = new() { Port = (uint)port } }, ct).ConfigureAwait(false);

@@ -53,7 +53,7 @@ internal static class TaskArchive
     /// <param name="archive">The archive.</param>
     /// <param name="to">A folder that is there, or the new name of the file or folder that comes.</param>
     /// <param name="ct">Cancels the copy.</param>
-    /// <exception cref="UserException">The destination does not suit, or an entry would leave it.</exception>
+    /// <exception cref="UserException">The destination does not suit, an entry would leave it, or a name is not UTF-8.</exception>
     public static async Task UnpackAsync(Stream archive, string to, CancellationToken ct)
     {
         bool intoFolder = Directory.Exists(to);
@@ -65,11 +65,19 @@ internal static class TaskArchive
 
         // Links come last, so that no entry is written through one.
         var links = new List<(string Path, TarEntry Entry)>();
-        await using var reader = new TarReader(archive, leaveOpen: true);
+        var skipped = new NonUtf8Names();
+        await using var headers = new TarHeaderRecorder(archive);
+        await using var reader = new TarReader(headers, leaveOpen: true);
         try
         {
-            while (await reader.GetNextEntryAsync(copyData: false, ct).ConfigureAwait(false) is { } entry)
+            while (await headers.NextAsync(reader, ct).ConfigureAwait(false) is { } entry)
             {
+                if (!headers.IsIntact(entry.Name) || !headers.IsIntact(entry.LinkName))
+                {
+                    skipped.Add(entry.Name);
+                    await (entry.DataStream ?? Stream.Null).CopyToAsync(Stream.Null, ct).ConfigureAwait(false);
+                    continue;
+                }
                 string[] parts = PartsOf(entry.Name);
                 if (parts.Contains(".."))
                 {
@@ -95,6 +103,7 @@ internal static class TaskArchive
         {
             throw new UserException(e.Message);
         }
+        skipped.ThrowIfAny("All other files were copied", "swarmctl task cp TASK:PATH - | tar -xf -");
     }
 
     private static string[] PartsOf(string entry) =>

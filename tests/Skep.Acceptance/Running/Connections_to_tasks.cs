@@ -130,6 +130,56 @@ public sealed class Connections_to_tasks(ThreeNodes nodes) : IClassFixture<Three
         await c.RemoveAsync("port");
     }
 
+    [Fact]
+    public async Task A_forwarded_port_follows_its_service_to_each_new_task()
+    {
+        SkepCluster c = await nodes.GetAsync();
+        await c.CreateAsync("moving", Sleep);
+        string first = (await c.RunsAsync("moving", 1)).Single().Id;
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        int there = ((IPEndPoint)server.LocalEndpoint).Port, here = SkepCluster.FreePort();
+        var start = new ProcessStartInfo(Programs.Swarmctl, ["--socket", c.Socket, "port-forward", "moving", $"{here}:{there}"])
+        {
+            RedirectStandardOutput = true,
+        };
+        using Process swarmctl = Process.Start(start)!;
+        try
+        {
+            await swarmctl.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken);
+
+            // The name alone no longer tells which of two tasks is meant.
+            await c.OkAsync("service", "update", "moving", "--force", "--replicas", "2");
+            await c.RunsAsync("moving", 2, t => t.Id != first);
+            Assert.Equal("cba", await ExchangeAsync());
+
+            // A connection waits for the next task.
+            await c.RemoveAsync("moving");
+            Task<string> waiting = ExchangeAsync();
+            await c.CreateAsync("moving", Sleep);
+            Assert.Equal("cba", await waiting);
+        }
+        finally
+        {
+            swarmctl.Kill();
+        }
+
+        await c.RemoveAsync("moving");
+
+        async Task<string> ExchangeAsync()
+        {
+            Task echo = EchoBackwardsAsync(server);
+            using var client = new TcpClient();
+            await client.ConnectAsync(IPAddress.Loopback, here, TestContext.Current.CancellationToken);
+            using var reader = new StreamReader(client.GetStream());
+            await client.Client.SendAsync("abc"u8.ToArray(), TestContext.Current.CancellationToken);
+            client.Client.Shutdown(SocketShutdown.Send);
+            string response = await reader.ReadToEndAsync(TestContext.Current.CancellationToken);
+            await (response.Length > 0 ? echo : Task.CompletedTask);
+            return response;
+        }
+    }
+
     private static async Task EchoBackwardsAsync(TcpListener server)
     {
         using TcpClient client = await server.AcceptTcpClientAsync(TestContext.Current.CancellationToken);

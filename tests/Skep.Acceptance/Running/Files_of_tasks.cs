@@ -47,6 +47,20 @@ public sealed class Files_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNodes>
     }
 
     [Fact]
+    public async Task With_names_that_are_not_UTF8_are_kept_or_reported()
+    {
+        SkepCluster c = await nodes.GetAsync();
+        _ = (await Shell.RunAsync("chmod", ["777", _folder])).Ok;
+        await c.CreateAsync("latin", "exec sleep 100000");
+        await c.RunsAsync("latin", 1);
+
+        await Latin1Names.AreKeptOrReportedAsync(c, $"latin:{_folder}");
+
+        _ = (await Shell.RunAsync("rm", ["-r", Path.Combine(_folder, "d")])).Ok;
+        await c.RemoveAsync("latin");
+    }
+
+    [Fact]
     public async Task Say_why_they_cannot_be_copied()
     {
         SkepCluster c = await nodes.GetAsync();

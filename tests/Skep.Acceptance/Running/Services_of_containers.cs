@@ -90,6 +90,18 @@ public sealed class Services_of_containers(ContainerNodes nodes) : IClassFixture
     }
 
     [Fact]
+    public async Task Files_whose_names_are_not_UTF8_are_kept_or_reported()
+    {
+        (SkepCluster c, _) = await nodes.GetAsync();
+        await c.OkAsync("service", "create", "--name", "latin", "--image", "redis:3.0.5");
+        await c.RunsAsync("latin", 1);
+
+        await Latin1Names.AreKeptOrReportedAsync(c, "latin:/data");
+
+        await c.RemoveAsync("latin");
+    }
+
+    [Fact]
     public async Task A_container_has_windows_and_gives_files()
     {
         (SkepCluster c, DockerEngine engine) = await nodes.GetAsync();

@@ -134,7 +134,40 @@ public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNode
 
         Assert.Equal((7, "done\n"), (said.Exit, said.Output));
         Assert.Contains("wrong\n", said.Errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("the windows have closed", said.Errors, StringComparison.Ordinal);
         Assert.Equal("", (await c.CtlAsync("gui", "ls", "--format", "json")).Ok.Trim('[', ']', '\n', ' '));
+    }
+
+    [Fact]
+    public async Task Leave_no_service_when_their_command_is_killed_even_if_the_program_would_run_on()
+    {
+        SkepCluster c = await nodes.GetAsync();
+        await using UserScreen screen = await UserScreen.StartAsync();
+        using Process running = Gui(c, screen, "run", "--runtime", "process", "sh", "-c", "xclock; exec sleep 100029");
+        await screen.WindowAsync("xclock");
+
+        running.Kill();
+
+        await NothingIsLeftAsync(c, "100029");
+    }
+
+    [Fact]
+    public async Task Of_gui_run_close_with_an_explanation_when_the_daemon_of_their_node_restarts()
+    {
+        await using SkepCluster c = await SkepCluster.StartAsync(1);
+        await using UserScreen screen = await UserScreen.StartAsync();
+        string[] run = ["gui", "run", "--runtime", "process", "--constraint", "node.hostname==node-2", "xclock"];
+        Task<Said> running = Shell.RunAsync(Programs.Swarmctl, run, null, With(c, screen));
+        await screen.WindowAsync("xclock");
+
+        c.Daemons[1].Signal(Posix.Terminate);
+        await c.Daemons[1].EndedAsync();
+        c.Daemons[1].Start();
+        Said said = await running;
+
+        Assert.NotEqual(0, said.Exit);
+        Assert.Contains("when swarmd restarts on the task's node", said.Errors, StringComparison.Ordinal);
+        await NothingIsLeftAsync(c, "xclock");
     }
 
     [Fact]
@@ -320,10 +353,8 @@ public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNode
     private static async Task NothingIsLeftAsync(SkepCluster c, string program)
     {
         await Wait.Until($"{program} has ended", () => Posix.WithCommandLine(program).Count == 0);
-        foreach (string id in (await c.OkAsync("service", "ls", "-q")).Split('\n', StringSplitOptions.RemoveEmptyEntries))
-        {
-            await c.OkAsync("service", "remove", id);
-        }
+        await Wait.Until(
+            "no service of gui run is left", async () => !(await c.OkAsync("service", "ls")).Contains("gui-", StringComparison.Ordinal));
         await Wait.Until(
             "the displays' folders are removed",
             () => c.Daemons.All(static d =>

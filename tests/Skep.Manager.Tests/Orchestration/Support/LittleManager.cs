@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Api;
+using Skep.Manager.Connections;
 using Skep.Manager.Loops;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
@@ -103,6 +104,7 @@ internal sealed partial class LittleManager
         _workers.Clear();
         Start(new Orchestrator(Store, Time, () => Ids.New(Random), Waiting));
         Start(new TaskReaper(Store, Time));
+        Start(new GuiRunReaper(Store, Time, NullLogger.Instance));
         Start(new ConstraintEnforcer(Store, Time));
         Settle();
     }

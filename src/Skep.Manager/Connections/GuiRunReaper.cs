@@ -1,0 +1,88 @@
+using Docker.Swarmkit.V1;
+using Microsoft.Extensions.Logging;
+using Skep.Api;
+using Skep.Manager.Loops;
+using Skep.Store;
+
+namespace Skep.Manager.Connections;
+
+/// <summary>
+/// Removes the services of <c>swarmctl gui run</c> whose program has ended. The command does that itself, unless it was lost together with
+/// its machine or its network.
+/// </summary>
+internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time, ILogger logger) : StoreWorker
+{
+    /// <summary>How long the command has to read the program's exit code and output.</summary>
+    public static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(1);
+
+    // All wait equally long, so the first is due first.
+    private readonly Queue<(string ServiceId, DateTimeOffset Due)> _ended = new();
+
+    /// <inheritdoc/>
+    public override DateTimeOffset? NextWake => _ended.TryPeek(out (string, DateTimeOffset Due) first) ? first.Due : null;
+
+    /// <inheritdoc/>
+    public override void Load(IStoreLists view)
+    {
+        _ended.Clear();
+        foreach (SwarmTask task in view.List<SwarmTask>().Where(IsEndedRun))
+        {
+            _ended.Enqueue((task.ServiceId, time.GetUtcNow() + GracePeriod));
+        }
+    }
+
+    /// <inheritdoc/>
+    public override void Observe(StoreCommit commit)
+    {
+        foreach (StoreChange change in commit.Changes)
+        {
+            if (change.Object is SwarmTask task && IsEndedRun(task) && change.Old is SwarmTask old && !HasEnded(old))
+            {
+                _ended.Enqueue((task.ServiceId, time.GetUtcNow() + GracePeriod));
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public override async Task StepAsync(CancellationToken ct)
+    {
+        while (NextWake <= time.GetUtcNow())
+        {
+            string id = _ended.Dequeue().ServiceId;
+            string? removed = null;
+            await store.UpdateAsync(tx => removed = RemoveIfOver(tx, id), ct).ConfigureAwait(false);
+            if (removed is not null)
+            {
+                LogRemoved(logger, removed);
+            }
+        }
+    }
+
+    private static bool HasEnded(SwarmTask task) => task.Status?.State > TaskState.Running;
+
+    private static bool IsEndedRun(SwarmTask task) =>
+        HasEnded(task) && task.ServiceAnnotations?.Labels.ContainsKey(DisplayLabel.OfRun) == true;
+
+    // Somebody may have made a lasting service of it since. Returns the name of the service if it is removed.
+    private static string? RemoveIfOver(WriteTransaction tx, string id)
+    {
+        if (tx.Get<Service>(id)?.Spec is not { Task.Restart.Condition: RestartPolicy.Types.RestartCondition.None } spec
+            || spec.Annotations?.Labels.ContainsKey(DisplayLabel.OfRun) != true
+            || !tx.TasksByService(id).All(HasEnded))
+        {
+            return null;
+        }
+        tx.Remove<Service>(id);
+        return spec.Annotations.Name;
+    }
+
+    [LoggerMessage(
+        EventId = 1902,
+        Level = LogLevel.Information,
+        Message = "Removed service {Service}: its program has ended, and the gui run command that started it is gone")]
+    private static partial void LogRemoved(ILogger logger, string service);
+}
+
+/// <summary>Runs the <see cref="GuiRunReaper"/>.</summary>
+internal sealed class GuiRunReaperLoop(ClusterStore store, TimeProvider time, ILogger logger)
+    : StoreWorkerLoop(store, new GuiRunReaper(store, time, logger), time, logger);

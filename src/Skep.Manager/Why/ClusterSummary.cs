@@ -54,7 +54,14 @@ internal static class ClusterSummary
             .Where(n => StateOf(n) != NodeHealth.Ready)
             .OrderBy(ObjectNames.Of, StringComparer.Ordinal)
             .Take(MaxNamed)
-            .Select(n => new NodeBrief { NodeId = n.Id, Name = ObjectNames.Of(n), State = StateOf(n), Message = n.Status?.Message ?? "" }));
+            .Select(n => new NodeBrief
+            {
+                NodeId = n.Id,
+                Name = ObjectNames.Of(n),
+                State = StateOf(n),
+                Message = n.Status?.Message ?? "",
+                CertificateExpired = Health.ExpiredNodes.FindingOf(n, cluster.Now) is not null,
+            }));
         return status;
     }
 

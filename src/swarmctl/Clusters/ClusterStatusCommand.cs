@@ -41,6 +41,7 @@ internal static class ClusterStatusCommand
         if (status.Workload is { } workload)
         {
             WorkloadSection.Write(s.Output, workload);
+            CertificatesSection.Write(s.Output, workload);
         }
         DisksSection.Write(s.Output, status.FullDisks);
         if (status.Streams is { } streams)

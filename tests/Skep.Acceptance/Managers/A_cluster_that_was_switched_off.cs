@@ -33,6 +33,7 @@ public sealed class A_cluster_that_was_switched_off
 
         await LogsAsync(c, bare, $"needs a join token. Restart swarmd with --join-addr {c.Address} --join-token TOKEN and the same state");
         Assert.Contains("its certificate expired at", await c.OkAsync("node", "inspect", "bare"), StringComparison.Ordinal);
+        Assert.Contains("Expired certificates: bare\n", await c.OkAsync("cluster", "status"), StringComparison.Ordinal);
         using var http = new HttpClient();
         Assert.Matches(
             @"(?m)^skep_node_certificate_remaining_seconds\S* -\d",

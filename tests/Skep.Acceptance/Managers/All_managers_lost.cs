@@ -45,7 +45,7 @@ public sealed class All_managers_lost
         Assert.Equal(cluster, NodeCertificate.Of(next).ClusterId);
         Assert.Equal([worker.Name, next.Name], (await c.NodesAsync()).Select(n => n.Description.Hostname).Order(StringComparer.Ordinal));
         Assert.Contains("pass", await c.OkAsync("secret", "ls"), StringComparison.Ordinal);
-        SwarmTask kept = (await c.RunsAsync("stay", 2)).Single(t => t.NodeId == workerId);
+        SwarmTask kept = (await c.RunsAsync("stay", 2)).Single(t => t.Slot == before.Slot);
         Assert.Equal((before.Id, before.Status.Container.Pid), (kept.Id, kept.Status.Container.Pid));
         Assert.True(Posix.Runs(before.Status.Container.Pid));
         await Wait.Until("a task that the backup does not know is ended", () => !Posix.Runs(late));

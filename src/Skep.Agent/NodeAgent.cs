@@ -106,11 +106,13 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
         var usage = new UsageReports(
             () => worker.Managers.Select(static m => m.Current), options.Folder, options.DataPlaneSocket, options.Time, logger);
         string sessionId = "";
+        (TimeSpan Delay, KnownManager? Manager) next = default;
         while (true)
         {
-            await Task.Delay(backoff.NextDelay(), options.Time, ct);
+            await Task.Delay(next.Delay, options.Time, ct);
             await options.UntilCertificateIsValid(ct);
-            KnownManager? manager = options.Remotes.Select();
+            KnownManager? manager = next.Manager ?? options.Remotes.Select();
+            next = default;
             if (manager is null)
             {
                 SessionLog.NoManager(logger);
@@ -121,7 +123,9 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
             try
             {
                 using GrpcChannel channel = options.OpenChannel(manager);
-                var session = new ManagerSession(channel, manager.Address, _reports, worker.ApplyAsync, options.Time, logger);
+                using var heartbeats = new Heartbeats(channel, () => options.Remotes.Besides(manager), options.OpenChannel, options.Time);
+                var session = new ManagerSession(channel, manager.Address, heartbeats, _reports, worker.ApplyAsync, options.Time, logger);
+                long? registeredAt = null;
                 try
                 {
                     _description = await _describer.DescribeAsync(ct);
@@ -130,7 +134,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                         OnMessageAsync,
                         () =>
                         {
-                            backoff.Reset();
+                            registeredAt = options.Time.GetTimestamp();
                             options.Remotes.Observe(manager, succeeded: true);
                             _ready.TrySetResult();
                         },
@@ -147,17 +151,28 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                 finally
                 {
                     sessionId = session.Id.Length > 0 ? session.Id : sessionId;
+                    if (registeredAt is { } since)
+                    {
+                        backoff.SessionEnded(options.Time.GetElapsedTime(since));
+                    }
                 }
             }
             catch (DescriptionChangedException)
             {
                 SessionLog.DescriptionChanged(logger);
             }
+            catch (ManagerSilentException e)
+            {
+                options.Remotes.Observe(manager, succeeded: false);
+                next.Manager = e.Responding;
+                SessionLog.Moving(logger, manager.Address, e.Responding.Address);
+            }
             catch (Exception e)
             {
                 // Cancelled calls end with different exceptions; this replaces them by the one that the caller expects.
                 ct.ThrowIfCancellationRequested();
                 backoff.Failed(haveAllFailed: options.Remotes.Observe(manager, succeeded: false));
+                next.Delay = backoff.NextDelay();
                 SessionLog.Failed(logger, manager.Address, Reason(e), backoff.Bound.TotalMilliseconds);
             }
         }

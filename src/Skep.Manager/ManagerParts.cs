@@ -95,6 +95,7 @@ public sealed class ManagerParts : IAsyncDisposable
         Shares = new SharesService(store, () => fleet.Read(static f => f.Roles.Copy()));
         Why = new WhyExplainer(store, waiting, fleet, time) { Outputs = new(hub, time) };
         Moves = new MovesService(store, fleet, time, logs.CreateLogger<MovesService>());
+        Nodes = dispatcher;
         Dispatcher = new DispatcherService(dispatcher, addresses.SeenBy);
         LogBroker = new LogBrokerService(hub);
         Logs = new LogsService(hub);
@@ -103,7 +104,7 @@ public sealed class ManagerParts : IAsyncDisposable
         Watch = new WatchService(store);
         Attachments = new ResourceAllocatorService(store, time);
         Membership = new RaftMembershipService(store, members, roster, awaited, reach, logs.CreateLogger<RaftMembershipService>());
-        Managers = new ManagersService(store, roster, awaited, identity.Current.NodeId, time);
+        Managers = new ManagersService(store, roster, awaited, identity.Current.NodeId, time) { Dispatcher = dispatcher };
         Health = new HealthService();
         NodeHealth = new NodeHealthService(store, time);
         var history = new ChangeHistory(store, time, logs.CreateLogger<ChangeHistory>());
@@ -161,6 +162,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Lists objects and their history in pages.</summary>
     public ListsService Lists { get; }
+
+    /// <summary>Knows which nodes are alive.</summary>
+    public NodeDispatcher Nodes { get; }
 
     /// <summary>The API for agents.</summary>
     public DispatcherService Dispatcher { get; }

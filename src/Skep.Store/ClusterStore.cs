@@ -33,6 +33,7 @@ public sealed class ClusterStore : IDisposable
     // A transaction is made under it, and whoever makes one may read the committed state beside.
     private readonly ReaderWriterLockSlim _gate = new(LockRecursionPolicy.SupportsRecursion);
     private ulong _version;
+    private volatile MembershipIndex _membership = new();
 
     // The transaction of this process's own that is being proposed: its objects are applied as they are, without decoding.
     private Proposing? _proposing;
@@ -46,6 +47,9 @@ public sealed class ClusterStore : IDisposable
 
     /// <summary>The index of the newest transaction that was applied.</summary>
     public ulong Version => Volatile.Read(ref _version);
+
+    /// <summary>The cluster object and the nodes' roles as committed. Reading them takes no lock.</summary>
+    public MembershipIndex Membership => _membership;
 
     /// <summary>How many nodes there are. It takes no lock, so it is for the log between two changes.</summary>
     internal int NodeCount => _tables.Count<Node>();
@@ -239,6 +243,7 @@ public sealed class ClusterStore : IDisposable
         StoreSnapshot s = snapshot.Store ?? new();
         IEnumerable<IStoreObject>[] all =
             [s.Nodes, s.Services, s.Tasks, s.Networks, s.Clusters, s.Secrets, s.Configs, s.Resources, s.Extensions, s.Volumes];
+        var membership = new MembershipIndex();
         _gate.EnterWriteLock();
         try
         {
@@ -252,8 +257,10 @@ public sealed class ClusterStore : IDisposable
                         TaskSharing.Share(task, _tables);
                     }
                     table.Put(o);
+                    membership.Note(o, isRemoved: false);
                 }
             }
+            _membership = membership;
             Volatile.Write(ref _version, index);
             _hub.Reset(index);
         }
@@ -333,6 +340,7 @@ public sealed class ClusterStore : IDisposable
                     TaskSharing.Share(task, _tables);
                 }
                 changes[i] = Apply(index, _tables[kind], actions[i].Action, o);
+                _membership.Note(o, changes[i].Kind == StoreChangeKind.Remove);
             }
             Volatile.Write(ref _version, index);
             _hub.Publish(new StoreCommit(index, changes) { SizeBytes = sizeBytes });

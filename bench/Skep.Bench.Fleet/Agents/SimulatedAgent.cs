@@ -33,19 +33,22 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
     public async Task RunAsync(SemaphoreSlim connecting)
     {
         var backoff = new SessionBackoff(Random.Shared);
+        KnownManager? responding = null;
         while (true)
         {
-            await Task.Delay(backoff.NextDelay());
+            await Task.Delay(responding is null ? backoff.NextDelay() : TimeSpan.Zero);
             await connecting.WaitAsync();
-            KnownManager manager = remotes.Select()!;
+            KnownManager manager = responding ?? remotes.Select()!;
             var registered = new TaskCompletionSource();
             Task session = SessionAsync(manager, registered.SetResult);
             await Task.WhenAny(registered.Task, session);
             connecting.Release();
+            long began = TimeProvider.System.GetTimestamp();
 
             // A session always ends with an exception.
             await session.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             IsConnected = false;
+            responding = (session.Exception?.InnerException as ManagerSilentException)?.Responding;
             if (registered.Task.IsCompleted)
             {
                 WhyLost = session.Exception?.InnerException switch
@@ -55,7 +58,7 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
                     null => "cancelled",
                 };
                 LostSessions++;
-                backoff.Reset();
+                backoff.SessionEnded(TimeProvider.System.GetElapsedTime(began));
                 remotes.Observe(manager, succeeded: true);
             }
             backoff.Failed(haveAllFailed: remotes.Observe(manager, succeeded: false));
@@ -65,7 +68,10 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
     private async Task SessionAsync(KnownManager manager, Action onRegistered)
     {
         using GrpcChannel channel = ManagerChannel.As(identity, manager.Address);
-        var session = new ManagerSession(channel, manager.Address, machine.Reports, AssignAsync, TimeProvider.System, NullLogger.Instance);
+        using var heartbeats = new Heartbeats(
+            channel, () => remotes.Besides(manager), other => ManagerChannel.As(identity, other.Address), TimeProvider.System);
+        var session = new ManagerSession(
+            channel, manager.Address, heartbeats, machine.Reports, AssignAsync, TimeProvider.System, NullLogger.Instance);
         await session.RunAsync(
             new SessionRequest { Description = machine.Describe(identity.Current.TlsInfo), SessionId = _sessionId },
             (message, _) =>

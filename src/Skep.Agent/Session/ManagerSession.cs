@@ -8,17 +8,20 @@ namespace Skep.Agent.Session;
 
 /// <summary>
 /// A session with a manager. It registers the node with its description. Then heartbeats, session messages, assignments, status reports and
-/// logs run at the same time; if one of them fails, the session ends. Source: moby/swarmkit agent/session.go.
+/// logs run at the same time; if one of them fails, the session ends. A call that is only late does not end it.
+/// Source: moby/swarmkit agent/session.go.
 /// </summary>
 internal sealed class ManagerSession(
     GrpcChannel channel,
     string manager,
+    Heartbeats heartbeats,
     StatusReports reports,
     Func<AssignmentsMessage, CancellationToken, Task> assign,
     TimeProvider time,
     ILogger logger)
 {
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RegistrationLateAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RegistrationTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan ShortestPeriod = TimeSpan.FromMilliseconds(100);
 
@@ -43,7 +46,7 @@ internal sealed class ManagerSession(
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         using AsyncServerStreamingCall<SessionMessage> call = _client.Session(request, cancellationToken: ending.Token);
         IAsyncStreamReader<SessionMessage> messages = call.ResponseStream;
-        if (!await FirstAsync(messages, ending))
+        if (!await FirstAsync(messages, request.SessionId, ending.Token))
         {
             throw new SessionException("the manager closed the connection before the session began");
         }
@@ -68,17 +71,48 @@ internal sealed class ManagerSession(
         throw new SessionException("the session ended");
     }
 
-    private async Task<bool> FirstAsync(IAsyncStreamReader<SessionMessage> messages, CancellationTokenSource ending)
+    private async Task<bool> FirstAsync(IAsyncStreamReader<SessionMessage> messages, string previousId, CancellationToken ct)
     {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task<bool> first = messages.MoveNext(ct);
+        Task watch = WatchRegistrationAsync(previousId, waiting.Token);
         try
         {
-            return await messages.MoveNext(ending.Token).WaitAsync(CallTimeout, time, ending.Token);
+            await Task.WhenAny(first, watch).WaitAsync(RegistrationTimeout, time, ct);
+            if (!first.IsCompleted)
+            {
+                await watch;
+            }
+            return await first;
         }
         catch (TimeoutException)
         {
-            await ending.CancelAsync();
             throw new SessionException("session initiation timed out");
         }
+        finally
+        {
+            await waiting.CancelAsync();
+            await watch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    // A registration waits for the store and a heartbeat does not, so a heartbeat tells a frozen manager from a busy one. Ends only with an
+    // exception.
+    private async Task WatchRegistrationAsync(string previousId, CancellationToken ct)
+    {
+        await Task.Delay(RegistrationLateAfter, time, ct);
+        try
+        {
+            if (heartbeats.HasOthers)
+            {
+                await heartbeats.SendAsync(previousId, ct);
+            }
+        }
+        catch (RpcException e) when (Heartbeats.IsUnknownSession(e))
+        {
+            // The manager responds.
+        }
+        await Task.Delay(Timeout.Infinite, ct);
     }
 
     private static async Task ListenAsync(
@@ -96,8 +130,7 @@ internal sealed class ManagerSession(
     {
         while (true)
         {
-            HeartbeatResponse answer = await CallAsync(
-                token => _client.HeartbeatAsync(new HeartbeatRequest { SessionId = Id }, cancellationToken: token), CallTimeout, ct);
+            HeartbeatResponse answer = await heartbeats.SendAsync(Id, ct);
             TimeSpan period = answer.Period?.ToTimeSpan() ?? TimeSpan.Zero;
             await Task.Delay(period > ShortestPeriod ? period : ShortestPeriod, time, ct);
         }
@@ -149,23 +182,28 @@ internal sealed class ManagerSession(
         var request = new UpdateTaskStatusRequest { SessionId = Id };
         request.Updates.AddRange(
             batch.Select(b => new UpdateTaskStatusRequest.Types.TaskStatusUpdate { TaskId = b.Key, Status = b.Value }));
-        await CallAsync(token => _client.UpdateTaskStatusAsync(request, cancellationToken: token), ReportTimeout, ct);
+        while (!await TrySendAsync(request, ct))
+        {
+            // Whether the manager is gone is for the heartbeats to find out.
+            SessionLog.ReportLate(logger, manager, ReportTimeout.TotalSeconds);
+        }
         reports.Acknowledge(batch);
     }
 
-    private async Task<T> CallAsync<T>(Func<CancellationToken, AsyncUnaryCall<T>> begin, TimeSpan timeout, CancellationToken ct)
+    private async Task<bool> TrySendAsync(UpdateTaskStatusRequest request, CancellationToken ct)
     {
-        using var timer = new CancellationTokenSource(timeout, time);
+        using var timer = new CancellationTokenSource(ReportTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
-        using AsyncUnaryCall<T> call = begin(either.Token);
+        using AsyncUnaryCall<UpdateTaskStatusResponse> call = _client.UpdateTaskStatusAsync(request, cancellationToken: either.Token);
         try
         {
-            return await call;
+            await call;
+            return true;
         }
         catch (Exception e)
             when (timer.IsCancellationRequested && !ct.IsCancellationRequested && e is RpcException or OperationCanceledException)
         {
-            throw new SessionException($"the manager did not answer within {timeout.TotalSeconds} s");
+            return false;
         }
     }
 }

@@ -60,6 +60,16 @@ public sealed class Remotes
         }
     }
 
+    /// <summary>The managers other than this one, those with the highest weight first.</summary>
+    public IReadOnlyList<KnownManager> Besides(KnownManager manager)
+    {
+        lock (_gate)
+        {
+            return [.. _weights.OrderByDescending(static w => w.Value).Select(static w => w.Key)
+                .Where(m => m.Address != manager.Address && (manager.NodeId.Length == 0 || m.NodeId != manager.NodeId))];
+        }
+    }
+
     /// <summary>
     /// Replaces the list by the one from a manager. An empty list is ignored, because the node could not connect any more.
     /// </summary>

@@ -10,6 +10,10 @@ internal sealed class SessionBackoff(Random random)
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Max = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(1);
+
+    // A registered node has a deadline again. With a higher limit, attempts at two dead managers could take longer than that.
+    private static readonly TimeSpan MaxAfterSession = TimeSpan.FromSeconds(1.5);
 
     /// <summary>The current limit.</summary>
     public TimeSpan Bound { get; private set; }
@@ -25,8 +29,12 @@ internal sealed class SessionBackoff(Random random)
         }
     }
 
-    /// <summary>Clears the failures; called when a manager has accepted the node.</summary>
-    public void Reset() => Bound = TimeSpan.Zero;
+    /// <summary>
+    /// Records the end of a session. Only one that has lasted a minute clears the failures: an overloaded manager accepts sessions and
+    /// loses them again.
+    /// </summary>
+    public void SessionEnded(TimeSpan lasted) =>
+        Bound = lasted >= StableAfter ? TimeSpan.Zero : Bound < MaxAfterSession ? Bound : MaxAfterSession;
 
     /// <summary>How long to wait before the next attempt.</summary>
     public TimeSpan NextDelay() => Bound * random.NextDouble();

@@ -24,4 +24,10 @@ internal static partial class SessionLog
 
     [LoggerMessage(5007, LogLevel.Warning, "no manager is known; waiting until one is")]
     public static partial void NoManager(ILogger logger);
+
+    [LoggerMessage(5008, LogLevel.Warning, "manager {Manager} does not respond; moving the session to {Other}, which does")]
+    public static partial void Moving(ILogger logger, string manager, string other);
+
+    [LoggerMessage(5009, LogLevel.Warning, "manager {Manager} has not acknowledged a status report within {Seconds} s; sending it again")]
+    public static partial void ReportLate(ILogger logger, string manager, double seconds);
 }

@@ -29,17 +29,17 @@ public static class CallCatalogue
         new(Skep + "ExpiredCertificates/Renew", Access.Anybody, Answerer.Leader),
 
         // What agents call.
-        new(Swarmkit + "Dispatcher/Session", Access.Nodes, Answerer.Leader),
-        new(Swarmkit + "Dispatcher/Heartbeat", Access.Nodes, Answerer.Leader),
-        new(Swarmkit + "Dispatcher/UpdateTaskStatus", Access.Nodes, Answerer.Leader),
-        new(Swarmkit + "Dispatcher/UpdateVolumeStatus", Access.Nodes, Answerer.Leader),
-        new(Swarmkit + "Dispatcher/Tasks", Access.Nodes, Answerer.Leader),
-        new(Swarmkit + "Dispatcher/Assignments", Access.Nodes, Answerer.Leader),
+        OfSession(Swarmkit + "Dispatcher/Session"),
+        OfSession(Swarmkit + "Dispatcher/Heartbeat"),
+        OfSession(Swarmkit + "Dispatcher/UpdateTaskStatus"),
+        OfSession(Swarmkit + "Dispatcher/UpdateVolumeStatus"),
+        OfSession(Swarmkit + "Dispatcher/Tasks"),
+        OfSession(Swarmkit + "Dispatcher/Assignments"),
         new(Swarmkit + "ResourceAllocator/AttachNetwork", Access.Nodes, Answerer.Leader),
         new(Swarmkit + "ResourceAllocator/DetachNetwork", Access.Nodes, Answerer.Leader),
-        new(Swarmkit + "LogBroker/ListenSubscriptions", Access.Nodes, Answerer.Leader),
+        OfSession(Swarmkit + "LogBroker/ListenSubscriptions"),
         new(Swarmkit + "LogBroker/PublishLogs", Access.Nodes, Answerer.Leader, StreamsRequest: true),
-        new(Skep + "NodeHealth/Report", Access.Nodes, Answerer.Leader),
+        OfSession(Skep + "NodeHealth/Report"),
 
         new(Swarmkit + "Logs/SubscribeLogs", Access.Managers, Answerer.Leader),
         new(Swarmkit + "RaftMembership/Join", Access.Managers, Answerer.Leader),
@@ -94,11 +94,12 @@ public static class CallCatalogue
         new(Skep + "Managers/Status", Access.Managers, Answerer.LeaderForReads),
         new(Skep + "Managers/CannotManage", Access.Managers, Answerer.Leader),
         new(Skep + "Managers/Backup", Access.Managers, Answerer.Leader),
+        new(Skep + "Managers/MarkSilentNodesDown", Access.Managers, Answerer.Leader),
         new(Skep + "NodeHealth/Show", Access.Managers, Answerer.LeaderForReads),
         new(Skep + "NodeHealth/ListFullDisks", Access.Managers, Answerer.LeaderForReads),
 
         // What tasks and machines use.
-        new(Skep + "Usage/Report", Access.Nodes, Answerer.Leader),
+        OfSession(Skep + "Usage/Report"),
         new(Skep + "Usage/Top", Access.Managers, Answerer.Leader),
         new(Skep + "Usage/Series", Access.Managers, Answerer.Leader),
         new(Skep + "Usage/DataPlanes", Access.Managers, Answerer.Leader),
@@ -144,7 +145,7 @@ public static class CallCatalogue
         .. ((string[])["Exec", "Copy", "Forward", "Look"]).Select(static m => new CallRule(
             $"{Skep}TaskConnections/{m}", Access.Managers, Answerer.Leader, StreamsRequest: true, HasOwnConnection: true)),
         new(Skep + "TaskConnections/ListViewers", Access.Managers, Answerer.Leader),
-        new(Skep + "TaskConnections/Listen", Access.Nodes, Answerer.Leader),
+        OfSession(Skep + "TaskConnections/Listen"),
         new(Skep + "TaskConnections/Serve", Access.Nodes, Answerer.Leader, StreamsRequest: true, HasOwnConnection: true),
 
         // Skep's programs, for other machines.
@@ -171,6 +172,9 @@ public static class CallCatalogue
         ByMethod.TryGetValue(method ?? "", out CallRule? rule) ? rule
         : method?.StartsWith(Skep, StringComparison.Ordinal) == true ? new(method, Access.Managers, Answerer.Leader)
         : new(method ?? "", Access.Nobody, Answerer.Leader);
+
+    // A call in an agent's session, which only the leader that began it knows.
+    private static CallRule OfSession(string method) => new(method, Access.Nodes, Answerer.Leader) { EndsWithLeader = true };
 
     private static IEnumerable<CallRule> Reads(string service, params string[] methods) =>
         methods.Select(m => new CallRule($"{Skep}{service}/{m}", Access.Managers, Answerer.LeaderForReads));

@@ -39,12 +39,15 @@ public static class ManagerChannel
     /// <summary>
     /// Creates an HTTP client that authenticates as this node, to forward requests; the expected name is that of managers.
     /// </summary>
-    /// <inheritdoc cref="As"/>
-    public static HttpMessageInvoker InvokerAs(NodeIdentitySource source, string address)
+    /// <param name="source">The identity of this node.</param>
+    /// <param name="address">host:port of the manager.</param>
+    /// <param name="pings">Whether a manager that does not respond for a few seconds ends all calls.</param>
+    /// <exception cref="FormatException">The address is not host:port.</exception>
+    public static HttpMessageInvoker InvokerAs(NodeIdentitySource source, string address, bool pings = true)
     {
         ArgumentNullException.ThrowIfNull(source);
         EndPoint endpoint = ParseAddress(address);
-        return new HttpMessageInvoker(new IdentityFollowingHandler(source, id => Handler(ClientTls.As(id), endpoint, pings: true)));
+        return new HttpMessageInvoker(new IdentityFollowingHandler(source, id => Handler(ClientTls.As(id), endpoint, pings)));
     }
 
     /// <summary>Creates a channel without a client certificate, to a manager that issues certificates.</summary>

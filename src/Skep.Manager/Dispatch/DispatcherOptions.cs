@@ -18,6 +18,13 @@ public sealed record DispatcherOptions
     /// <summary>After this time without a registration, the count starts again.</summary>
     public TimeSpan RegistrationWindow { get; init; } = TimeSpan.FromSeconds(8);
 
+    /// <summary>How many registrations may be in progress; further ones are refused.</summary>
+    public int MaxConcurrentRegistrations { get; init; } = 512;
+
+    /// <summary>Queues an empty work item behind the calls that wait for a thread.</summary>
+    internal Func<Task> ProbeCallQueue { get; init; } = static () =>
+        Task.Factory.StartNew(static () => { }, CancellationToken.None, TaskCreationOptions.PreferFairness, TaskScheduler.Default);
+
     /// <summary>The minimum time between two messages of a stream of assignments. SwarmKit's 100 ms would delay short tasks.</summary>
     public TimeSpan AssignmentInterval { get; init; } = TimeSpan.FromMilliseconds(10);
 

@@ -16,15 +16,14 @@ namespace Skep.Manager.Dispatch;
 /// </summary>
 public sealed partial class NodeDispatcher : ManagerLoop
 {
-    /// <summary>How often to look for nodes without a heartbeat, which is also the maximum delay until one is noticed.</summary>
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
-
     private readonly DispatcherOptions _options;
     private readonly WriteQueue _writes;
     private readonly long _origin;
     private volatile bool _running;
     private volatile ClusterFacts _facts = ClusterFacts.None;
     private bool _takenOver;
+    private int _registering;
+    private long _refusedRegistrations;
 
     /// <summary>Creates a dispatcher, which is not started yet.</summary>
     /// <param name="store">The store.</param>
@@ -51,6 +50,9 @@ public sealed partial class NodeDispatcher : ManagerLoop
         Router = new(_options.AssignmentBatch);
         _writes = new(store, _options.WriteBacklog, logger);
     }
+
+    /// <summary>How many registrations were refused because too many were in progress.</summary>
+    public long RefusedRegistrations => Interlocked.Read(ref _refusedRegistrations);
 
     internal ClusterStore Store { get; }
 
@@ -94,8 +96,25 @@ public sealed partial class NodeDispatcher : ManagerLoop
     }
 
     /// <summary>Registers a node: stores its description, marks it as ready, and ends its previous session.</summary>
-    /// <exception cref="RpcException">The node is unknown, or registers too often.</exception>
+    /// <exception cref="RpcException">The node is unknown or registers too often, or too many nodes are registering.</exception>
     internal async Task<NodeSession> RegisterAsync(string nodeId, NodeDescription? description, string? address, CancellationToken ct)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _registering) > _options.MaxConcurrentRegistrations)
+            {
+                Interlocked.Increment(ref _refusedRegistrations);
+                throw new RpcException(Refusals.Busy);
+            }
+            return await BeginSessionAsync(nodeId, description, address, ct).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _registering);
+        }
+    }
+
+    private async Task<NodeSession> BeginSessionAsync(string nodeId, NodeDescription? description, string? address, CancellationToken ct)
     {
         if (Store.Read(view => view.Get<Node>(nodeId)) is null)
         {
@@ -132,7 +151,10 @@ public sealed partial class NodeDispatcher : ManagerLoop
             {
                 SetFacts(read);
                 Router.ResyncAll();
-                await using ITimer timer = Time.CreateTimer(_ => FindSilent(stop.Token), null, Tick, Tick);
+                Sessions.StartListening(Now);
+                CancellationToken stopping = stop.Token;
+                await using ITimer timer = Time.CreateTimer(
+                    _ => FindSilent(stopping), null, ListeningClock.Interval, ListeningClock.Interval);
                 _running = true;
                 Task[] parts = [RouteAsync(subscription, stop.Token), _writes.RunAsync(stop.Token)];
                 Task first = await Task.WhenAny(parts).ConfigureAwait(false);
@@ -161,22 +183,17 @@ public sealed partial class NodeDispatcher : ManagerLoop
     {
         Sessions.Clear();
         List<Node> nodes = Store.Read(view => view.List<Node>().ToList());
-        Sessions.SetPeriod(Store.Read(ClusterFacts.Read).HeartbeatPeriod);
-        foreach (Node node in nodes)
+        SetFacts(Store.Read(ClusterFacts.Read));
+        (_isHolding, _lastPause) = (false, null);
+        ILookup<bool, string> byIsDown = nodes.ToLookup(static n => n.Status?.State == NodeStatus.Types.State.Down, static n => n.Id);
+        foreach (string nodeId in byIsDown[true])
         {
-            if (node.Status?.State == NodeStatus.Types.State.Down)
-            {
-                Sessions.SetDown(node.Id, Now);
-            }
-            else
-            {
-                Sessions.Inherit(node.Id, Now);
-            }
+            Sessions.SetDown(nodeId, Now);
         }
+        Sessions.Inherit([.. byIsDown[false]], Now);
         await Store.BatchAsync(
-            nodes.Where(n => n.Status?.State != NodeStatus.Types.State.Down),
-            static (tx, node) => StatusChanges.Mark(
-                tx, node.Id, NodeStatus.Types.State.Unknown, "Node moved to \"unknown\" state due to leadership change in cluster"),
+            byIsDown[false],
+            static (tx, nodeId) => StatusChanges.Mark(tx, nodeId, NodeStatus.Types.State.Unknown, NodeMessages.NewLeader),
             ct).ConfigureAwait(false);
     }
 
@@ -203,54 +220,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
     private void SetFacts(ClusterFacts read)
     {
         _facts = read;
-        Sessions.SetPeriod(read.HeartbeatPeriod);
-    }
-
-    private void FindSilent(CancellationToken ct)
-    {
-        TimeSpan now = Now;
-        if (Sessions.AwaitCrowd(now) is (int nodes, TimeSpan time))
-        {
-            LogCrowd(Logger, nodes, (int)time.TotalSeconds);
-        }
-        foreach ((string nodeId, bool registered) in Sessions.TakeSilent(now))
-        {
-            LogSilent(Logger, nodeId);
-            _ = MarkDownAsync(nodeId, registered ? "heartbeat failure" : "heartbeat failure for node in \"unknown\" state", ct);
-        }
-        foreach (string nodeId in Sessions.TakeLost(now))
-        {
-            LogLost(Logger, nodeId);
-            _ = OrphanTasksAsync(nodeId, ct);
-        }
-    }
-
-    private async Task MarkDownAsync(string nodeId, string message, CancellationToken ct)
-    {
-        try
-        {
-            await _writes.WriteAsync([tx => MarkDown(tx, nodeId, message)], ct).ConfigureAwait(false);
-        }
-        catch (Exception e) when (!ct.IsCancellationRequested)
-        {
-            // The node still sends no heartbeats, so it is found again after another grace period.
-            LogNotMarked(Logger, e, nodeId);
-            Sessions.Expect(nodeId, Now);
-        }
-        catch (OperationCanceledException)
-        {
-            // The next leader will find it.
-        }
-    }
-
-    private void MarkDown(WriteTransaction tx, string nodeId, string message)
-    {
-        // The node may have registered again while this was waiting.
-        if (!Sessions.IsExpected(nodeId))
-        {
-            StatusChanges.Mark(tx, nodeId, NodeStatus.Types.State.Down, message);
-            Sessions.SetDown(nodeId, Now);
-        }
+        Sessions.Configure(read.HeartbeatPeriod, read.HoldTimeout);
     }
 
     private async Task OrphanTasksAsync(string nodeId, CancellationToken ct)
@@ -285,11 +255,4 @@ public sealed partial class NodeDispatcher : ManagerLoop
 
     [LoggerMessage(EventId = 5013, Level = LogLevel.Error, Message = "what became of node {NodeId} could not be stored; it is tried again")]
     private static partial void LogNotMarked(ILogger logger, Exception e, string nodeId);
-
-    [LoggerMessage(
-        EventId = 5014,
-        Level = LogLevel.Warning,
-        Message = "{Nodes} nodes fell silent together; this manager may be overloaded or cut off. It marks no node as down for "
-            + "{Seconds} s, or longer while these nodes keep returning")]
-    private static partial void LogCrowd(ILogger logger, int nodes, int seconds);
 }

@@ -8,6 +8,7 @@ using Skep.Identity.Authorization;
 using Skep.Identity.Certificates;
 using Skep.Manager.Backups;
 using Skep.Manager.Certificates;
+using Skep.Manager.Dispatch;
 using Skep.Store;
 using Skep.Store.Members;
 using Skep.V1;
@@ -32,11 +33,19 @@ public sealed class ManagersService(
         set => _backup.Services = value;
     }
 
+    /// <summary>The dispatcher, which knows the silent nodes.</summary>
+    public NodeDispatcher? Dispatcher { private get; init; }
+
+    /// <inheritdoc/>
+    public override Task<MarkSilentNodesDownResponse> MarkSilentNodesDown(MarkSilentNodesDownRequest request, ServerCallContext context) =>
+        Task.FromResult(new MarkSilentNodesDownResponse { Nodes = (uint)(Dispatcher?.ReleaseHeld() ?? 0) });
+
     /// <inheritdoc/>
     public override Task<ManagersStatus> Status(ManagersStatusRequest request, ServerCallContext context)
     {
         ManagersStatus status = members.Status();
         status.AnsweredBy = ownNodeId;
+        status.Silence = Dispatcher?.DescribeSilence();
         List<Node> nodes = store.Read(static view => view.List<Node>().ToList());
         foreach (ManagerMember member in status.Members)
         {

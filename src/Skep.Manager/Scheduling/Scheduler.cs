@@ -14,15 +14,17 @@ namespace Skep.Manager.Scheduling;
 internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, TimeProvider time, ILogger<Scheduler> logger)
     : ManagerLoop(time, logger)
 {
+    private TimeSpan Now => Time.GetElapsedTime(0);
+
     /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         shared.BeginLoading();
         var adopter = new VolumeAdopter(store, Logger);
-        (SchedulerCore core, StoreSubscription subscription) = store.LoadAndSubscribe(view =>
+        ((SchedulerCore core, ReturningNodes returning), StoreSubscription subscription) = store.LoadAndSubscribe(view =>
         {
             adopter.Load(view);
-            return SchedulerCore.From(view);
+            return (SchedulerCore.From(view), new ReturningNodes(view.List<Docker.Swarmkit.V1.Node>()));
         });
         using var meter = new Meter("Skep");
         meter.CreateObservableGauge(
@@ -34,7 +36,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
             {
                 var debounce = new Debounce(Time);
                 await RoundAsync(core, adopter, debounce, ct).ConfigureAwait(false);
-                while (await NextRoundAsync(core, adopter, subscription.Commits, debounce, ct).ConfigureAwait(false))
+                while (await NextRoundAsync(core, adopter, returning, subscription.Commits, debounce, ct).ConfigureAwait(false))
                 {
                     await RoundAsync(core, adopter, debounce, ct).ConfigureAwait(false);
                 }
@@ -48,45 +50,41 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
 
     // Notes changes until a round is due. False when the subscription has ended.
     private async Task<bool> NextRoundAsync(
-        SchedulerCore core, VolumeAdopter adopter, ChannelReader<StoreCommit> commits, Debounce debounce, CancellationToken ct)
+        SchedulerCore core,
+        VolumeAdopter adopter,
+        ReturningNodes returning,
+        ChannelReader<StoreCommit> commits,
+        Debounce debounce,
+        CancellationToken ct)
     {
         while (true)
         {
             while (commits.TryRead(out StoreCommit? commit))
             {
-                DateTimeOffset now = Time.GetUtcNow();
-                bool again = false;
-                lock (shared.Gate)
-                {
-                    foreach (StoreChange change in commit.Changes)
-                    {
-                        again |= core.Note(change, now) | adopter.Note(change);
-                    }
-                }
-                shared.NoteChange();
-                if (again)
-                {
-                    debounce.Touch();
-                }
+                Note(core, adopter, commit.Changes.Where(change => !returning.Delay(change, core.Waiting > 0, Now)), debounce);
                 if (debounce.IsPending && debounce.Left <= TimeSpan.Zero)
                 {
-                    return true;
+                    break;
                 }
             }
-            if (!debounce.IsPending)
+            if (returning.TakeDue(Now) is [_, ..] returned)
             {
-                if (!await commits.WaitToReadAsync(ct).ConfigureAwait(false))
-                {
-                    return false;
-                }
-                continue;
+                Note(core, adopter, returned, debounce);
             }
-            TimeSpan left = debounce.Left;
-            if (left <= TimeSpan.Zero)
+            if (debounce.IsPending && debounce.Left <= TimeSpan.Zero)
             {
                 return true;
             }
-            using var timer = new CancellationTokenSource(left, Time);
+            TimeSpan? left = returning.DueAt - Now;
+            if (debounce.IsPending && (left is null || debounce.Left < left))
+            {
+                left = debounce.Left;
+            }
+            if (left <= TimeSpan.Zero)
+            {
+                continue;
+            }
+            using var timer = new CancellationTokenSource(left ?? Timeout.InfiniteTimeSpan, Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
             try
             {
@@ -97,8 +95,29 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
-                return true;
+                if (debounce.IsPending)
+                {
+                    return true;
+                }
             }
+        }
+    }
+
+    private void Note(SchedulerCore core, VolumeAdopter adopter, IEnumerable<StoreChange> changes, Debounce debounce)
+    {
+        DateTimeOffset now = Time.GetUtcNow();
+        bool again = false;
+        lock (shared.Gate)
+        {
+            foreach (StoreChange change in changes)
+            {
+                again |= core.Note(change, now) | adopter.Note(change);
+            }
+        }
+        shared.NoteChange();
+        if (again)
+        {
+            debounce.Touch();
         }
     }
 

@@ -127,6 +127,7 @@ internal static class PlacementExplainer
         (NodeStatus.Types.State.Ready, NodeSpec.Types.Availability.Pause) => "paused",
         (NodeStatus.Types.State.Down, _) => "down",
         (NodeStatus.Types.State.Disconnected, _) => "disconnected",
+        _ when node.Status?.Message == Dispatch.Sessions.NodeMessages.Held => "silent",
         _ => "not registered yet",
     };
 

@@ -50,7 +50,7 @@ internal sealed class LeaderForwarder : IDisposable
     private readonly CallAdmission _admission;
     private readonly Func<string> _advertised;
     private readonly TimeProvider _time;
-    private readonly ConcurrentDictionary<string, HttpMessageInvoker> _leaders = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string Address, bool Pings), HttpMessageInvoker> _leaders = new();
     private volatile bool _founded;
 
     public LeaderForwarder(
@@ -255,7 +255,11 @@ internal sealed class LeaderForwarder : IDisposable
             return true;
         }
         using HttpMessageInvoker? own = rule.HasOwnConnection ? ManagerChannel.InvokerAs(_identity, address) : null;
-        HttpMessageInvoker invoker = own ?? _leaders.GetOrAdd(address, a => ManagerChannel.InvokerAs(_identity, a));
+
+        // A late ping would end the sessions of all agents on the connection, although the leader is only slow. They need none, since
+        // they end when the leader is replaced.
+        HttpMessageInvoker invoker = own
+            ?? _leaders.GetOrAdd((address, !rule.EndsWithLeader), to => ManagerChannel.InvokerAs(_identity, to.Address, to.Pings));
         var headers = new CallHeaders(caller, _advertised());
         ForwarderError error = await SendAsync(http, rule, invoker, headers, replaced).ConfigureAwait(false);
         if (http.RequestAborted.IsCancellationRequested || ((error == ForwarderError.None || HasStatus(http)) && !headers.MetNoLeader))
@@ -290,7 +294,7 @@ internal sealed class LeaderForwarder : IDisposable
         return true;
     }
 
-    // Pings find a frozen leader only after seconds. A broker's session, and a read without a response yet, go to its successor at once.
+    // Pings find a frozen leader only after seconds. Sessions, and a read without a response yet, go to its successor at once.
     private async Task<ForwarderError> SendAsync(
         HttpContext http, CallRule rule, HttpMessageInvoker invoker, CallHeaders headers, Task replaced)
     {

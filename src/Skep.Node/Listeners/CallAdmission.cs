@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Skep.Api.Calls;
 using Skep.Identity;
 using Skep.Identity.Authorization;
 using Skep.Identity.Certificates;
@@ -10,8 +11,10 @@ namespace Skep.Node.Listeners;
 /// <summary>
 /// Decides once on every call, before a service sees it or it is handed on to the leader: calls on the control socket run as
 /// the node itself, calls on the remote port as what their certificate says. A removed node's open calls are ended.
+/// Every call that a node makes as a node, and not on behalf of a user, is reported to <c>heard</c> as a sign of life.
 /// </summary>
-internal sealed class CallAdmission(NodeIdentitySource identity, Func<ClusterMembership> cluster, ActiveStreams streams)
+internal sealed class CallAdmission(
+    NodeIdentitySource identity, Func<ClusterMembership> cluster, ActiveStreams streams, Action<string> heard)
 {
     /// <summary>Lets a call in, and notes the caller where services find it.</summary>
     /// <param name="http">The call.</param>
@@ -45,6 +48,10 @@ internal sealed class CallAdmission(NodeIdentitySource identity, Func<ClusterMem
         {
             CallerIdentity caller = Authorizer.Authorize(facts, headers, http.Request.Path.Value ?? "", cluster(), RemoteAddress(http));
             http.Items[CallerIdentity.UserStateKey] = caller;
+            if (CallCatalogue.Of(http.Request.Path.Value).Access == Access.Nodes)
+            {
+                heard(caller.NodeId);
+            }
             return (caller, open);
         }
         catch

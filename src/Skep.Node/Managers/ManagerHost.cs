@@ -62,6 +62,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         (_log, _services, _parts, _leadership, _server, _transfer, _gossip, _addresses, _own) =
             (log, services, parts, leadership, server, transfer, gossip, addresses, own);
         _meter = NodeMetrics.OfManager(log.Store);
+        DispatcherMetrics.AddTo(_meter, parts.Nodes);
         _usageMetrics = UsageMetrics.Start(parts.Usage.Rows, TimeProvider.System);
         _serviceMetrics = ServiceMetrics.Start(
             () => log.Store.Members.View.IsLeading ? parts.Lists.ServiceCounts() : [], TimeProvider.System);
@@ -127,13 +128,13 @@ internal sealed partial class ManagerHost : IAsyncDisposable
                 new Random(),
                 logs);
             parts.Managers.ServicesBackup = services.BackUpAsync;
-            ClusterMembership Cluster() => (store.Store.Read(ClusterObject.Find) is { } cluster
+            ClusterMembership Cluster() => (store.Store.Membership.Cluster is { } cluster
                 ? ClusterMembership.Of(cluster)
                 : new ClusterMembership(identity.Current.ClusterId, static _ => false)) with
             {
-                IsFormerManager = id => store.Store.Read(view => view.Get<Docker.Swarmkit.V1.Node>(id)) is { Role: NodeRole.Worker },
+                IsFormerManager = id => store.Store.Membership.RoleOf(id) == NodeRole.Worker,
             };
-            var admission = new CallAdmission(identity, Cluster, streams);
+            var admission = new CallAdmission(identity, Cluster, streams, parts.Nodes.Hear);
             var watch = new LeaderWatch(() => store.Members.View, store.Members.IsConnected, member => NameOf(store, member), time);
             var packages = new PackageStore(Path.Combine(state.Root, "packages"), AppContext.BaseDirectory);
             ManagerServer server = await ManagerServer.StartAsync(

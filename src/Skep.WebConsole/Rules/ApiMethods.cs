@@ -93,6 +93,7 @@ internal static class ApiMethods
             ("RebalanceService", On<Service, RebalanceServiceRequest>(Operate, static r => r.ServiceId).Audited())),
         .. Rows(Managers.Descriptor, ("Status", Everywhere(View)), ("CannotManage Backup", Closed)),
         .. Rows(Volumes.Descriptor, ("List Inspect", Everywhere(View)), ("Release Remove", Everywhere(Operate).Audited())),
+        .. Rows(Managers.Descriptor, ("MarkSilentNodesDown", Everywhere(Operate).Audited())),
         .. Rows(NodeHealth.Descriptor, ("Show ListFullDisks", Everywhere(View)), ("Report", Closed)),
         .. Rows(CA.Descriptor, ("GetRootCACertificate", Somewhere(View)), ("GetUnlockKey", Closed)),
     ];

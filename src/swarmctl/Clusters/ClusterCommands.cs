@@ -33,6 +33,8 @@ internal static class ClusterCommands
     private static readonly Option<string> RotateJoinToken = CommonFlags.Text(
         "--rotate-join-token", "Rotate join token for worker or manager");
     private static readonly Option<bool> RotateUnlockKey = new("--rotate-unlock-key") { Description = "Rotate manager unlock key" };
+    private static readonly Option<string> Silence = CommonFlags.Text(
+        "--silence-timeout", "Time for which nodes that fell silent together keep their tasks (default 10m0s)", "duration");
     private static readonly Option<long> TaskHistory = CommonFlags.Integer(
         "--taskhistory", "Number of historic task entries to retain per slot or node");
 
@@ -41,6 +43,7 @@ internal static class ClusterCommands
         ClusterBackupCommand.Make(),
         CommandFactory.Make("inspect", "Inspect a cluster", InspectAsync, Words),
         CommandFactory.Make("ls", "List clusters", ListAsync, Filter, Quiet),
+        ClusterMarkDownCommand.Make(),
         CommandFactory.Make("status", "Show the managers, and how many of them may fail", ClusterStatusCommand.RunAsync),
         ClusterUnlockCommand.Make(),
         ClusterUpgradeCommand.Make(),
@@ -58,6 +61,7 @@ internal static class ClusterCommands
                 LogOpt,
                 RotateJoinToken,
                 RotateUnlockKey,
+                Silence,
                 TaskHistory,
             ]));
 
@@ -169,6 +173,10 @@ internal static class ClusterCommands
         if (s.Has(HeartbeatPeriod))
         {
             (spec.Dispatcher ??= new()).HeartbeatPeriod = CommonFlags.Duration(s, HeartbeatPeriod);
+        }
+        if (s.Has(Silence))
+        {
+            (spec.Annotations ??= new()).Labels[SilenceTimeout.Label] = GoDuration.Format(CommonFlags.Duration(s, Silence));
         }
         if (s.Has(Autolock))
         {

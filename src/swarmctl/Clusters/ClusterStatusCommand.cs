@@ -44,6 +44,10 @@ internal static class ClusterStatusCommand
             CertificatesSection.Write(s.Output, workload);
         }
         DisksSection.Write(s.Output, status.FullDisks);
+        if (status.Silence is { } silence)
+        {
+            SilenceSection.Write(s.Output, silence, s.Now);
+        }
         if (status.Streams is { } streams)
         {
             StreamsSection.Write(s.Output, streams);

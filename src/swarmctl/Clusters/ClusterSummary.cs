@@ -18,6 +18,10 @@ internal static class ClusterSummary
         if (spec.Dispatcher?.HeartbeatPeriod is { } heartbeat)
         {
             text.Line("Dispatcher settings:").Line($"  Dispatcher heartbeat period: {GoDuration.Format(heartbeat)}");
+            if (spec.Annotations?.Labels.ContainsKey(SilenceTimeout.Label) == true)
+            {
+                text.Line($"  Silence timeout: {GoDuration.Format(SilenceTimeout.Of(spec))}");
+            }
         }
         text.Line("Certificate Authority settings:");
         if (spec.CaConfig?.NodeCertExpiry is { } expiry)

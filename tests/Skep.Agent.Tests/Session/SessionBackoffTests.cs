@@ -28,12 +28,18 @@ public sealed class SessionBackoffTests
         Assert.True(delays.Distinct().Count() > 50);
     }
 
-    [Fact]
-    public void A_successful_registration_resets_the_failures()
+    [Theory]
+    [InlineData(2, 59, 300)]
+    [InlineData(8, 59, 1500)]
+    [InlineData(8, 60, 0)]
+    public void Only_a_session_that_lasted_a_minute_resets_the_failures(int failures, int seconds, int boundMs)
     {
         var backoff = new SessionBackoff(new Random(1));
-        backoff.Failed(haveAllFailed: true);
-        backoff.Reset();
-        Assert.Equal(TimeSpan.Zero, backoff.NextDelay());
+        for (int i = 0; i < failures; i++)
+        {
+            backoff.Failed(haveAllFailed: true);
+        }
+        backoff.SessionEnded(TimeSpan.FromSeconds(seconds));
+        Assert.Equal(boundMs, backoff.Bound.TotalMilliseconds);
     }
 }

@@ -104,12 +104,12 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_manager_that_never_answers_is_given_up_after_5_seconds()
+    public async Task A_manager_that_never_answers_is_given_up_after_30_seconds()
     {
         var time = new FakeTimeProvider();
         await using var agent = new RunningAgent(_manager, time);
         await _manager.Sessions.CountAsync(1);
-        await AdvanceUntilAsync(time, TimeSpan.FromSeconds(1), () => _manager.Sessions.All.Count >= 2, atLeast: TimeSpan.FromSeconds(4));
+        await AdvanceUntilAsync(time, TimeSpan.FromSeconds(1), () => _manager.Sessions.All.Count >= 2, atLeast: TimeSpan.FromSeconds(29));
     }
 
     [Fact]

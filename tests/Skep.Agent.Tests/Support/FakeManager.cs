@@ -54,6 +54,12 @@ internal sealed class FakeManager : IAsyncDisposable
 
     public Func<StatusCode> OnHeartbeat { get; set; } = () => StatusCode.OK;
 
+    /// <summary>Heartbeats get no response until this completes.</summary>
+    public Task HeartbeatsWaitFor { get; set; } = Task.CompletedTask;
+
+    /// <summary>Reports get no response until this completes.</summary>
+    public Task ReportsWaitFor { get; set; } = Task.CompletedTask;
+
     public Func<UpdateTaskStatusRequest, StatusCode> OnReport { get; set; } = _ => StatusCode.OK;
 
     /// <summary>What every session and every stream of assignments begins with, before what the test writes.</summary>
@@ -160,19 +166,21 @@ internal sealed class FakeManager : IAsyncDisposable
             await manager.PourAsync(manager.Messages.Reader, responseStream, context.CancellationToken);
         }
 
-        public override Task<HeartbeatResponse> Heartbeat(HeartbeatRequest request, ServerCallContext context)
+        public override async Task<HeartbeatResponse> Heartbeat(HeartbeatRequest request, ServerCallContext context)
         {
             manager.Heartbeats.Add(request.SessionId);
+            await manager.HeartbeatsWaitFor.WaitAsync(context.CancellationToken);
             Check(manager.OnHeartbeat());
-            return Task.FromResult(new HeartbeatResponse { Period = Duration.FromTimeSpan(manager.Period) });
+            return new HeartbeatResponse { Period = Duration.FromTimeSpan(manager.Period) };
         }
 
-        public override Task<UpdateTaskStatusResponse> UpdateTaskStatus(UpdateTaskStatusRequest request, ServerCallContext context)
+        public override async Task<UpdateTaskStatusResponse> UpdateTaskStatus(UpdateTaskStatusRequest request, ServerCallContext context)
         {
             StatusCode code = manager.OnReport(request);
             manager.Reports.Add(request);
+            await manager.ReportsWaitFor.WaitAsync(context.CancellationToken);
             Check(code);
-            return Task.FromResult(new UpdateTaskStatusResponse());
+            return new UpdateTaskStatusResponse();
         }
 
         public override async Task Assignments(

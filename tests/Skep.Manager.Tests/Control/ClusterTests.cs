@@ -83,6 +83,9 @@ public sealed class ClusterTests : IDisposable
     [InlineData("name", "modification of cluster name is not allowed")]
     [InlineData("negative heartbeat", "heartbeat time period cannot be a negative duration")]
     [InlineData("short heartbeat", "heartbeat time period 1ms is too short: it must be at least 100ms")]
+    [InlineData(
+        "silence timeout",
+        "invalid silence timeout \"-1m\" (label skep.silence-timeout): expected a duration from 0s to 8760h, such as 10m")]
     [InlineData("hash", "hashing algorithm is not supported: md5")]
     [InlineData("key alone", "if a signing CA key is provided, the signing CA cert must also be provided")]
     public async Task A_bad_spec_is_refused_and_nothing_changes(string what, string words)
@@ -103,6 +106,9 @@ public sealed class ClusterTests : IDisposable
                     break;
                 case "short heartbeat":
                     s.Dispatcher.HeartbeatPeriod = GoDuration.Parse("1ms");
+                    break;
+                case "silence timeout":
+                    s.Annotations.Labels[SilenceTimeout.Label] = "-1m";
                     break;
                 case "hash":
 #pragma warning disable CS0612 // what old clients write

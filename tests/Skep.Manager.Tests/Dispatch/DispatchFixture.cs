@@ -3,6 +3,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Manager.Dispatch;
+using Skep.Manager.Dispatch.Sessions;
 using Skep.Manager.Tests.Support;
 using Skep.Store;
 using TaskStatus = Docker.Swarmkit.V1.TaskStatus;
@@ -18,6 +19,7 @@ internal sealed class DispatchFixture : IAsyncDisposable
     public DispatchFixture(DispatcherOptions? options = null)
     {
         Store = new(Time);
+        options = (options ?? new()) with { ProbeCallQueue = () => CallQueue };
         Dispatcher = new(Store, Manager, Time, new Random(1), NullLogger<NodeDispatcher>.Instance, options);
         Service = new(Dispatcher, _ => Address);
     }
@@ -29,6 +31,9 @@ internal sealed class DispatchFixture : IAsyncDisposable
     public NodeDispatcher Dispatcher { get; }
 
     public DispatcherService Service { get; }
+
+    /// <summary>Calls count as waiting for a thread until this completes.</summary>
+    public Task CallQueue { get; set; } = Task.CompletedTask;
 
     public static async Task<DispatchFixture> StartedAsync(params string[] nodes)
     {
@@ -46,6 +51,15 @@ internal sealed class DispatchFixture : IAsyncDisposable
         {
             Assert.True(Environment.TickCount64 < deadline, "timed out: the dispatcher starts");
             await Task.Yield();
+        }
+    }
+
+    /// <summary>Lets time pass tick by tick. The dispatcher takes a larger step of the clock for a pause of its process.</summary>
+    public void Pass(double seconds)
+    {
+        for (int tick = 0; tick < seconds / ListeningClock.Interval.TotalSeconds; tick++)
+        {
+            Time.Advance(ListeningClock.Interval);
         }
     }
 

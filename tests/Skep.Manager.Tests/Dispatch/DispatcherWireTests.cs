@@ -67,7 +67,7 @@ public sealed class DispatcherWireTests : IAsyncLifetime
         Dispatcher.DispatcherClient agent = new(_channel);
         using AsyncServerStreamingCall<SessionMessage> session = agent.Session(new());
         await NextAsync(session, "registration");
-        _f.Time.Advance(TimeSpan.FromSeconds(20));
+        _f.Pass(20);
         RpcException end;
         do
         {

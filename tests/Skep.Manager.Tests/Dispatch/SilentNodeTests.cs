@@ -44,12 +44,12 @@ public sealed class SilentNodeTests
         OpenStream<SessionMessage> stream = f.OpenSession("n1");
         string session = (await stream.FirstAsync("registration")).SessionId;
 
-        f.Time.Advance(TimeSpan.FromSeconds(13));
+        f.Pass(13);
         await f.HeartbeatAsync("n1", session);
-        f.Time.Advance(TimeSpan.FromSeconds(13));
+        f.Pass(13);
         Assert.Equal(NodeStatus.Types.State.Ready, f.Node("n1").Status.State);
 
-        f.Time.Advance(TimeSpan.FromSeconds(4));
+        f.Pass(4);
         await f.Store.Until(
             v => v.Get<Node>("n1")!.Status is { State: NodeStatus.Types.State.Down, Message: "heartbeat failure" }, "the node is down");
         Assert.Equal(StatusCode.NotFound, (await stream.EndAsync("the session ends")).StatusCode);
@@ -66,9 +66,9 @@ public sealed class SilentNodeTests
         await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");
         string session = await f.RegisterAsync("n1");
 
-        f.Time.Advance(TimeSpan.FromSeconds(13));
+        f.Pass(13);
         await f.OpenSession("n1", new() { SessionId = session }).FirstAsync("the session goes on");
-        f.Time.Advance(TimeSpan.FromSeconds(13));
+        f.Pass(13);
 
         await f.HeartbeatAsync("n1", session);
         Assert.Equal(NodeStatus.Types.State.Ready, f.Node("n1").Status.State);
@@ -94,9 +94,11 @@ public sealed class SilentNodeTests
         Assert.Equal("Node moved to \"unknown\" state due to leadership change in cluster", f.Node("comes").Status.Message);
 
         string session = await f.RegisterAsync("comes");
-        f.Time.Advance(TimeSpan.FromSeconds(13));
-        await f.HeartbeatAsync("comes", session);
-        f.Time.Advance(TimeSpan.FromSeconds(4));
+        for (int i = 0; i < 4; i++)
+        {
+            f.Pass(4);
+            await f.HeartbeatAsync("comes", session);
+        }
         await f.Store.Until(v => v.Get<Node>("stays away")!.Status.State == NodeStatus.Types.State.Down, "the other is down");
         Assert.Equal("heartbeat failure for node in \"unknown\" state", f.Node("stays away").Status.Message);
         Assert.Equal(NodeStatus.Types.State.Ready, f.Node("comes").Status.State);
@@ -105,17 +107,18 @@ public sealed class SilentNodeTests
     [Fact]
     public async Task A_new_leader_gives_no_node_up_while_others_still_come_back()
     {
-        string[] slow = [.. Enumerable.Range(0, 10).Select(i => $"n{i}")];
-        await using DispatchFixture f = await DispatchFixture.StartedAsync([.. slow, "stays away"]);
-        foreach (string id in slow)
+        string[] nodes = [.. Enumerable.Range(0, 15).Select(i => $"n{i}")];
+        await using DispatchFixture f = await DispatchFixture.StartedAsync([.. nodes, "stays away"]);
+        await Task.WhenAll(nodes[..9].Select(f.RegisterAsync));
+        for (int back = 9; back < nodes.Length; back++)
         {
-            f.Time.Advance(TimeSpan.FromSeconds(4));
-            await f.RegisterAsync(id);
+            f.Pass(4);
+            await f.RegisterAsync(nodes[back]);
+            Array.ForEach(nodes[..back], f.Dispatcher.Hear);
         }
         Assert.Equal(NodeStatus.Types.State.Unknown, f.Node("stays away").Status.State);
-        Assert.Equal("heartbeat failure", f.Node("n0").Status.Message);
 
-        f.Time.Advance(TimeSpan.FromSeconds(6));
+        f.Pass(6);
         await f.Store.Until(v => v.Get<Node>("stays away")!.Status.State == NodeStatus.Types.State.Down, "the last one is down");
     }
 
@@ -126,7 +129,7 @@ public sealed class SilentNodeTests
         await f.RegisterAsync("n1");
         await f.AddTaskAsync("running", "n1", TaskState.Running);
         await f.AddTaskAsync("failed", "n1", TaskState.Failed);
-        f.Time.Advance(TimeSpan.FromSeconds(20));
+        f.Pass(20);
         await f.Store.Until(v => v.Get<Node>("n1")!.Status.State == NodeStatus.Types.State.Down, "the node is down");
 
         f.Time.Advance(TimeSpan.FromHours(23));
@@ -146,7 +149,7 @@ public sealed class SilentNodeTests
         string session = await f.RegisterAsync("n1");
         for (int i = 0; i < 20; i++)
         {
-            f.Time.Advance(TimeSpan.FromSeconds(5));
+            f.Pass(5);
             await f.HeartbeatAsync("n1", session);
         }
         Assert.Equal(TaskState.Running, f.StateOf("t"));
@@ -155,14 +158,14 @@ public sealed class SilentNodeTests
     [Fact]
     public async Task Five_thousand_nodes_send_heartbeats_and_none_is_marked_down()
     {
-        await using var f = new DispatchFixture();
+        await using var f = new DispatchFixture(new DispatcherOptions { MaxConcurrentRegistrations = 5_000 });
         string[] ids = [.. Enumerable.Range(0, 5_000).Select(i => $"n{i}")];
         await f.AddNodesAsync(ids);
         await f.StartAsync();
         (string Id, string Session)[] sessions = await Task.WhenAll(ids.Select(async id => (Id: id, Session: await f.RegisterAsync(id))));
         for (int round = 0; round < 10; round++)
         {
-            f.Time.Advance(TimeSpan.FromSeconds(5));
+            f.Pass(5);
             foreach ((string id, string session) in sessions)
             {
                 await f.HeartbeatAsync(id, session);

@@ -62,6 +62,23 @@ public sealed class SchedulerTests : IAsyncDisposable
         Assert.Equal("", placed.Status.Err);
     }
 
+    [Fact]
+    public async Task The_first_of_several_nodes_that_return_gets_pending_tasks_only_after_a_heartbeat_period()
+    {
+        await HaveAsync(A.Node("a").With(static n => n.Status.State = NodeStatus.Types.State.Down));
+        await HaveAsync(A.Node("b").With(static n => n.Status.State = NodeStatus.Types.State.Down));
+        await HaveAsync(A.Task("t"));
+        _scheduler.Start();
+        await SeenAsync(t => t.Status.Err.Length > 0, "explaining");
+        DateTimeOffset returned = _time.GetUtcNow();
+
+        await _store.UpdateAsync(
+            static tx => tx.Update(tx.Get<Node>("a")!.With(static n => n.Status.State = NodeStatus.Types.State.Ready)));
+
+        SwarmTask placed = await SeenAsync(t => t.Status.State == TaskState.Assigned, "placing");
+        Assert.True(placed.Status.Timestamp.ToDateTimeOffset() - returned >= ReturningNodes.MaxDelay);
+    }
+
     [Theory]
     [InlineData(0, 50)]
     [InlineData(100, 100)]

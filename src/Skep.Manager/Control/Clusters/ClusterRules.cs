@@ -42,6 +42,10 @@ internal static class ClusterRules
                     $"heartbeat time period {GoDuration.Format(period)} is too short: it must be at least "
                     + $"{GoDuration.Format(MinHeartbeatNanoseconds)}");
         }
+        if (SilenceTimeout.Fault(spec) is { } fault)
+        {
+            throw Refusal.Invalid(fault);
+        }
         if (spec.Annotations?.Name != ClusterObject.Name)
         {
             throw Refusal.Invalid("modification of cluster name is not allowed");

@@ -40,9 +40,6 @@ internal sealed class ExpiryQueue
         _heap.Clear();
     }
 
-    /// <summary>The ids whose deadline is not later than a time. It looks at every id.</summary>
-    public IEnumerable<string> DueBy(TimeSpan time) => _entries.Values.Where(e => e.Deadline <= time).Select(static e => e.Id);
-
     /// <summary>Removes and returns the ids whose deadline has been reached.</summary>
     public IReadOnlyList<string> TakeExpired(TimeSpan now)
     {

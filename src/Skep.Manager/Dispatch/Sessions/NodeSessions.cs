@@ -3,48 +3,75 @@ using Grpc.Core;
 namespace Skep.Manager.Dispatch.Sessions;
 
 /// <summary>
-/// The registered nodes, and until when each counts as alive. The caller passes the time of a monotonic clock. A node without a session was
-/// ready when this manager became the leader, and is expected to register.
+/// The sessions of the registered nodes, and which nodes count as alive. The caller passes the time of a monotonic clock. A node that is
+/// alive without a session is expected to register. Thread-safe.
 /// </summary>
 internal sealed class NodeSessions(DispatcherOptions options, Random random)
 {
+    /// <summary>After a pause of this manager that is this long, agents may have lost their sessions.</summary>
+    public static readonly TimeSpan LongPause = TimeSpan.FromSeconds(5);
+
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, NodeSession?> _nodes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NodeSession> _sessions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Registrations> _registrations = new(StringComparer.Ordinal);
-    private readonly ExpiryQueue _alive = new();
+    private readonly ListeningClock _clock = new();
+    private readonly NodeLiveness _liveness = new(options.GracePeriods);
     private readonly ExpiryQueue _down = new();
-    private readonly HeartbeatPeriods _periods = new(options.HeartbeatPeriod, options.HeartbeatEpsilon, random);
-    private readonly AwaitedNodes _awaited = new();
+    private TimeSpan _configuredPeriod = options.HeartbeatPeriod;
 
-    /// <summary>Sets the heartbeat period of the cluster's spec; zero means the default.</summary>
-    public void SetPeriod(TimeSpan period)
+    /// <summary>Applies the settings of the cluster's spec; a period of zero means the default.</summary>
+    public void Configure(TimeSpan period, TimeSpan silenceTimeout)
     {
         lock (_gate)
         {
-            _periods.Mean = period > TimeSpan.Zero ? period : options.HeartbeatPeriod;
+            _configuredPeriod = period > TimeSpan.Zero ? period : options.HeartbeatPeriod;
+            _liveness.Timeout = silenceTimeout;
         }
     }
 
-    /// <summary>
-    /// Expects a node to register: one that was ready before this manager became the leader, or one whose registration is in progress.
-    /// </summary>
-    public void Expect(string nodeId, TimeSpan now)
+    /// <summary>Begins to count the time. From here on, <see cref="Tick"/> must be called.</summary>
+    public void StartListening(TimeSpan now)
     {
         lock (_gate)
         {
-            _nodes.TryAdd(nodeId, null);
-            _alive.Set(nodeId, now + Grace());
+            _clock.Start(now);
+        }
+    }
+
+    /// <summary>Expects the nodes of the previous leader to register.</summary>
+    public void Inherit(IReadOnlyCollection<string> nodeIds, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            _clock.Start(now);
+            TimeSpan period = HeartbeatPeriods.Mean(_configuredPeriod, nodeIds.Count);
+            foreach (string nodeId in nodeIds)
+            {
+                _liveness.Inherit(nodeId, _clock.At(now), period);
+            }
+        }
+    }
+
+    /// <summary>Counts a node as alive for a grace period, also if it was down.</summary>
+    /// <returns>The time until its next heartbeat is due.</returns>
+    public TimeSpan Expect(string nodeId, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            TimeSpan mean = HeartbeatPeriods.Mean(_configuredPeriod, _liveness.Count);
+            TimeSpan period = HeartbeatPeriods.Around(mean, options.HeartbeatEpsilon, random);
+            _liveness.Expect(nodeId, _clock.At(now), period);
             _down.Remove(nodeId);
+            return period;
         }
     }
 
-    /// <summary>Expects a node of the previous leader, as one of the <see cref="AwaitedNodes"/>.</summary>
-    public void Inherit(string nodeId, TimeSpan now)
+    /// <summary>Records a call of a node. A node that is down stays so until it registers.</summary>
+    public void Hear(string nodeId, TimeSpan now)
     {
         lock (_gate)
         {
-            _awaited.Inherit(nodeId, now);
-            Expect(nodeId, now);
+            _liveness.Hear(nodeId, _clock.At(now));
         }
     }
 
@@ -57,12 +84,15 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         }
     }
 
-    /// <summary>Whether the node is registered or expected to register.</summary>
-    public bool IsExpected(string nodeId)
+    /// <summary>What this leader knows of a node.</summary>
+    public NodeStanding StandingOf(string nodeId)
     {
         lock (_gate)
         {
-            return _nodes.ContainsKey(nodeId);
+            return !_liveness.Contains(nodeId) ? NodeStanding.Down
+                : _liveness.IsHeld(nodeId) ? NodeStanding.Held
+                : _sessions.ContainsKey(nodeId) ? NodeStanding.Registered
+                : NodeStanding.Expected;
         }
     }
 
@@ -91,11 +121,9 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         NodeSession? older;
         lock (_gate)
         {
-            _nodes.TryGetValue(nodeId, out older);
-            _nodes[nodeId] = session;
-            _awaited.Hear(nodeId, now, _periods.Mean);
-            _alive.Set(nodeId, now + Grace());
-            _down.Remove(nodeId);
+            _sessions.TryGetValue(nodeId, out older);
+            _sessions[nodeId] = session;
+            Expect(nodeId, now);
         }
         older?.End(Refusals.SessionInvalid);
         return session;
@@ -107,11 +135,9 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
     {
         lock (_gate)
         {
-            if (!_nodes.TryGetValue(nodeId, out NodeSession? session))
-            {
-                throw new RpcException(Refusals.NotRegistered);
-            }
-            return session is not null && session.Id == sessionId ? session : throw new RpcException(Refusals.SessionInvalid);
+            return _sessions.TryGetValue(nodeId, out NodeSession? session) && session.Id == sessionId
+                ? session
+                : throw new RpcException(_liveness.Contains(nodeId) ? Refusals.SessionInvalid : Refusals.NotRegistered);
         }
     }
 
@@ -123,59 +149,59 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         lock (_gate)
         {
             Get(nodeId, sessionId);
-            _awaited.Hear(nodeId, now, _periods.Mean);
-            TimeSpan period = _periods.Next();
-            _alive.Set(nodeId, now + (period * options.GracePeriods));
-            return period;
+            return Expect(nodeId, now);
         }
     }
 
-    /// <summary>Gives the silent nodes more time if they are a crowd. Call it before <see cref="TakeSilent"/>.</summary>
-    /// <returns>The size of the crowd and the time that it gets; null if there is no new one.</returns>
-    public (int Nodes, TimeSpan Time)? AwaitCrowd(TimeSpan now)
+    /// <summary>Looks for silent nodes. The sessions of those that are down end; held nodes keep theirs.</summary>
+    /// <param name="now">The time, which should be one <see cref="ListeningClock.Interval"/> after that of the last call.</param>
+    /// <param name="hasBacklog">Whether calls have been waiting for a thread since the last call.</param>
+    /// <param name="managers">The ids of the managers' nodes.</param>
+    public SilenceCheck Tick(TimeSpan now, bool hasBacklog, IReadOnlySet<string> managers)
+    {
+        List<NodeSession> ending = [];
+        List<(string, string)> down = [];
+        SilenceCheck check;
+        lock (_gate)
+        {
+            TimeSpan skipped = _clock.Tick(now, hasBacklog);
+            if (_clock.Pause >= LongPause)
+            {
+                _liveness.RestartDeadlines(_clock.At(now));
+            }
+            foreach ((string nodeId, bool wasHeld) in skipped > TimeSpan.Zero ? [] : _liveness.TakeDown(_clock.At(now), managers))
+            {
+                if (_sessions.Remove(nodeId, out NodeSession? session))
+                {
+                    ending.Add(session);
+                }
+                down.Add((
+                    nodeId,
+                    wasHeld ? NodeMessages.DownAfterHold : session is null ? NodeMessages.DownUnregistered : NodeMessages.Down));
+            }
+            check = new(down, _liveness.TakeChanged(), skipped, _clock.Pause);
+        }
+        ending.ForEach(static session => session.End(Refusals.NotRegistered));
+        return check;
+    }
+
+    /// <summary>The held nodes, the time until the first of them is down, and the number of all nodes that are not down.</summary>
+    public (List<string> NodeIds, TimeSpan DownIn, int Total) Held(TimeSpan now)
     {
         lock (_gate)
         {
-            if (_nodes.Count <= AwaitedNodes.Crowd || _alive.DueBy(now).All(_awaited.IsInCrowd))
-            {
-                return null;
-            }
-
-            // Heartbeats are spread over a period, so the rest of a crowd has one period left when its first node is overdue.
-            List<string> late = [.. _alive.DueBy(now + _periods.Mean).Where(id => !_awaited.IsInCrowd(id))];
-            if (late.Count <= AwaitedNodes.Crowd)
-            {
-                return null;
-            }
-            return (late.Count, _awaited.AddCrowd(late, now, _periods.Mean * options.GracePeriods));
+            (List<string> nodeIds, TimeSpan downIn) = _liveness.Held(_clock.At(now));
+            return (nodeIds, downIn, _liveness.Count);
         }
     }
 
-    /// <summary>Removes and returns the nodes whose heartbeat is overdue. Their sessions end.</summary>
-    /// <returns>Each node, with whether it had registered with this manager.</returns>
-    public IReadOnlyList<(string NodeId, bool Registered)> TakeSilent(TimeSpan now)
+    /// <inheritdoc cref="NodeLiveness.Release"/>
+    public int ReleaseHeld()
     {
-        List<(string, NodeSession?)> silent = [];
         lock (_gate)
         {
-            foreach (string nodeId in _alive.TakeExpired(now))
-            {
-                if (_awaited.Spare(nodeId, now) is { } until)
-                {
-                    _alive.Set(nodeId, until);
-                }
-                else if (_nodes.Remove(nodeId, out NodeSession? session))
-                {
-                    _awaited.Remove(nodeId);
-                    silent.Add((nodeId, session));
-                }
-            }
+            return _liveness.Release();
         }
-        foreach ((_, NodeSession? session) in silent)
-        {
-            session?.End(Refusals.NotRegistered);
-        }
-        return [.. silent.Select(s => (s.Item1, s.Item2 is not null))];
     }
 
     /// <summary>Removes and returns the nodes that have been down for so long that their tasks are orphaned.</summary>
@@ -193,10 +219,9 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         NodeSession? session;
         lock (_gate)
         {
-            _nodes.Remove(nodeId, out session);
-            _awaited.Remove(nodeId);
+            _sessions.Remove(nodeId, out session);
             _registrations.Remove(nodeId);
-            _alive.Remove(nodeId);
+            _liveness.Remove(nodeId);
             _down.Remove(nodeId);
         }
         session?.End(Refusals.NotRegistered);
@@ -205,23 +230,41 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
     /// <summary>Ends every session.</summary>
     public void Clear()
     {
-        NodeSession?[] ending;
+        List<NodeSession> ending;
         lock (_gate)
         {
-            ending = [.. _nodes.Values];
-            _nodes.Clear();
-            _awaited.Clear();
+            ending = [.. _sessions.Values];
+            _sessions.Clear();
             _registrations.Clear();
-            _alive.Clear();
+            _liveness.Clear();
             _down.Clear();
         }
-        foreach (NodeSession? session in ending)
-        {
-            session?.End(Refusals.Stopped);
-        }
+        ending.ForEach(static session => session.End(Refusals.Stopped));
     }
-
-    private TimeSpan Grace() => _periods.Next() * options.GracePeriods;
 
     private readonly record struct Registrations(int Count, TimeSpan Last);
 }
+
+/// <summary>What a leader knows of a node.</summary>
+internal enum NodeStanding
+{
+    /// <summary>It counts as alive and has no session yet.</summary>
+    Expected,
+
+    /// <summary>It is alive and has a session.</summary>
+    Registered,
+
+    /// <summary>It fell silent together with most others, and keeps its tasks.</summary>
+    Held,
+
+    /// <summary>It is down, or not in the cluster.</summary>
+    Down,
+}
+
+/// <summary>The result of one look for silent nodes.</summary>
+/// <param name="Down">The nodes that went down, each with the message for its status.</param>
+/// <param name="Changed">The nodes that became held or returned from that.</param>
+/// <param name="Skipped">The time since the last look, if the manager was not listening; otherwise zero.</param>
+/// <param name="Pause">For how long the manager has not been listening.</param>
+internal sealed record SilenceCheck(
+    IReadOnlyList<(string NodeId, string Message)> Down, IReadOnlyList<string> Changed, TimeSpan Skipped, TimeSpan Pause);

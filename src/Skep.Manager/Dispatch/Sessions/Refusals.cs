@@ -17,6 +17,9 @@ internal static class Refusals
     /// <summary>This manager does not lead, or does not lead yet; the agent tries again.</summary>
     public static readonly Status Stopped = new(StatusCode.Aborted, "dispatcher is stopped");
 
+    /// <summary>The leader is busy with other registrations; the agent tries again after its back-off.</summary>
+    public static readonly Status Busy = new(StatusCode.Unavailable, "too many nodes are registering at once; try again");
+
     /// <summary>The node registers too often.</summary>
     public static Status TooManyRegistrations(string nodeId) =>
         new(StatusCode.Unavailable, $"node {nodeId} exceeded rate limit count of registrations");

@@ -1,0 +1,11 @@
+namespace Skep.Manager.Dispatch.Sessions;
+
+/// <summary>The messages in the status of a node that is not ready. The first three are SwarmKit's.</summary>
+internal static class NodeMessages
+{
+    public const string NewLeader = "Node moved to \"unknown\" state due to leadership change in cluster";
+    public const string Down = "heartbeat failure";
+    public const string DownUnregistered = "heartbeat failure for node in \"unknown\" state";
+    public const string Held = "silent together with most other nodes; it keeps its tasks";
+    public const string DownAfterHold = "heartbeat failure, together with most other nodes";
+}

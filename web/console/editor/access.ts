@@ -35,6 +35,17 @@ export const single = <T>(path: string, { show, parse, options, unset }: Notatio
   write: (spec, [value = ""]) => put(spec, path, parse(value)),
 });
 
+/** An edited name loses the stored image's digest, which would run the old build under the new tag. */
+export const image: Access = {
+  read: (spec) => [(get(spec, "program.image") as string | undefined) ?? ""],
+  write(spec, [value = ""], { stored }) {
+    const pinned = stored?.task?.container?.image ?? "";
+    const [name, digest] = value.split("@");
+    const isStale = value !== pinned && digest !== undefined && pinned.endsWith(`@${digest}`);
+    put(spec, "program.image", (isStale ? name : value) || undefined);
+  },
+};
+
 export function list<T>(path: string, { show, parse, carry }: EntryNotation<T>): Access {
   const entriesOf = (spec: ServiceSpec) => (get(spec, path) ?? []) as T[];
   return {

@@ -35,6 +35,14 @@ test("fields without a flag survive a change of the line, which names them", () 
   assert.deepEqual(writeLine(spec, { names }).omitted, ["task.container.mounts.0.volume_options.nocopy", "task.container.sysctls.x"]);
 });
 
+test("a pinned image keeps its digest until its tag is edited", () => {
+  const stored = create("--name app --image app:1@sha256:11");
+  const imageAfter = (flags: string) => readLine(`swarmctl service update app ${flags}`, stored, { names, stored }).task?.container?.image;
+  assert.equal(imageAfter("--replicas 2 --image app:1@sha256:11"), "app:1@sha256:11");
+  assert.equal(imageAfter("--image app:2@sha256:11"), "app:2");
+  assert.equal(imageAfter("--image app:2@sha256:22"), "app:2@sha256:22");
+});
+
 test("a delay does not turn the default policies into never restarting and updating all at once", () => {
   const spec = create("--restart-delay 1s --update-delay 2s", RARE);
   assert.deepEqual(

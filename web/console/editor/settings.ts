@@ -1,6 +1,20 @@
 // Each setting is a field of the form and a flag of `swarmctl service create`. Flags apply in this order.
 import type { ServiceSpec } from "@contracts";
-import { type Access, constraints, gui, labels, list, map, mode, references, replicas, restartCondition, runtime, single } from "./access";
+import {
+  type Access,
+  constraints,
+  gui,
+  image,
+  labels,
+  list,
+  map,
+  mode,
+  references,
+  replicas,
+  restartCondition,
+  runtime,
+  single,
+} from "./access";
 import { mount, type Names, network, plain, port, preference, variable } from "./entries";
 import { choice, cpus, duration, healthCommand, limit, size, text, truth, whole } from "./notations";
 import { isProcess } from "./spec";
@@ -39,7 +53,7 @@ export const GROUPS: Record<string, Setting[]> = {
   "What runs": [
     setting("Name", "--name", single("annotations.name", text), { isFixed: true, example: "web" }),
     setting("Runtime", "--runtime", runtime, { isFixed: true }),
-    setting("Image", "--image", single("program.image", text), { ...ofContainers, example: "nginx:alpine" }),
+    setting("Image", "--image", image, { ...ofContainers, example: "nginx:alpine" }),
     setting("Command", "--command", list("program.command", plain), { isWords: true }),
     setting("Arguments", "--args", list("program.args", plain), { isWords: true }),
   ],

@@ -13,7 +13,11 @@ internal static class ServiceSummary
     {
         TaskSpec task = service.Spec?.Task ?? new();
         TabText text = TabText.ForObject().LineIf("ID", service.Id).LineIf("Name", service.Spec?.Annotations?.Name);
-        NamedObjectText.LabelLines(text, service.Spec?.Annotations);
+
+        // Managers set this label on every new service of processes; the summary lists the user's labels.
+        Annotations? annotations = service.Spec?.Annotations?.Clone();
+        annotations?.Labels.Remove(WorkdirLabel.Name);
+        NamedObjectText.LabelLines(text, annotations);
         text.LineIf("Replicas", count);
         if (service.UpdateStatus is { } update)
         {

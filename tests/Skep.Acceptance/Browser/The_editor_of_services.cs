@@ -101,7 +101,13 @@ public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixtu
         await RunAsync(c, await tab.Field("swarmctl line").InputValueAsync());
 
         ServiceSpec made = (await c.ServiceAsync(name)).Spec;
-        Assert.True(Json.Parse<ServiceSpec>(file).Equals(made), $"the file is {file}, and swarmctl made {made}");
+        ServiceSpec expected = Json.Parse<ServiceSpec>(file);
+        if (expected.Task.Generic is not null)
+        {
+            // Managers add it.
+            expected.Annotations.Labels[Skep.Api.WorkdirLabel.Name] = Skep.Api.WorkdirLabel.Private;
+        }
+        Assert.True(expected.Equals(made), $"the file is {file}, and swarmctl made {made}");
     }
 
     private static async Task RunAsync(SkepCluster c, string line)

@@ -4,6 +4,7 @@ using Skep.Agent;
 using Skep.Api;
 using Skep.Identity;
 using Skep.Raft;
+using Skep.Store;
 using Skep.Store.Durability;
 using Skep.Store.Groups;
 using Skep.Store.Members;
@@ -89,11 +90,18 @@ internal static class NodeMetrics
         view.List<Docker.Swarmkit.V1.Node>()
             .CountBy(n => n.Status?.State ?? default).Select(c => Count(c.Value, "state", WireNames.Of(c.Key))).ToList());
 
-    private static List<Measurement<long>> Tasks(DurableStore store) => store.Store.Read(static view =>
-        view.List<SwarmTask>()
-            .CountBy(t => (State: t.Status?.State ?? default, IsLost: LostTasks.IsLost(t, view.Get<Docker.Swarmkit.V1.Node>(t.NodeId))))
-            .GroupBy(c => c.Key.IsLost ? LostTasks.StateName : WireNames.Of(c.Key.State), c => c.Value)
-            .Select(g => Count(g.Sum(), "state", g.Key)).ToList());
+    private static List<Measurement<long>> Tasks(DurableStore store)
+    {
+        IStoreLists lists = store.Store.CaptureLists();
+        var down = lists.List<Docker.Swarmkit.V1.Node>().Where(LostTasks.IsDown).ToDictionary(static n => n.Id);
+        return
+        [
+            .. lists.List<SwarmTask>()
+                .CountBy(t => (State: t.Status?.State ?? default, IsLost: LostTasks.IsLost(t, down.GetValueOrDefault(t.NodeId))))
+                .GroupBy(static c => c.Key.IsLost ? LostTasks.StateName : WireNames.Of(c.Key.State), static c => c.Value)
+                .Select(static g => Count(g.Sum(), "state", g.Key)),
+        ];
+    }
 
     private static Measurement<long> Count(long value, string key, string name) => new(value, new KeyValuePair<string, object?>(key, name));
 }

@@ -47,7 +47,7 @@ public sealed class A_service_that_crashes : WatchedCluster
     }
 
     [Fact]
-    public void Keeps_its_count_beyond_the_task_history_and_through_changes_of_leader()
+    public async Task Keeps_its_count_beyond_the_task_history_and_through_changes_of_leader()
     {
         CrashLoop(crashes: 8);
         Assert.True(Cluster.Tasks().Count < 8);
@@ -59,7 +59,7 @@ public sealed class A_service_that_crashes : WatchedCluster
         Cluster.StartManager();
         Cluster.RecordFailures();
 
-        ServiceRow row = StartManager().Rows.Services(new(), null!).Result.Rows.Single();
+        ServiceRow row = (await StartManager().Rows.Services(new(), null!)).Rows.Single();
         Assert.Equal((State.Unstable, 9UL, 9UL), (row.State, row.Crashes, row.Failures));
     }
 

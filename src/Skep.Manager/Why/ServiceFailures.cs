@@ -32,7 +32,7 @@ internal static class ServiceFailures
     /// <summary>Counts a failure. Failures must come in the order of their times.</summary>
     public static void Add(StoredFailures failures, Service service, SwarmTask task, Node? node)
     {
-        Timestamp at = task.ReportedAt().ToTimestamp();
+        var at = task.ReportedAt().ToTimestamp();
         failures.Total++;
         failures.LastAt = at;
 

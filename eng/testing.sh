@@ -20,7 +20,7 @@ need_test_packages() {
     python3-kafka:/usr/lib/python3/dist-packages/kafka/protocol/produce.py python3-snappy:/usr/lib/python3/dist-packages/snappy/snappy.py \
     python3-lz4:/usr/lib/python3/dist-packages/lz4/frame/__init__.py kcat:/usr/bin/kcat \
     python3-confluent-kafka:/usr/lib/python3/dist-packages/confluent_kafka/__init__.py docker-registry:/usr/bin/docker-registry \
-    python3-kazoo:/usr/lib/python3/dist-packages/kazoo/client.py libzookeeper-mt-dev:/usr/include/zookeeper/zookeeper.h gcc:gcc \
+    python3-kazoo:/usr/lib/python3/dist-packages/kazoo/client.py libzookeeper-mt-dev:/usr/include/zookeeper/zookeeper.h gcc:gcc qemu-user:qemu-x86_64 \
     dpdk-dev:/usr/bin/dpdk-testpmd dpdk:/usr/bin/dpdk-devbind.py zookeeper-bin:/usr/lib/zookeeper/bin/cli_mt zookeeper:/usr/share/java/zookeeper.jar default-jre-headless:/usr/bin/java \
     debootstrap:/usr/sbin/debootstrap dpkg:dpkg-deb xvfb:Xvfb xauth:xauth x11-apps:xcalc x11-utils:xwininfo x11-xserver-utils:xhost xdotool:xdotool xclip:xclip zenity:zenity openssh-server:/usr/sbin/sshd \
     tigervnc-standalone-server:Xvnc nxagent:nxagent chromium:chromium nodejs:node npm:npm curl:curl

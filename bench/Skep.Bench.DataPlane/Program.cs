@@ -4,7 +4,7 @@
 // or: Skep.Bench.DataPlane dpdk [pairs] [seconds] [part of a case's name], the DPDK port beside DPDK's testpmd
 // or: Skep.Bench.DataPlane pauses [seconds] [Mpps], how long a packet waits at 10 Mpps or so many; scaling, one worker beside
 // two; handover, an answer at the wrong worker; plot FILE, Mpps by burst or: Skep.Bench.DataPlane tcp [rounds] [seconds], real
-// TCP beside HAProxy and nftables
+// TCP beside HAProxy and nftables; parts, checksums and the deny list alone
 using System.Globalization;
 using Skep.Bench.DataPlane;
 using Skep.Bench.DataPlane.Dpdk;
@@ -31,6 +31,9 @@ switch (args)
         return 0;
     case ["handover"]:
         HandOverBench.Run();
+        return 0;
+    case ["parts"]:
+        PartsBench.Run();
         return 0;
     case ["plot", string file]:
         BurstPlot.Write(file);

@@ -11,28 +11,37 @@ namespace Skep.DataPlane.Packets;
 /// </summary>
 public static class Checksum
 {
+    // Four vectors of 128 bits. swarmd is compiled for processors without AVX, so it has no wider ones.
+    private const int StepBytes = 64;
+
     /// <summary>Adds bytes to a sum. If there are several parts, only the last one may have an odd length.</summary>
     public static ulong Add(ulong sum, ReadOnlySpan<byte> data)
     {
         ref byte start = ref MemoryMarshal.GetReference(data);
         int i = 0;
-        if (Vector256.IsHardwareAccelerated && data.Length >= Vector256<byte>.Count)
+        if (Vector128.IsHardwareAccelerated && data.Length >= StepBytes)
         {
-            // Adds 32-bit words in 64-bit lanes, so no carry is lost in fewer than 2^32 steps.
-            Vector256<ulong> even = Vector256<ulong>.Zero, odd = Vector256<ulong>.Zero;
-            var mask = Vector256.Create(0xFFFF_FFFFUL);
-            for (; i <= data.Length - Vector256<byte>.Count; i += Vector256<byte>.Count)
+            // Adds 32-bit words in 64-bit lanes, so no carry is lost in fewer than 2^30 steps. The lanes are added whole, and their upper
+            // words separately; the difference is the sum of the lower words.
+            Vector128<ulong> whole = Vector128<ulong>.Zero, upper = Vector128<ulong>.Zero;
+            for (; i <= data.Length - StepBytes; i += StepBytes)
             {
-                Vector256<ulong> words = Vector256.LoadUnsafe(ref start, (nuint)i).AsUInt64();
-                even += words & mask;
-                odd += words >>> 32;
+                ref ulong words = ref Unsafe.As<byte, ulong>(ref Unsafe.Add(ref start, i));
+                Vector128<ulong> a = Vector128.LoadUnsafe(ref words), b = Vector128.LoadUnsafe(ref words, 2);
+                Vector128<ulong> c = Vector128.LoadUnsafe(ref words, 4), d = Vector128.LoadUnsafe(ref words, 6);
+                whole += (a + b) + (c + d);
+                upper += ((a >>> 32) + (b >>> 32)) + ((c >>> 32) + (d >>> 32));
             }
-            ulong lanes = Vector256.Sum(even + odd);
-            sum = AddCarry(sum, lanes);
+            sum = AddCarry(sum, Vector128.Sum(whole - (upper << 32) + upper));
         }
-        for (; i <= data.Length - sizeof(uint); i += sizeof(uint))
+        for (; i <= data.Length - sizeof(ulong); i += sizeof(ulong))
+        {
+            sum = AddCarry(sum, Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref start, i)));
+        }
+        if (i <= data.Length - sizeof(uint))
         {
             sum = AddCarry(sum, Unsafe.ReadUnaligned<uint>(ref Unsafe.Add(ref start, i)));
+            i += sizeof(uint);
         }
         if (i <= data.Length - sizeof(ushort))
         {

@@ -6,8 +6,8 @@ namespace Skep.Sketches;
 
 /// <summary>
 /// One block of 256 bits. It has eight lanes of 32 bits, and each key sets one bit in each lane. The salts and the choice of bits follow
-/// Parquet (parquet-format, BloomFilter.md). There are three implementations with the same result: AVX2, portable <see cref="Vector256"/>,
-/// and scalar.
+/// Parquet (parquet-format, BloomFilter.md). All implementations have the same result: AVX2, SSE2 (lookups only), portable
+/// <see cref="Vector256"/>, and scalar.
 /// </summary>
 internal static class SplitBlock
 {
@@ -43,6 +43,13 @@ internal static class SplitBlock
         {
             return Avx.TestC(Vector256.LoadUnsafe(ref block), Mask(key));
         }
+        if (Sse2.IsSupported)
+        {
+            Vector128<uint> low = MaskSse2(Vector128.Create(0x47b6137b, 0x44974d91, 0x8824ad5b, 0xa2b7289d), key);
+            Vector128<uint> high = MaskSse2(Vector128.Create(0x705495c7, 0x2df1424b, 0x9efc4947, 0x5c6bfb31), key);
+            return (Vector128.AndNot(low, Vector128.LoadUnsafe(ref block)) | Vector128.AndNot(high, Vector128.LoadUnsafe(ref block, 4)))
+                == Vector128<uint>.Zero;
+        }
         return Vector256.IsHardwareAccelerated
             ? Vector256.AndNot(MaskPortable(key), Vector256.LoadUnsafe(ref block)) == Vector256<uint>.Zero
             : HasScalar(ref block, key);
@@ -69,6 +76,14 @@ internal static class SplitBlock
     {
         Vector256<uint> exponents = Vector256.ShiftRightLogical(SaltVector * Vector256.Create(key), 27) + Vector256.Create(127u);
         return Vector256.ConvertToUInt32(Vector256.ShiftLeft(exponents, 23).AsSingle());
+    }
+
+    // As in MaskPortable. The conversion is signed: 2^31 overflows, and the result of an overflow is 0x80000000, which is the wanted bit.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<uint> MaskSse2(Vector128<uint> salts, uint key)
+    {
+        Vector128<uint> exponents = ((salts * Vector128.Create(key)) >>> 27) + Vector128.Create(127u);
+        return Sse2.ConvertToVector128Int32WithTruncation((exponents << 23).AsSingle()).AsUInt32();
     }
 
     internal static uint LaneMask(uint key, int lane) => 1u << (int)((key * Salts[lane]) >> 27);

@@ -64,7 +64,8 @@ internal sealed class LittleCluster
         Fleet = new();
         RestartScheduler();
         Fleet.TryJoin(static () => { });
-        var options = new MasterOptions(new() { Id = $"master{++_names}", Ip = 0, Port = 5050 }, isServed, _allowsRoot, () => RequiresLogin);
+        var options = new MasterOptions(
+            new() { Id = $"master{++_names}", Ip = 0, Port = 5050 }, isServed, _allowsRoot, () => RequiresLogin);
         var books = new Books(options, Fleet, _random, NullLogger.Instance);
         SetTime(books);
         (Master, _forMaster) = Store.LoadAndSubscribe(stored => new Master(books, stored));

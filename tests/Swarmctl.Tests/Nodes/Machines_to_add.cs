@@ -33,7 +33,6 @@ public sealed class Machines_to_add : IDisposable
     [InlineData("system=Linux machine=x86_64 glibc=glibc_2.36 openssl=3 avx2=yes root=yes free=9999999", null)]
     [InlineData("system=FreeBSD machine=amd64", "it runs FreeBSD")]
     [InlineData("machine=aarch64", "its processor is aarch64, and the manager's programs are for x86_64")]
-    [InlineData("machine=x86_64 avx2=no", "no AVX2")]
     [InlineData("glibc=glibc_2.31", "glibc 2.34 or newer, and it has glibc 2.31")]
     [InlineData("glibc=none", "and it has none")]
     [InlineData("openssl=none", "OpenSSL 3 is missing")]
@@ -45,6 +44,14 @@ public sealed class Machines_to_add : IDisposable
         string? told = new MachineReport(facts.Replace(' ', '\n').Replace('_', ' ').Replace("x86 64", "x86_64")).WhyNot(Package);
         Assert.True(why is null ? told is null : told?.Contains(why, StringComparison.Ordinal) == true, told ?? "nothing");
     }
+
+    [Theory]
+    [InlineData("0.3.0", null)]
+    [InlineData("0.3.0~202601011200", null)]
+    [InlineData("", null)]
+    [InlineData("0.2.0", "its processor has no AVX2, which Skep 0.2.0 needs; upgrade the cluster first (swarmctl cluster upgrade)")]
+    public void A_processor_without_AVX2_is_refused_only_for_a_release_that_needs_it(string version, string? why) =>
+        Assert.Equal(why, new MachineReport("machine=x86_64\navx2=no").WhyNot(new(Package) { Version = version }));
 
     [Theory]
     [InlineData("Host key verification failed.", "accept it: ssh -p 2222 ann@web-1")]

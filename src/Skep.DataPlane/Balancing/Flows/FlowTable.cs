@@ -217,9 +217,15 @@ internal sealed unsafe class FlowTable : IDisposable
         _ => entry.Key.Protocol == IpProtocol.Tcp ? _limits.TcpMs : _limits.UdpMs,
     };
 
+    // One bit for each of the bucket's flows. Vectors have 128 bits here, because swarmd is compiled for processors without AVX.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private uint Matches(nint first, ushort tag) =>
-        Vector256.Equals(Vector256.LoadAligned(_tags + first), Vector256.Create(tag)).ExtractMostSignificantBits();
+    private uint Matches(nint first, ushort tag)
+    {
+        var wanted = Vector128.Create(tag);
+        Vector128<short> low = Vector128.Equals(Vector128.LoadAligned(_tags + first), wanted).AsInt16();
+        Vector128<short> high = Vector128.Equals(Vector128.LoadAligned(_tags + first + Ways / 2), wanted).AsInt16();
+        return (Sse2.IsSupported ? Sse2.PackSignedSaturate(low, high) : Vector128.Narrow(low, high)).ExtractMostSignificantBits();
+    }
 
     private int Bucket(ulong hash) => (int)hash & _bucketMask;
 

@@ -31,6 +31,7 @@ internal sealed class MachineReport
 {
     // The oldest that the programs run with: that of Debian 12 and Ubuntu 22.04 is newer.
     private static readonly Version OldestGlibc = new(2, 34);
+    private static readonly Version FirstWithoutAvx2 = new(0, 3);
 
     // The package beside what it unpacks to.
     private const int SizesNeeded = 5;
@@ -60,8 +61,8 @@ internal sealed class MachineReport
         Of("system") is { } system && system != "Linux" ? $"it runs {system}, and Skep runs on Linux"
         : Of("machine") is { } machine && package.Architecture.Length > 0 && machine != package.Architecture
             ? $"its processor is {machine}, and the manager's programs are for {package.Architecture}; take another machine"
-        : Of("avx2") == "no" && Of("machine") == "x86_64"
-            ? "its processor has no AVX2, which Skep needs; on a virtual machine, pass the host's processor through (QEMU: -cpu host)"
+        : Of("avx2") == "no" && Of("machine") == "x86_64" && NeedsAvx2(package)
+            ? $"its processor has no AVX2, which Skep {package.Version} needs; upgrade the cluster first (swarmctl cluster upgrade)"
         : Of("glibc") is { } libc && !IsNewEnough(libc)
             ? $"Skep needs glibc {OldestGlibc} or newer, and it has {(libc == "none" ? "none" : libc)}; Debian 12 and Ubuntu 22.04 have it"
         : Of("openssl") == "none" ? "OpenSSL 3 is missing; install it there (Debian: apt-get install libssl3) and run this again"
@@ -78,6 +79,10 @@ internal sealed class MachineReport
         + $"\"{Of("user")} ALL=(ALL) NOPASSWD: ALL\" in /etc/sudoers.d/{Of("user")}";
 
     private string? Of(string fact) => _facts.GetValueOrDefault(fact) is { Length: > 0 } value ? value : null;
+
+    // The package is the manager's, which can be older than this swarmctl. A version may have a suffix, as in 0.2.0~202601011200.
+    private static bool NeedsAvx2(PackageDescription package) =>
+        Version.TryParse(package.Version.Split('~', '-', '+')[0], out Version? version) && version < FirstWithoutAvx2;
 
     // Such as "glibc 2.36".
     private static bool IsNewEnough(string libc) =>

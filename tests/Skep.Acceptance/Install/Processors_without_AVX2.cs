@@ -1,0 +1,48 @@
+using Skep.Acceptance.Harness;
+
+namespace Skep.Acceptance.Install;
+
+/// <summary>Nehalem has no AVX. qemu64, the default of many virtual machines, also lacks SSE4.2 with its instruction for CRC-32C.</summary>
+public sealed class Processors_without_AVX2
+{
+    [Fact]
+    public async Task Serve_a_cluster()
+    {
+        await using var c = new SkepCluster();
+        (string coordination, string streams) = (FreeAddress(), FreeAddress());
+        c.Program = Emulated(c, "Nehalem");
+        await c.FoundAsync("--coordination", coordination);
+        string token = await c.WorkerTokenAsync();
+        c.Program = Emulated(c, "qemu64");
+        Said preflight = await Shell.RunAsync(
+            c.Program,
+            [
+                "preflight", "-d", $"{c.Folder}/new", "--listen-remote-api", FreeAddress(), "--listen-control-api", $"{c.Folder}/new.sock",
+                "--engine-addr", c.Manager.Flag("--engine-addr"),
+            ]);
+        Assert.Contains("this machine is in no cluster yet", preflight.Ok, StringComparison.Ordinal);
+        c.Join("node-2", token, "--streams", streams, "--streams-peers", FreeAddress());
+        await c.ReadyAsync(2);
+
+        await c.CreateAsync("web", "exec sleep 100000", "--mode", "global");
+        await c.RunsAsync("web", 2);
+
+        await c.WrittenAsync(() => c.OkAsync("coordination", "create", "/hive", "bees", "--server", coordination));
+        Assert.Equal("bees", (await c.OkAsync("coordination", "get", "/hive", "--server", coordination)).Trim());
+
+        // The broker verifies the checksum that swarmctl computed on the real processor.
+        await c.WrittenAsync(() => c.OkAsync("streams", "create", "orders", "--server", streams));
+        _ = (await c.CtlWithInputAsync("honey\n", "streams", "produce", "orders", "--server", streams)).Ok;
+        Assert.Equal("honey\n", await c.OkAsync("streams", "consume", "orders", "--server", streams));
+    }
+
+    private static string FreeAddress() => $"127.0.0.1:{SkepCluster.FreePort()}";
+
+    private static string Emulated(SkepCluster c, string processor)
+    {
+        string script = Path.Combine(c.Folder, $"swarmd-{processor}");
+        File.WriteAllText(script, $"#!/bin/sh\nexec qemu-x86_64 -cpu {processor} '{Programs.Swarmd}' \"$@\"\n");
+        File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        return script;
+    }
+}

@@ -19,7 +19,8 @@ public sealed class Volumes_that_tie_a_task
     [InlineData("data-{{.Nothing}}", 1, null)]
     [InlineData("two words", 1, null)]
     public void A_name_ties_if_it_stays_the_same_and_no_other_replica_uses_it(string source, ulong replicas, string? tied) => Assert.Equal(
-        tied, LocalVolumes.TiedTo(new() { Replicated = new() { Replicas = replicas } }, Mounting(new() { Source = source })).SingleOrDefault());
+        tied,
+        LocalVolumes.TiedTo(new() { Replicated = new() { Replicas = replicas } }, Mounting(new() { Source = source })).SingleOrDefault());
 
     [Theory]
     [InlineData("local", "", true)]

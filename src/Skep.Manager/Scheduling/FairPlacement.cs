@@ -65,7 +65,7 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
         {
             return placer.Place(asked, tasks, now, Placed);
         }
-        VolumeTies preferred = asked.Volumes.IsEmpty ? volumes.PreferenceOf(task) : VolumeTies.None;
+        VolumeTies preferred = asked.Volumes.Held.Count == 0 ? volumes.PreferenceOf(task, fleet) : VolumeTies.None;
         if ((preferred.IsEmpty || placer.Place(asked.With(preferred), tasks, now, Placed) == 0)
             && placer.Place(asked, tasks, now, Placed) == 0)
         {

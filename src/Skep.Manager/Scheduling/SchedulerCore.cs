@@ -82,7 +82,7 @@ internal sealed class SchedulerCore
         {
             _successors.WithoutPredecessor(task, () => DecidePreassigned(task, decisions, bound));
         }
-        Volumes.BeginRound();
+        Volumes.BeginRound(_unassigned.Values);
         var placement = new FairPlacement(Fleet, _placer, Volumes, now);
         placement.Run(Groups(decisions));
         _successors.PlaceLeft(placement, now);

@@ -7,9 +7,12 @@ namespace Skep.Manager.Scheduling;
 /// <summary>What the scheduler knows of volumes: their records, and where the current round has put new ones. Pure.</summary>
 internal sealed class VolumePlacement
 {
+    private const int MaxSharersTried = 16;
+
     private readonly Dictionary<string, ServiceSpec> _specs = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredVolume> _records = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredVolume> _claimed = new(StringComparer.Ordinal);
+    private ILookup<string, SwarmTask>? _waiting;
 
     /// <summary>A service is new or changed; null if it is removed.</summary>
     /// <returns>Whether its waiting tasks may be tied differently.</returns>
@@ -29,22 +32,23 @@ internal sealed class VolumePlacement
         }
     }
 
-    /// <summary>Forgets the claims of the last round. Those that were written come back as records.</summary>
-    public void BeginRound() => _claimed.Clear();
+    /// <summary>Begins a round for these tasks. The last round's claims that were written come back as records.</summary>
+    public void BeginRound(IEnumerable<SwarmTask> waiting)
+    {
+        _claimed.Clear();
+        _waiting = waiting.Where(NodeState.IsActive).SelectMany(TiedTo, static (task, volume) => (Task: task, Volume: volume))
+            .ToLookup(static tie => tie.Volume, static tie => tie.Task, StringComparer.Ordinal);
+    }
 
     /// <summary>Whether volumes may give a task other requirements than the rest of its service.</summary>
-    public bool Concerns(SwarmTask task) => TiedTo(task).Count > 0 || !PreferenceOf(task).IsEmpty;
+    public bool Concerns(SwarmTask task) => TiedTo(task).Count > 0 || !FirstDataOf(task).IsEmpty;
 
     /// <summary>What a task's volumes require of its node.</summary>
     public VolumeTies TiesOf(SwarmTask task) => VolumeTies.Of(TiedTo(task), NameOf(task), RecordOf);
 
-    /// <summary>
-    /// The node that a task should get if it can. The first slot of a service that was scaled up stays with the data that it had alone,
-    /// because scaling down keeps that slot.
-    /// </summary>
-    public VolumeTies PreferenceOf(SwarmTask task) => task.Slot == 1 && _specs.TryGetValue(task.ServiceId, out ServiceSpec? spec)
-        ? VolumeTies.Of(LocalVolumes.SharedByReplicas(spec, task), NameOf(task), RecordOf) with { Released = [] }
-        : VolumeTies.None;
+    /// <summary>The node that a task should get if it can, although its volumes require none.</summary>
+    public VolumeTies PreferenceOf(SwarmTask task, Fleet fleet) =>
+        FirstDataOf(task) is { IsEmpty: false } first ? first : NodeForAllSharers(task, fleet);
 
     /// <summary>A task was placed. Tasks later in the round that share its volumes go to the same node.</summary>
     public void Claim(SwarmTask task, Node node)
@@ -53,6 +57,40 @@ internal sealed class VolumePlacement
         {
             _claimed[name] = (RecordOf(name) ?? new() { Name = name }).Tie(NameOf(task), node, new());
         }
+    }
+
+    // The first slot of a service that was scaled up stays with the data that it had alone, because scaling down keeps that slot.
+    private VolumeTies FirstDataOf(SwarmTask task) => task.Slot == 1 && _specs.TryGetValue(task.ServiceId, out ServiceSpec? spec)
+        ? VolumeTies.Of(LocalVolumes.SharedByReplicas(spec, task), NameOf(task), RecordOf) with { Released = [] }
+        : VolumeTies.None;
+
+    // The first task of a volume chooses the node for all services that share it.
+    private VolumeTies NodeForAllSharers(SwarmTask task, Fleet fleet)
+    {
+        IReadOnlyList<string> volumes = TiedTo(task);
+        List<SwarmTask> sharers =
+            [.. volumes.SelectMany(name => _waiting![name]).Prepend(task).DistinctBy(static t => t.ServiceId).Take(MaxSharersTried)];
+        if (sharers.Count == 1)
+        {
+            return VolumeTies.None;
+        }
+        List<TaskRequirements> all = [.. sharers.Select(t => TaskRequirements.Of(t).With(TiesOf(t)))];
+        return fleet.Nodes.OrderBy(static n => n.ActiveTasks).FirstOrDefault(n => FitsAll(n.CopyFor("", []), all)) is { } node
+            ? new([new(volumes[0], node.Node.Id, "")], [])
+            : VolumeTies.None;
+    }
+
+    private static bool FitsAll(NodeState copy, List<TaskRequirements> tasks)
+    {
+        foreach (TaskRequirements task in tasks)
+        {
+            if (!Feasibility.Fits(task, copy))
+            {
+                return false;
+            }
+            copy.Fill(task, 1);
+        }
+        return true;
     }
 
     private IReadOnlyList<string> TiedTo(SwarmTask task) =>

@@ -128,7 +128,7 @@ public sealed partial class VolumesService(
     // Such a task would continue to write, and its service would adopt the copy again.
     private static void CheckNoTaskStays(IStoreView view, string volume, StoredVolumeCopy copy)
     {
-        if (!TaskFacts.IsLost(view.Get<Node>(copy.NodeId)) && view.TasksByNode(copy.NodeId).FirstOrDefault(Stays) is { } task)
+        if (!VolumeAdoption.IsAway(view.Get<Node>(copy.NodeId)) && view.TasksByNode(copy.NodeId).FirstOrDefault(Stays) is { } task)
         {
             throw Refusal.Precondition(
                 $"task {ObjectNames.ServiceAndSlot(task)} runs with volume {volume} on node {NameOf(view, copy)}: drain the node or "

@@ -58,6 +58,29 @@ public sealed class Tasks_stay_with_their_volumes : VolumeCluster
     }
 
     [Fact]
+    public void Services_that_are_created_together_get_a_node_that_fits_them_all()
+    {
+        Cluster.Change("n3", static n => n.Description.Resources.MemoryBytes *= 2);
+        Create("a", change: Reserving600GiB);
+        Create("b", change: Reserving600GiB);
+        Assert.Equal(("n3", "n3"), (NodeOf("a"), NodeOf("b")));
+    }
+
+    [Fact]
+    public async Task The_fix_for_a_waiting_task_activates_the_node_of_its_volume_and_no_other()
+    {
+        Start();
+        Cluster.Set("n1", NodeSpec.Types.Availability.Drain);
+        Cluster.Set("n2", NodeSpec.Types.Availability.Drain);
+        await WhyAsync();
+
+        FixesResponse found = await new WhyExplainer(Cluster.Store, Cluster.Waiting, new(), Cluster.Time)
+            .Fixes(new() { ServiceId = Db }, null!);
+
+        Assert.Equal("swarmctl node activate n1", Assert.Single(found.Fixes).Command);
+    }
+
+    [Fact]
     public void Names_that_differ_in_case_are_different_volumes()
     {
         Assert.Equal("n1", Start("a", "data", On("n1")));
@@ -160,7 +183,7 @@ public sealed class Tasks_stay_with_their_volumes : VolumeCluster
     [Fact]
     public async Task A_service_that_will_not_fit_beside_its_volume_is_told_before_it_is_created()
     {
-        Start(change: static s => s.Task.Resources = new() { Reservations = new() { MemoryBytes = 600 * A.GiB } });
+        Start(change: Reserving600GiB);
         ServiceSpec second = Cluster.Service(Db).Spec.Clone();
         second.Annotations.Name = "second";
         var fleet = new SharedFleet();
@@ -170,7 +193,8 @@ public sealed class Tasks_stay_with_their_volumes : VolumeCluster
             .WillFit(new() { Spec = second }, null!);
 
         Assert.Equal(0UL, trial.FittingTasks);
-        Assert.StartsWith("volume data is on node n1, which cannot run the task: asks 600 GiB", trial.Reason.Summary, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "volume data is on node n1, which cannot run the task: asks 600 GiB", trial.Reason.Summary, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -208,4 +232,7 @@ public sealed class Tasks_stay_with_their_volumes : VolumeCluster
 
         Cluster.Write(tx => Assert.False(decision.TryWrite(tx, new())));
     }
+
+    private static void Reserving600GiB(ServiceSpec spec) =>
+        spec.Task.Resources = new() { Reservations = new() { MemoryBytes = 600 * A.GiB } };
 }

@@ -38,14 +38,15 @@ public abstract class VolumeCluster
         return refused.Status.Detail;
     }
 
-    protected void Create(string name = Db, string source = "data", ulong replicas = 1, Action<ServiceSpec>? change = null) => Cluster.Create(
-        spec =>
-        {
-            spec.Replicated.Replicas = replicas;
-            spec.Task.Container.Mounts.Add(VolumeMount(source));
-            change?.Invoke(spec);
-        },
-        name);
+    protected void Create(string name = Db, string source = "data", ulong replicas = 1, Action<ServiceSpec>? change = null) =>
+        Cluster.Create(
+            spec =>
+            {
+                spec.Replicated.Replicas = replicas;
+                spec.Task.Container.Mounts.Add(VolumeMount(source));
+                change?.Invoke(spec);
+            },
+            name);
 
     /// <summary>Creates a service with one replica, and returns its node.</summary>
     protected string Start(string name = Db, string source = "data", Action<ServiceSpec>? change = null)

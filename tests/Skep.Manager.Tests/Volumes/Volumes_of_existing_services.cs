@@ -47,7 +47,8 @@ public sealed class Volumes_of_existing_services : VolumeCluster
         Assert.Equal([$"{a} a", $"{b} b"], (await CopiesAsync()).Order());
         Remove("b");
         Assert.Equal(b, Start("b"));
-        Assert.Contains("with --node", await RefusalAsync(Grpc.Core.StatusCode.InvalidArgument, () => ReleaseAsync()), StringComparison.Ordinal);
+        Assert.Contains(
+            "with --node", await RefusalAsync(Grpc.Core.StatusCode.InvalidArgument, () => ReleaseAsync()), StringComparison.Ordinal);
     }
 
     [Fact]

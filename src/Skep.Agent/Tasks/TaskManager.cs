@@ -19,6 +19,7 @@ internal sealed class TaskManager : IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly IController? _controller;
     private readonly Func<TaskManager, TaskStatus, ValueTask> _moved;
+    private readonly Func<SwarmTask, string?> _whyWait;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Task _running;
@@ -32,12 +33,18 @@ internal sealed class TaskManager : IDisposable
     /// <param name="task">The task with its initial status; from now on only this object changes it.</param>
     /// <param name="controller">Runs the task; null if no executor accepts it, which its status then says.</param>
     /// <param name="moved">Called with every new status, before the next step.</param>
+    /// <param name="whyWait">Returns why the task may not start yet, or null.</param>
     /// <param name="time">The clock.</param>
     /// <param name="logger">Receives log messages.</param>
     public TaskManager(
-        SwarmTask task, IController? controller, Func<TaskManager, TaskStatus, ValueTask> moved, TimeProvider time, ILogger logger)
+        SwarmTask task,
+        IController? controller,
+        Func<TaskManager, TaskStatus, ValueTask> moved,
+        Func<SwarmTask, string?> whyWait,
+        TimeProvider time,
+        ILogger logger)
     {
-        (_task, _controller, _moved, _time, _logger) = (task, controller, moved, time, logger);
+        (_task, _controller, _moved, _whyWait, _time, _logger) = (task, controller, moved, whyWait, time, logger);
         _running = Task.Run(RunAsync);
     }
 
@@ -195,6 +202,14 @@ internal sealed class TaskManager : IDisposable
                 if (updated)
                 {
                     await _controller.UpdateAsync(task, step.Token);
+                }
+
+                if (task is { Status.State: TaskState.Ready, DesiredState: TaskState.Running or TaskState.Complete }
+                    && _whyWait(task) is { } reason)
+                {
+                    await AcceptAsync(task, new(task.Status) { Err = reason }, StepOutcome.Retry);
+                    await PauseAsync(FirstDelay, null);
+                    continue;
                 }
 
                 (TaskStatus status, StepOutcome outcome) = await TaskStep.TakeAsync(task, _controller, _time, step.Token);

@@ -27,6 +27,7 @@ internal sealed class Worker : IAsyncDisposable
     private readonly IngressRelay _ingress;
     private readonly AssignedObjects _objects = new();
     private readonly ConcurrentDictionary<string, TaskManager> _managers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, SwarmTask> _removing = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Task, byte> _background = new();
     private readonly CancellationTokenSource _stopping = new();
     private Task? _removingOrphans;
@@ -59,7 +60,7 @@ internal sealed class Worker : IAsyncDisposable
     /// </summary>
     public void Resume()
     {
-        foreach (SwarmTask task in _store.Tasks)
+        foreach (SwarmTask task in _store.Tasks.OrderByDescending(static t => t.DesiredState))
         {
             TakeOn(task.Clone());
         }
@@ -105,7 +106,13 @@ internal sealed class Worker : IAsyncDisposable
         }
 
         await _store.PutAsync(given.Values, removed, ct);
-        foreach (SwarmTask task in given.Values)
+
+        // Tasks that stop come first, so that a task that starts finds them stopping.
+        foreach (string id in removed)
+        {
+            Drop(id);
+        }
+        foreach (SwarmTask task in given.Values.OrderByDescending(static t => t.DesiredState))
         {
             if (_managers.TryGetValue(task.Id, out TaskManager? manager))
             {
@@ -115,11 +122,6 @@ internal sealed class Worker : IAsyncDisposable
             {
                 TakeOn(task.Clone());
             }
-        }
-
-        foreach (string id in removed)
-        {
-            Drop(id);
         }
     }
 
@@ -173,7 +175,7 @@ internal sealed class Worker : IAsyncDisposable
             Run(() => stored);
         }
 
-        var manager = new TaskManager(task, controller, OnMovedAsync, _time, _logger);
+        var manager = new TaskManager(task, controller, OnMovedAsync, WhyWait, _time, _logger);
         _managers[task.Id] = manager;
         Publish(manager, status);
         Added?.Invoke(manager);
@@ -231,19 +233,25 @@ internal sealed class Worker : IAsyncDisposable
 
     private void Drop(string id)
     {
-        if (!_managers.TryRemove(id, out TaskManager? manager))
+        if (!_managers.TryGetValue(id, out TaskManager? manager))
         {
             return;
         }
 
+        _removing[id] = new(manager.Current) { DesiredState = TaskState.Remove };
+        _managers.TryRemove(id, out _);
         _reports.Forget(id);
         Run(async () =>
         {
             await _ingress.RemoveAsync(id);
             await manager.RemoveAsync(_stopping.Token);
+            _removing.TryRemove(id, out _);
             Displays.Remove(id);
         });
     }
+
+    private string? WhyWait(SwarmTask task) =>
+        VolumeWriters.WhyWait(task, _managers.Select(static m => m.Value.Current).Concat(_removing.Select(static r => r.Value)));
 
     private async ValueTask OnMovedAsync(TaskManager manager, TaskStatus status)
     {

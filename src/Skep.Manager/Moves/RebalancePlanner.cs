@@ -42,6 +42,10 @@ internal static class RebalancePlanner
             : [.. members.Select(n => new Group(n.Node.Id, [.. byNode[n.Node.Id]], spec, Room.On(n, asked)))]);
     }
 
+    // The first of several replicas on one volume name has the data that the service keeps when it is scaled down.
+    private static bool IsMovable(ServiceSpec spec, SwarmTask task) =>
+        LocalVolumes.TiedTo(spec, task).Count == 0 && (task.Slot != 1 || LocalVolumes.SharedByReplicas(spec, task).Count == 0);
+
     // A node, or the nodes that have the same value for a spread preference.
     private sealed class Group
     {
@@ -63,7 +67,7 @@ internal static class RebalancePlanner
         public Group(string nodeId, List<SwarmTask> tasks, ServiceSpec spec, int capacity)
         {
             _nodeId = nodeId;
-            _movable = new(tasks.Where(t => LocalVolumes.TiedTo(spec, t).Count == 0).OrderBy(static t => t.Slot));
+            _movable = new(tasks.Where(t => IsMovable(spec, t)).OrderBy(static t => t.Slot));
             (_tasks, _movableTasks, _capacity) = (tasks.Count, _movable.Count, capacity);
         }
 

@@ -1,6 +1,5 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Loops;
-using Skep.Manager.Moves;
 using Skep.Store;
 
 namespace Skep.Manager.Orchestration;
@@ -127,6 +126,7 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         || old is null
         || task.HasEnded()
         || task.DesiredState != old.DesiredState
+        || (task.DesiredState == TaskState.Ready && task.NodeId != old.NodeId)
         || ((task.Observed() is TaskState.Ready or TaskState.Running || task.NodeId != old.NodeId || task.Status?.Err != old.Status?.Err
                 || (old.Observed() < TaskState.Assigned && task.Observed() >= TaskState.Assigned))
             && _memories.GetValueOrDefault(task.ServiceId) is not { IsUpToDate: true });

@@ -20,7 +20,7 @@ internal sealed class VolumeAdoption(Service service, IReadOnlyCollection<SwarmT
     {
         string name = service.Spec.Annotations?.Name ?? "";
         StoredVolumeCopy? own = volume.CopyFor(name) is { } found && found.Services.Contains(name) ? found : null;
-        if (own is not null && tasks.Any(t => t.Id == own.OnlyTaskId && t.Observed() == TaskState.Rejected))
+        if (own is not null && tasks.Any(t => t.Id == own.OnlyTaskId && t.Observed() == TaskState.Rejected && !MayHaveRun(t)))
         {
             // Nothing was written there, so the next task may try another node.
             return volume.Without(own.NodeId);
@@ -56,6 +56,6 @@ internal sealed class VolumeAdoption(Service service, IReadOnlyCollection<SwarmT
             && LocalVolumes.TiedTo(service.Spec, LocalVolumes.NextTask(service, last.Slot)).Contains(volume) ? last : null)
         ?? tasks.Where(IsLive).MinBy(static t => t.Slot);
 
-    private static bool MayHaveRun(SwarmTask task) =>
-        task.NodeId.Length > 0 && task.Observed() is >= TaskState.Starting and not TaskState.Rejected;
+    private static bool MayHaveRun(SwarmTask task) => task.NodeId.Length > 0
+        && (task.Observed() is >= TaskState.Starting and not TaskState.Rejected || task.Status?.Message == ConstraintEnforcer.Message);
 }

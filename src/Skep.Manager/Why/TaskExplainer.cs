@@ -266,6 +266,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
                 Summary = $"{name} has been starting it for {age}; it runs once its health check passes",
             },
             TaskState.Starting => new() { Kind = Kind.Preparing, Summary = $"{name} has been starting it for {age}" },
+            TaskState.Ready when err.Length > 0 => new() { Kind = Kind.WaitsForOld, Summary = $"{name} is {err}" },
             TaskState.Ready => new() { Kind = Kind.Preparing, Summary = $"{name} has had it ready for {age}" },
             _ => new()
             {

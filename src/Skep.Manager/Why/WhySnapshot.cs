@@ -1,7 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Control.Services;
-using Skep.Manager.Moves;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;

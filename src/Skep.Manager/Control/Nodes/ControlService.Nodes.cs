@@ -2,7 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Certificates;
-using Skep.Manager.Moves;
+using Skep.Manager.Orchestration;
 using Skep.Store;
 using Timestamp = Google.Protobuf.WellKnownTypes.Timestamp;
 

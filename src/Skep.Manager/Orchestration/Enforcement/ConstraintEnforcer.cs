@@ -12,6 +12,9 @@ namespace Skep.Manager.Orchestration;
 /// </summary>
 internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) : StoreWorker
 {
+    /// <summary>The message of a task that this loop has rejected. Unlike one that an agent rejects, such a task may have run.</summary>
+    public const string Message = "task rejected by constraint enforcer";
+
     private readonly HashSet<string> _dirtyNodes = new(StringComparer.Ordinal);
 
     /// <inheritdoc/>
@@ -77,7 +80,7 @@ internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) 
         task = task.Clone();
         var now = Timestamp.FromDateTimeOffset(time.GetUtcNow());
         task.Status.State = TaskState.Rejected;
-        task.Status.Message = "task rejected by constraint enforcer";
+        task.Status.Message = Message;
         task.Status.Err = "assigned node no longer meets constraints";
         task.Status.Timestamp = now;
         task.Status.AppliedAt = now;

@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Manager.Moves;
 using Skep.Scheduling;
 
 namespace Skep.Manager.Orchestration;

@@ -1,6 +1,5 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
-using Skep.Manager.Moves;
 using Skep.Store;
 
 namespace Skep.Manager.Orchestration;

@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
-using Skep.Manager.Moves;
+using Skep.Scheduling;
 
 namespace Skep.Manager.Orchestration;
 
@@ -48,7 +48,7 @@ internal static class RestartSupervisor
             }
 
             DateTimeOffset until = plan.Memory.HeldUntil(slot, task);
-            if (until <= plan.Now && Handover.WaitsForPredecessor(slot, task))
+            if (until <= plan.Now && (Handover.WaitsForPredecessor(slot, task) || WaitsForWriter(plan, slot, task)))
             {
                 continue;
             }
@@ -147,6 +147,12 @@ internal static class RestartSupervisor
             ? Handover.Begin(plan, slot, old, succession?.Cause ?? HandoverCause.Update)
             : plan.Replace(slot, [task], TaskState.Ready, plan.Snapshot.HasMoves ? succession : null);
     }
+
+    // Two tasks on one volume corrupt a database, so a tied task waits without a timeout. Without a node it will get the volume's.
+    private static bool WaitsForWriter(ServicePlan plan, Slot slot, PlannedTask task) => slot.Tasks
+        .TakeWhile(t => t != task)
+        .Any(old => !old.IsWanted && Handover.HasStarted(old) && (task.Task.NodeId.Length == 0 || task.Task.NodeId == old.Task.NodeId))
+        && LocalVolumes.TiedTo(plan.Service.Spec, task.Task).Count > 0;
 
     // The timeout runs from the order to stop, which is the old task's last change and may come long after the new task was created.
     private static DateTimeOffset StopDeadline(ServicePlan plan, Slot slot, PlannedTask task) => slot.Tasks

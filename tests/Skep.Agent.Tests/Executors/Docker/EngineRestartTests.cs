@@ -62,7 +62,7 @@ public sealed class EngineRestartTests : IDisposable
     {
         task.Status.State = TaskState.Accepted;
         task.Status.Timestamp = new Timestamp();
-        return new TaskManager(task, run.Controller(task), OnMovedAsync, TimeProvider.System, NullLogger.Instance);
+        return new TaskManager(task, run.Controller(task), OnMovedAsync, static _ => null, TimeProvider.System, NullLogger.Instance);
     }
 
     private ValueTask OnMovedAsync(TaskManager manager, TaskStatus status)

@@ -3,7 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Store;
 using Skep.V1;
 
-namespace Skep.Manager.Moves;
+namespace Skep.Manager.Orchestration;
 
 /// <summary>The drains and rebalances in the store. The orchestrator carries them out.</summary>
 internal static class StoredMoves

@@ -1,0 +1,42 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+
+namespace Skep.Agent.Tasks;
+
+/// <summary>
+/// Keeps a task from starting on a named volume while the task that it replaces is stopping. The managers cannot always order the two:
+/// the earlier task's service may have been removed, or the node may have been cut off when that task was told to stop. Pure.
+/// </summary>
+internal static class VolumeWriters
+{
+    /// <summary>Why a task may not start yet; null if it may.</summary>
+    /// <param name="task">The task.</param>
+    /// <param name="others">The node's tasks. One that is being removed has the desired state REMOVE.</param>
+    public static string? WhyWait(SwarmTask task, IEnumerable<SwarmTask> others)
+    {
+        List<(string Volume, string Target)> written = [.. Written(task)];
+        if (written.Count == 0)
+        {
+            return null;
+        }
+        IEnumerable<string> reasons =
+            from other in others
+            where other is { DesiredState: >= TaskState.Shutdown, Status.State: TaskState.Starting or TaskState.Running }
+            from mount in Written(other)
+            where written.Exists(own => own.Volume == mount.Volume && Replaces(task, other, own.Target == mount.Target))
+            select $"waiting for task {ObjectNames.Of(other)} to stop, which still uses volume {mount.Volume}";
+        return reasons.FirstOrDefault();
+    }
+
+    // Replicas and services that share a volume on purpose do not wait for each other. A service may be created again under another name.
+    private static bool Replaces(SwarmTask task, SwarmTask other, bool isSameTarget) =>
+        (other.Slot == task.Slot && other.ServiceAnnotations?.Name == task.ServiceAnnotations?.Name)
+        || (other.ServiceId != task.ServiceId && other.DesiredState == TaskState.Remove && isSameTarget);
+
+    private static IEnumerable<(string Volume, string Target)> Written(SwarmTask task) =>
+        from mount in task.Spec?.Container?.Mounts ?? []
+        where NamedVolumes.IsLocal(mount) && !mount.Readonly
+        let volume = NamedVolumes.NameInSlot(mount, task, task.Slot)
+        where volume is not null
+        select (volume, mount.Target);
+}

@@ -105,6 +105,9 @@ public sealed class NodeIdentity
     /// <summary>Whether the certificate has expired, so that no other node accepts it.</summary>
     public bool IsExpired(DateTimeOffset now) => Certificate.NotAfter.ToUniversalTime() <= now;
 
+    /// <summary>Whether the certificate is not valid yet, as when it was signed while the clock was ahead.</summary>
+    public bool IsPremature(DateTimeOffset now) => Certificate.NotBefore.ToUniversalTime() > now;
+
     /// <summary>Returns the same certificate with another root, for a change of the root CA.</summary>
     /// <exception cref="CertificateException">That root has not issued the certificate.</exception>
     public NodeIdentity WithRoot(RootCa root, DateTimeOffset now)

@@ -9,8 +9,20 @@ public static unsafe class OwnArguments
     // arg_start and arg_end are the fields 48 and 49 of /proc/self/stat. The third field is the first one after the name.
     private const int StartField = 48 - 3;
 
-    /// <summary>Overwrites a secret there with asterisks. The arguments that .NET gave to the program are copies, and keep it.</summary>
-    public static void Hide(string? secret)
+    /// <summary>Overwrites the values of flags there with asterisks. The arguments that .NET gave to the program are copies.</summary>
+    public static void HideValues(string[] arguments, params string[] flags)
+    {
+        for (int i = 0; i < arguments.Length; i++)
+        {
+            string[] parts = arguments[i].Split(['=', ':'], 2);
+            if (flags.Contains(parts[0]))
+            {
+                Hide(parts.Length == 2 ? parts[1] : arguments.ElementAtOrDefault(i + 1));
+            }
+        }
+    }
+
+    private static void Hide(string? secret)
     {
         if (string.IsNullOrEmpty(secret))
         {

@@ -74,9 +74,6 @@ internal static class DaemonCommand
         {
             return Fail(unsupported);
         }
-        // Process tasks can read the command line, and either secret would give them more than a task may have.
-        OwnArguments.Hide(parsed.GetValue(JoinToken));
-        OwnArguments.Hide(parsed.GetValue(UnlockKey));
         bool again = false;
         int exitCode = await RunAsync(
             parsed, async (logs, stop) => again = await new NodeHost(Options(parsed), logs, TimeProvider.System).RunAsync(stop), ct)

@@ -1,6 +1,9 @@
+using Skep.Linux;
 using Skep.Node.Upgrades;
 using Swarmd;
 
+// Process tasks can read the command line, and either secret would give them more than a task may have.
+OwnArguments.HideValues(args, "--join-token", "--unlock-key");
 return args is [UpgradeWatch.Command, .. var watched]
     ? await UpgradeWatch.RunAsync(watched).ConfigureAwait(false)
     : await DaemonCommand.RunAsync(args).ConfigureAwait(false);

@@ -99,7 +99,9 @@ public sealed class CertificateRenewer(
             Task first = await Task.WhenAny(timer, wanted);
             await waiting.CancelAsync();
             ct.ThrowIfCancellationRequested();
-            if (first == wanted)
+
+            // After the clock was set back, the due time is far away, and the certificate may not be valid yet.
+            if (first == wanted || (delay > MaxRetry && source.Current.IsPremature(time.GetUtcNow())))
             {
                 break;
             }

@@ -88,11 +88,11 @@ public sealed class ExpiredCertificateService(ClusterStore store, TimeProvider t
         }
 
         // Otherwise the key of an old certificate, from a copy of the disk, could take the place of a running node.
-        if (stored.Status?.State == NodeStatus.Types.State.Ready && !HasKeyOf(stored, expired))
+        if (stored.Status?.State != NodeStatus.Types.State.Down && !HasKeyOf(stored, expired))
         {
             throw Refuse(
                 StatusCode.FailedPrecondition,
-                $"node {id} is connected with another certificate; if this state directory is a copy, use an empty one");
+                $"node {id} has another certificate and is not down; if this state directory is a copy, use an empty one");
         }
 
         Node node = stored.Clone();

@@ -14,7 +14,7 @@ namespace Skep.Manager.Certificates;
 /// </summary>
 public static class OwnCertificate
 {
-    /// <summary>Renews the manager's certificate if it has expired.</summary>
+    /// <summary>Renews the manager's certificate if it has expired, or is not valid yet.</summary>
     /// <param name="findCluster">Returns the cluster object; null if the manager has not received it.</param>
     /// <param name="keys">The manager's key file.</param>
     /// <param name="source">The manager's identity.</param>
@@ -29,7 +29,7 @@ public static class OwnCertificate
         ArgumentNullException.ThrowIfNull(time);
         NodeIdentity own = source.Current;
         DateTimeOffset now = time.GetUtcNow();
-        if (!own.IsExpired(now) || findCluster() is not { RootCa: not null } cluster
+        if (!(own.IsExpired(now) || own.IsPremature(now)) || findCluster() is not { RootCa: not null } cluster
             || Sign(cluster, own, [], now) is not var (renewed, keyPem))
         {
             return false;

@@ -33,6 +33,10 @@ internal sealed class NodeRenewal(
     /// <exception cref="JoinRefusedException">The node gets none; the message says what to do.</exception>
     public async Task<NodeIdentity> RenewAsync(CancellationToken ct)
     {
+        if (source.Current.IsPremature(time.GetUtcNow()) && signOwn())
+        {
+            return source.Current;
+        }
         if (!IsExpired)
         {
             return await newClient(() => managers.Select() is { } manager ? addressOf(manager) : null).RenewAsync(source, ct);

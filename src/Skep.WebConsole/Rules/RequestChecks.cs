@@ -110,6 +110,12 @@ internal static class RequestChecks
         }
         var label = new Annotations { Labels = { [key] = value } };
         caller.Require(Right.Administer, label, "this role");
+
+        // Without any user below administrator the loopback is trusted again, and with it this user's tasks.
+        if (request.Grant.Role == Grant.Types.Role.None && request.Name.Equals(caller.Person.Name, StringComparison.OrdinalIgnoreCase))
+        {
+            caller.RequireEverywhere(Right.Administer, "removing your own role");
+        }
         foreach (Right right in ((Right[])[Right.Shell, Right.Screens, Right.Secrets]).Where(r => r.IsIn(request.Grant)))
         {
             caller.Require(right, label, "this role");

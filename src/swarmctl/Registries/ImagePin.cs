@@ -58,12 +58,14 @@ internal sealed class ImagePin(Session s)
         string withoutLogin = "";
         try
         {
-            login = await DockerLogins.Read(s.Around).FindAsync(image.Domain, ct).ConfigureAwait(false);
+            using var loginTimer = new CancellationTokenSource(Timeout, s.Time);
+            using var loginLimit = CancellationTokenSource.CreateLinkedTokenSource(ct, loginTimer.Token);
+            login = await DockerLogins.Read(s.Around).FindAsync(image.Domain, loginLimit.Token).ConfigureAwait(false);
         }
-        catch (UserException e)
+        catch (Exception e) when (e is UserException || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {
             // A public image needs none.
-            withoutLogin = $" (no login was sent: {e.Message})";
+            withoutLogin = $" (no login was sent: {(e is UserException ? e.Message : "the credential helper timed out")})";
         }
         using var timer = new CancellationTokenSource(Timeout, s.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);

@@ -30,11 +30,7 @@ internal sealed partial class RegistryClient : IDisposable
     private RegistryClient(Uri registry, ImageReference image, RegistryLogin? login)
     {
         (_registry, _image, _login) = (registry, image, login);
-        _http = new(new SocketsHttpHandler { UseProxy = !RegistryAddress.IsLoopback(registry), MaxAutomaticRedirections = 5 })
-        {
-            MaxResponseContentBufferSize = MaxResponseBytes,
-            DefaultRequestHeaders = { UserAgent = { new("swarmctl", null) } },
-        };
+        _http = NewHttpClient(followsRedirects: true);
     }
 
     /// <summary>Returns the digest that the image's tag has in its registry.</summary>
@@ -69,6 +65,17 @@ internal sealed partial class RegistryClient : IDisposable
     private AuthenticationHeaderValue? Basic => _login is { User.Length: > 0 }
         ? new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{_login.User}:{_login.Password}")))
         : null;
+
+    private HttpClient NewHttpClient(bool followsRedirects) => new(new SocketsHttpHandler
+    {
+        UseProxy = !RegistryAddress.IsLoopback(_registry),
+        AllowAutoRedirect = followsRedirects,
+        MaxAutomaticRedirections = 5,
+    })
+    {
+        MaxResponseContentBufferSize = MaxResponseBytes,
+        DefaultRequestHeaders = { UserAgent = { new("swarmctl", null) } },
+    };
 
     private async Task<string> DigestAsync(CancellationToken ct)
     {
@@ -129,7 +136,10 @@ internal sealed partial class RegistryClient : IDisposable
                 $"{_image.Domain} names the token server \"{UserText.Short(Parameter("realm"))}\"; expected an https address");
         }
         using HttpRequestMessage request = TokenRequest(realm, Parameter("service"));
-        using HttpResponseMessage response = await _http.SendAsync(request, ct).ConfigureAwait(false);
+
+        // A redirect drops the Authorization header, but would send a body with the identity token to the next host.
+        using HttpClient http = NewHttpClient(followsRedirects: request.Content is null);
+        using HttpResponseMessage response = await http.SendAsync(request, ct).ConfigureAwait(false);
         return response.IsSuccessStatusCode
             ? new("Bearer", TokenIn(await response.Content.ReadAsByteArrayAsync(ct).ConfigureAwait(false)))
             : throw Refusal(response.StatusCode);

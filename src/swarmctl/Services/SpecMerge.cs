@@ -25,6 +25,12 @@ internal static class SpecMerge
         {
             await AddLoginAsync(s, task.Container, ct).ConfigureAwait(false);
         }
+        else if (ImageReference.TryParse(before.Task?.Container?.Image, out ImageReference? from)
+            && ImageReference.TryParse(task.Container?.Image, out ImageReference? to) && from.Domain != to.Domain)
+        {
+            // One registry's login must not be sent to another.
+            task.Container!.PullOptions = null;
+        }
         task.Resources = ResourceFlags.Merge(s, task.Resources);
         spec.Endpoint = PortMerge.Merge(s, spec.Endpoint);
         await NetworkFlags.MergeAsync(s, task.Networks, ct).ConfigureAwait(false);

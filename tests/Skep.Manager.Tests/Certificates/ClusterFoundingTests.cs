@@ -131,6 +131,20 @@ public sealed class ClusterFoundingTests : IDisposable
     }
 
     [Fact]
+    public async Task A_manager_whose_clock_was_ahead_replaces_the_certificate_that_it_signed_meanwhile()
+    {
+        NodeIdentity founder = Found();
+        await CompleteAsync(founder);
+        var source = new NodeIdentitySource(founder);
+        var ahead = new FakeTimeProvider(founder.Certificate.NotAfter.AddDays(1));
+        Assert.True(OwnCertificate.RenewIfExpired(() => _store.Read(ClusterObject.Find), _keys, source, ahead));
+
+        Assert.True(OwnCertificate.RenewIfExpired(() => _store.Read(ClusterObject.Find), _keys, source, TimeProvider.System));
+
+        Assert.False(source.Current.IsPremature(DateTimeOffset.UtcNow));
+    }
+
+    [Fact]
     public async Task The_root_key_leaves_the_disk_when_it_is_in_the_cluster()
     {
         NodeIdentity founder = Found();

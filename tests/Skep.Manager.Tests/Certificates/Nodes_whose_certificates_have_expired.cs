@@ -110,7 +110,9 @@ public sealed class Nodes_whose_certificates_have_expired : IAsyncDisposable
         await SetStateAsync(old, NodeStatus.Types.State.Ready);
         await RenewAsync(old, _cluster.Tokens.Worker);
 
-        await RefusedAsync(Request(old, _cluster.Tokens.Worker), StatusCode.FailedPrecondition, "connected with another certificate");
+        await RefusedAsync(Request(old, _cluster.Tokens.Worker), StatusCode.FailedPrecondition, "has another certificate");
+        await SetStateAsync(old, NodeStatus.Types.State.Unknown);
+        await RefusedAsync(Request(old, _cluster.Tokens.Worker), StatusCode.FailedPrecondition, "has another certificate");
 
         await SetStateAsync(old, NodeStatus.Types.State.Down);
         Assert.Equal(old.Subject, (await RenewAsync(old, _cluster.Tokens.Worker)).Subject);

@@ -69,6 +69,17 @@ public sealed class Requests : TestConsole
     }
 
     [Fact]
+    public async Task Of_an_administrator_of_a_label_cannot_remove_their_own_role()
+    {
+        await UserAsync("ann");
+        string bob = await UserAsync("bob", "administrator for team=a");
+
+        Reply refused = await PostAsync(bob, "People/SetRole", """{"name": "Bob", "grant": {"role": "NONE", "label": "team=a"}}""");
+
+        Assert.Contains("removing your own role", refused.Body.ToJsonString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Of_forms_and_large_ones_do_not_reach_the_login()
     {
         (await PostAsync("", "Logins/LogIn", change: static r => r.Content = new StringContent("{}"))).Is(BadRequest, "Content-Type");

@@ -175,6 +175,18 @@ public sealed class Flags_of_Docker : IAsyncLifetime
         Assert.Equal(login, Encoding.UTF8.GetString(Convert.FromBase64String(sent.Replace('-', '+').Replace('_', '/'))));
     }
 
+    [Theory]
+    [InlineData("redis:3.0.6", true)]
+    [InlineData("registry.example/redis:3.0.6", false)]
+    public async Task A_registry_login_stays_only_for_its_registry(string image, bool stays)
+    {
+        _manager.Control.AddService(1, "3.0.5", "").Spec.Task.Container.PullOptions = new() { RegistryAuth = "cGFzc3dvcmQ=" };
+
+        (await _manager.RunAsync("service", "update", "redis", "--image", image, "--no-resolve-image")).Succeeds();
+
+        Assert.Equal(stays, _manager.Control.Changes.OfType<UpdateServiceRequest>().Single().Spec.Task.Container.PullOptions is not null);
+    }
+
     [Fact]
     public async Task Service_inspect_does_not_show_the_registry_login()
     {

@@ -62,6 +62,12 @@ internal sealed class DockerController : IController, IReachableController, IExe
         {
             container = await MakeAsync(request, ct);
         }
+        else if (container.State?.Status == "created" && _services.LogRotation.AddIfMissing(request.HostConfig!, container.HostConfig!))
+        {
+            // An earlier attempt was interrupted before it had replaced this container.
+            await RemoveContainerAsync(ct);
+            container = await MakeAsync(request, ct);
+        }
 
         if (ContainerLimits.Missing(request.HostConfig!, container.HostConfig!) is { } missing)
         {

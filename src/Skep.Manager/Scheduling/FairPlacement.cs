@@ -6,10 +6,13 @@ namespace Skep.Manager.Scheduling;
 /// Places the groups of one round of the scheduler. The role with the lowest share goes next, and no role goes beyond its room. Within a
 /// role, the groups keep their order. Pure.
 /// </summary>
-internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement volumes, DateTimeOffset now)
+internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement volumes, Successors successors, DateTimeOffset now)
 {
     // A turn gives a role this part of the cluster, or one task. Each turn looks at all nodes, so turns cannot be single tasks.
     private const double SharePerTurn = 0.005;
+
+    // So that the slots of a service, each with a volume of its own, do not all search a full cluster.
+    private readonly HashSet<SpecKey> _fitNowhere = [];
 
     /// <summary>The tasks that got a node.</summary>
     public List<Placed> Placed { get; } = [];
@@ -66,9 +69,17 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
             return placer.Place(asked, tasks, now, Placed);
         }
         VolumeTies preferred = asked.Volumes.Held.Count == 0 ? volumes.PreferenceOf(task, fleet) : VolumeTies.None;
-        if ((preferred.IsEmpty || placer.Place(asked.With(preferred), tasks, now, Placed) == 0)
-            && placer.Place(asked, tasks, now, Placed) == 0)
+        int before = Placed.Count;
+        if (!preferred.IsEmpty)
         {
+            successors.WithoutPredecessor(task, () => placer.Place(asked.With(preferred), tasks, now, Placed));
+        }
+        if (Placed.Count == before && (_fitNowhere.Contains(SpecKey.Of(task)) || placer.Place(asked, tasks, now, Placed) == 0))
+        {
+            if (asked.Volumes.IsEmpty)
+            {
+                _fitNowhere.Add(SpecKey.Of(task));
+            }
             return 0;
         }
         volumes.Claim(task, fleet[Placed[^1].Number].Node);

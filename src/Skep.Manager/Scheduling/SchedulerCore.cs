@@ -83,7 +83,7 @@ internal sealed class SchedulerCore
             _successors.WithoutPredecessor(task, () => DecidePreassigned(task, decisions, bound));
         }
         Volumes.BeginRound(_unassigned.Values);
-        var placement = new FairPlacement(Fleet, _placer, Volumes, now);
+        var placement = new FairPlacement(Fleet, _placer, Volumes, _successors, now);
         placement.Run(Groups(decisions));
         _successors.PlaceLeft(placement, now);
         foreach (Placed p in placement.Placed)
@@ -92,11 +92,12 @@ internal sealed class SchedulerCore
             decisions.Add(Decision.Assign(p.Task, Fleet[p.Number].Node, p.Given));
         }
         int forVolumes = 0;
+        var reasons = new Dictionary<SpecKey, string>();
         foreach ((TaskRequirements asked, List<SwarmTask> tasks, RoleShortage? shortage) in placement.Left)
         {
             VolumeWait? volume = shortage is null ? VolumeWait.Of(asked, StateOf) : null;
             forVolumes += volume is null ? 0 : tasks.Count;
-            Explain(tasks, shortage?.Status ?? volume?.Status ?? NoSuitableNode.Of(asked, Fleet.Nodes).ToString(), decisions, volume);
+            Explain(tasks, shortage?.Status ?? volume?.Status ?? WhyNoNode(asked, tasks[0], reasons), decisions, volume);
         }
         WaitingForVolumes = forVolumes;
         Fleet.Unplaced =
@@ -187,6 +188,12 @@ internal sealed class SchedulerCore
         Enqueue(task);
         return !onlyTheReasonChanged;
     }
+
+    // Tasks with volumes are alone in their groups, and those whose volumes are nowhere yet have the same reason.
+    private string WhyNoNode(TaskRequirements asked, SwarmTask task, Dictionary<SpecKey, string> known) =>
+        !asked.Volumes.IsEmpty || task.SpecVersion is null ? NoSuitableNode.Of(asked, Fleet.Nodes).ToString()
+        : known.TryGetValue(SpecKey.Of(task), out string? reason) ? reason
+        : known[SpecKey.Of(task)] = NoSuitableNode.Of(asked, Fleet.Nodes).ToString();
 
     private NodeState? StateOf(string nodeId) => Fleet.NumberOf(nodeId) is >= 0 and var number ? Fleet[number] : null;
 

@@ -15,6 +15,7 @@ namespace Skep.Manager.Volumes;
 internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
 {
     private readonly HashSet<string> _services = new(StringComparer.Ordinal);
+    private readonly HashSet<(string ServiceId, ulong Slot)> _slots = [];
     private readonly HashSet<string> _returnedNodes = new(StringComparer.Ordinal);
 
     /// <summary>Starts from everything that the store holds.</summary>
@@ -25,7 +26,7 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
     /// <returns>Whether a record may have to change.</returns>
     public bool Note(StoreChange change) => change.Object switch
     {
-        SwarmTask task when LocalVolumes.MountsAny(task.Spec) => _services.Add(task.ServiceId),
+        SwarmTask task when LocalVolumes.MountsAny(task.Spec) => _slots.Add((task.ServiceId, task.Slot)),
         Service service when LocalVolumes.MountsAny(service.Spec?.Task) => _services.Add(service.Id),
         Node node when change.Old is Node old && TaskFacts.IsUnreachable(old) && !TaskFacts.IsUnreachable(node) =>
             _returnedNodes.Add(node.Id),
@@ -41,8 +42,13 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
             _services.UnionWith(store.Read(view =>
                 view.TasksByNode(nodeId).Where(static t => LocalVolumes.MountsAny(t.Spec)).Select(static t => t.ServiceId).ToList()));
         }
-        List<Finding> findings = [.. _services.SelectMany(id => Find(id, now))];
+        List<Finding> findings =
+        [
+            .. _services.SelectMany(id => Find(id, null, now)),
+            .. _slots.Where(s => !_services.Contains(s.ServiceId)).SelectMany(s => Find(s.ServiceId, s.Slot, now)),
+        ];
         _services.Clear();
+        _slots.Clear();
         _returnedNodes.Clear();
         var written = new List<(Finding Finding, StoredVolume Before, StoredVolume After)>();
         await store.BatchAsync(
@@ -64,12 +70,15 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
 
     private static StoredVolume RecordOf(IStoreView view, string name) => StoredVolumes.Find(view, name) ?? new() { Name = name };
 
-    private IEnumerable<Finding> Find(string serviceId, Timestamp now)
+    // Where a service has several tasks, a volume ties the tasks of one slot, so a change of a task concerns only its slot.
+    private IEnumerable<Finding> Find(string serviceId, ulong? slot, Timestamp now)
     {
         // A service that is being scaled to zero still has the tasks of all its replicas.
         (Service? service, SwarmTask[] all) = store.Read<(Service?, SwarmTask[])>(view =>
             view.Get<Service>(serviceId) is { Spec: { Replicated: not { Replicas: 0 } } spec } found && LocalVolumes.CanTie(spec)
-                ? (found, [.. view.TasksByService(serviceId)])
+                ? (found, [.. slot is > 0 && !Api.NamedVolumes.HasOneTask(spec)
+                    ? view.TasksBySlot(serviceId, slot.Value)
+                    : view.TasksByService(serviceId)])
                 : (null, []));
         return all.Where(static t => t.DesiredState < TaskState.Remove)
             .SelectMany(t => LocalVolumes.TiedTo(service!.Spec, t), static (task, volume) => (Task: task, Volume: volume))

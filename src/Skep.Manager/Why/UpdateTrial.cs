@@ -12,8 +12,7 @@ namespace Skep.Manager.Why;
 /// <param name="hasPlace">Whether an old task runs or will run.</param>
 internal sealed class UpdateTrial(Trial trial, UpdateSettings settings, Func<PlannedTask, bool> hasPlace)
 {
-    private readonly Queue<Slot> _waiting = new();
-    private long _added;
+    private readonly List<Slot> _waiting = [];
 
     /// <summary>Places the added tasks, then updates the slots one after another.</summary>
     /// <param name="added">How many tasks are new and replace none.</param>
@@ -21,28 +20,25 @@ internal sealed class UpdateTrial(Trial trial, UpdateSettings settings, Func<Pla
     /// <returns>How many new tasks have no room, and how many old ones go on because the update waits for these.</returns>
     public (long Without, long Held) Run(long added, IReadOnlyList<Slot> replaced)
     {
-        _added = added;
-        PlaceWaiting();
+        added -= trial.Place(added);
         int begun = 0;
-        while (begun < replaced.Count && _waiting.Count < settings.Parallelism)
+        do
         {
-            _waiting.Enqueue(replaced[begun++]);
-            PlaceWaiting();
+            for (; begun < replaced.Count && _waiting.Count < settings.Parallelism; begun++)
+            {
+                _waiting.Add(replaced[begun]);
+            }
         }
+        while (_waiting.RemoveAll(slot =>
+        {
+            bool isReplaced = TryReplace(slot);
+            added -= trial.Place(added);
+            return isReplaced;
+        }) > 0);
 
         long held = replaced.Skip(begun).Count(s => s.Wanted.Any(hasPlace));
-        long without = _added + _waiting.Count + replaced.Count - begun - held;
+        long without = added + _waiting.Count + replaced.Count - begun - held;
         return (without, held + _waiting.Count(s => s.Wanted.Any(hasPlace)));
-    }
-
-    private void PlaceWaiting()
-    {
-        _added -= trial.Place(_added);
-        while (_waiting.TryPeek(out Slot? slot) && TryReplace(slot))
-        {
-            _waiting.Dequeue();
-            _added -= trial.Place(_added);
-        }
     }
 
     // With stop-first the new task may use what the old one holds. Either way the old one runs on if the new one does not fit.

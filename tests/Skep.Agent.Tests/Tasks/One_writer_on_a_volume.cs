@@ -19,12 +19,12 @@ public sealed class One_writer_on_a_volume
         var stopped = new TaskCompletionSource();
         agent.Executor.OnCall = (call, _, ct) => call is "shutdown" or "remove" ? stopped.Task.WaitAsync(ct) : Task.CompletedTask;
         SwarmTask old = Of("db", 1, TaskState.Running, TaskState.Assigned), next = Of("db", 1, TaskState.Running, TaskState.Assigned);
-        manager.Assign(Kind.Complete, FakeManager.Give(old));
+        manager.Assign(Kind.Complete, "", "1", FakeManager.Give(old));
         await manager.UntilReportedAsync(old.Id, TaskState.Running);
 
         // What a node is told when it returns: both changes at once.
         AssignmentChange stop = FakeManager.Give(new(old) { DesiredState = TaskState.Shutdown });
-        manager.Assign(Kind.Complete, isStillAssigned ? [FakeManager.Give(next), stop] : [FakeManager.Give(next)]);
+        manager.Assign(Kind.Complete, "", "2", isStillAssigned ? [FakeManager.Give(next), stop] : [FakeManager.Give(next)]);
 
         await manager.Reports.UntilAsync(
             report => report.Updates.Any(u => u.TaskId == next.Id && u.Status.Err.EndsWith("volume data", StringComparison.Ordinal)),

@@ -1,4 +1,3 @@
-using CsCheck;
 using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
@@ -13,7 +12,14 @@ namespace Skep.Manager.Tests.Why;
 public sealed class WillFitSimulation
 {
     [Fact]
-    public void What_is_told_beforehand_comes_true() => Gen.Int[0, int.MaxValue].Sample(Live, iter: 30);
+    public void What_is_told_beforehand_comes_true()
+    {
+        int seeds = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 } ? 600 : 60;
+        for (int seed = 0; seed < seeds; seed++)
+        {
+            Live(seed);
+        }
+    }
 
     private static void Live(int seed)
     {

@@ -66,15 +66,13 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
     {
         if (tasks is not [var task] || !volumes.Concerns(task))
         {
-            return placer.Place(asked, tasks, now, Placed);
+            return asked.MaxReplicas > 0 && tasks.Exists(t => successors.PredecessorOf(t) is not null)
+                ? successors.PlaceEach(asked, tasks, now, Placed)
+                : placer.Place(asked, tasks, now, Placed);
         }
         VolumeTies preferred = asked.Volumes.Held.Count == 0 ? volumes.PreferenceOf(task, fleet) : VolumeTies.None;
-        int before = Placed.Count;
-        if (!preferred.IsEmpty)
-        {
-            successors.WithoutPredecessor(task, () => placer.Place(asked.With(preferred), tasks, now, Placed));
-        }
-        if (Placed.Count == before && (_fitNowhere.Contains(SpecKey.Of(task)) || placer.Place(asked, tasks, now, Placed) == 0))
+        if ((preferred.IsEmpty || successors.PlaceEach(asked.With(preferred), tasks, now, Placed) == 0)
+            && (_fitNowhere.Contains(SpecKey.Of(task)) || placer.Place(asked, tasks, now, Placed) == 0))
         {
             if (asked.Volumes.IsEmpty)
             {

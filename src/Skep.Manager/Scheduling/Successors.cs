@@ -10,14 +10,14 @@ namespace Skep.Manager.Scheduling;
 /// </summary>
 internal sealed class Successors(Fleet fleet, Placer placer)
 {
-    private readonly Dictionary<string, string> _predecessors = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (string Id, bool IsLimited)> _predecessors = new(StringComparer.Ordinal);
 
     /// <summary>Takes note of a task's current state.</summary>
     public void Note(SwarmTask task)
     {
         if (!task.HasEnded() && Succession.InheritsFrom(task) is { } predecessor)
         {
-            _predecessors[task.Id] = predecessor;
+            _predecessors[task.Id] = (predecessor, task.Spec?.Placement?.MaxReplicas > 0);
         }
         else
         {
@@ -28,17 +28,29 @@ internal sealed class Successors(Fleet fleet, Placer placer)
     /// <summary>Takes note that a task is gone.</summary>
     public void Forget(string taskId) => _predecessors.Remove(taskId);
 
-    /// <summary>Runs a round in which predecessors count neither for spreading tasks nor as replicas on their node.</summary>
+    /// <summary>
+    /// Runs a round in which predecessors do not count when tasks are spread. Under a limit of replicas per node they do, or a successor
+    /// could take the place of another slot's predecessor; <see cref="PlaceEach"/> places those.
+    /// </summary>
     public T WhileRetired<T>(Func<T> round)
     {
-        List<string> retired = [.. _predecessors.Values.Where(id => fleet.SetActive(id, false))];
+        List<string> retired =
+            [.. _predecessors.Values.Where(p => !p.IsLimited && fleet.SetActive(p.Id, false)).Select(static p => p.Id)];
         T result = round();
         retired.ForEach(id => fleet.SetActive(id, true));
         return result;
     }
 
+    /// <summary>The id of the task whose resources a task may use, or null.</summary>
+    public string? PredecessorOf(SwarmTask task) => _predecessors.GetValueOrDefault(task.Id).Id;
+
+    /// <summary>Places tasks one by one, each as if its own predecessor had stopped, until one does not fit.</summary>
+    /// <returns>How many were placed.</returns>
+    public int PlaceEach(TaskRequirements asked, List<SwarmTask> tasks, DateTimeOffset now, List<Placed> placed) =>
+        tasks.TakeWhile(task => fleet.Without(PredecessorOf(task) ?? "", _ => placer.Place(asked, [task], now, placed) == 1)).Count();
+
     /// <summary>Decides about a task as if its predecessor had stopped.</summary>
-    public void WithoutPredecessor(SwarmTask task, Action decide) => fleet.Without(_predecessors.GetValueOrDefault(task.Id, ""), _ =>
+    public void WithoutPredecessor(SwarmTask task, Action decide) => fleet.Without(PredecessorOf(task) ?? "", _ =>
     {
         decide();
         return true;
@@ -55,7 +67,7 @@ internal sealed class Successors(Fleet fleet, Placer placer)
         {
             // Unless only its role's limit held a task back, its predecessor's node is the only one that can have changed.
             bool mayFitElsewhere = shortage is not null;
-            tasks.RemoveAll(task => _predecessors.TryGetValue(task.Id, out string? predecessor) && fleet.Without(predecessor, number =>
+            tasks.RemoveAll(task => PredecessorOf(task) is { } predecessor && fleet.Without(predecessor, number =>
             {
                 if (number < 0 || fleet.Roles.Shortage(fleet.Roles.RoleOf(task.ServiceId), asked.Quantities) is not null)
                 {

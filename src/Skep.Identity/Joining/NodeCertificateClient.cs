@@ -9,7 +9,6 @@ using Skep.Api;
 using Skep.Identity.Certificates;
 using Skep.Identity.Files;
 using Skep.Identity.Keys;
-using Skep.Identity.Renewal;
 using Skep.Identity.Tls;
 using Skep.Identity.Tokens;
 using Skep.V1;

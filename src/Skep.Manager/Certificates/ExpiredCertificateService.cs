@@ -4,7 +4,6 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Identity.Authorization;
 using Skep.Identity.Certificates;
-using Skep.Identity.Renewal;
 using Skep.Store;
 using Skep.V1;
 

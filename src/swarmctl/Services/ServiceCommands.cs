@@ -4,7 +4,6 @@ using Google.Protobuf.Collections;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Output;
-using Swarmctl.Registries;
 using Swarmctl.Tasks;
 using Swarmctl.Why;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
-using Swarmctl.Registries;
 
 namespace Swarmctl.Services;
 

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Skep.Identity;
 using Skep.Identity.Authorization;
 using Skep.Identity.Certificates;
-using Skep.Identity.Renewal;
 using Skep.Manager.Certificates;
 using Skep.Manager.Health;
 using Skep.V1;

@@ -2,10 +2,10 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
-using Swarmctl.Services;
+using Swarmctl.Registries;
 using Swarmctl.Sketches;
 
-namespace Swarmctl.Registries;
+namespace Swarmctl.Services;
 
 /// <summary>Pins the tag of <c>--image</c> to its digest, so that all tasks of a service run the same build.</summary>
 /// <param name="s">The run of the command.</param>

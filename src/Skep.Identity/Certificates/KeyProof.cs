@@ -1,8 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Skep.Identity.Certificates;
 
-namespace Skep.Identity.Renewal;
+namespace Skep.Identity.Certificates;
 
 /// <summary>
 /// Proves that a node holds the key of a certificate that TLS refuses because it has expired. The key signs the request for the new

@@ -3,6 +3,7 @@ using Docker.Swarmkit.V1;
 using Microsoft.AspNetCore.Http;
 using Skep.Api;
 using Swarmctl.Registries;
+using Swarmctl.Services;
 using Swarmctl.Tests.Support;
 
 namespace Swarmctl.Tests.Services;

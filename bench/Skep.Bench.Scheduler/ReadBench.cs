@@ -25,7 +25,7 @@ internal static class ReadBench
         string[] taskIds = await FillAsync(store, w);
         var why = new WhyExplainer(store, new(), new(), TimeProvider.System);
         await using var history = new ChangeHistory(store, TimeProvider.System, NullLogger<ChangeHistory>.Instance);
-        var lists = new ListsService(store, why.Digest, new(store), history);
+        var lists = new ListsService(store, why.Digest, new(store, TimeProvider.System), history);
         (string Name, Func<Task> Call)[] calls =
         [
             ("Why/ClusterStatus", () => why.ClusterStatus(new(), null!)),

@@ -19,8 +19,7 @@ internal static class DrainCommand
         "--deadline", "stop the tasks that have not moved after this time (default 10m; 0 stops all at once)", "duration");
     private static readonly Option<bool> Detach = FollowFlags.DetachUntil("the node's tasks have stopped and their replacements run");
 
-    public static Command Make() => CommandFactory.Make(
-        "drain", "Drain a node: move its tasks by each service's update settings", RunAsync, Words, Deadline, Detach, FollowFlags.Timeout);
+    public static Command Make() => CommandFactory.Make("drain", "Drain a node", RunAsync, Words, Deadline, Detach, FollowFlags.Timeout);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {

@@ -12,7 +12,7 @@ public sealed class A_paused_manager
         await using var c = new SkepCluster();
         await SmallCluster.StartAsync(c);
         Bystanders tasks = await Bystanders.StartAsync(c, SmallCluster.Nodes);
-        Dictionary<Daemon, int> logged = c.Daemons.Skip(1).ToDictionary(static d => d, static d => d.Log.Length);
+        var logged = c.Daemons.Skip(1).ToDictionary(static d => d, static d => d.Log.Length);
 
         c.Manager.Signal(Posix.Stop);
         try

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
+using Skep.Manager.Dispatch.Sessions;
 using Skep.Manager.Loops;
 using Skep.Store;
 
@@ -55,8 +56,8 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
         {
             foreach (string nodeId in subscription.Nodes)
             {
-                // The stream of a node that is down may stay open for a while, but nothing comes through it.
-                if (_listeners.ContainsKey(nodeId) && !LostTasks.IsDown(NodeOf(nodeId)))
+                // The stream of a node that is silent may stay open for a while, but nothing comes through it.
+                if (_listeners.ContainsKey(nodeId) && !IsSilent(NodeOf(nodeId)))
                 {
                     Wake(nodeId);
                 }
@@ -182,7 +183,7 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
                     }
                 }
                 else if (change.Object is Node node
-                    && (change.Kind == StoreChangeKind.Remove || node.Status?.State == NodeStatus.Types.State.Down))
+                    && (change.Kind == StoreChangeKind.Remove || IsSilent(node)))
                 {
                     GiveUp(node.Id, $"node {ObjectNames.Of(node)} is not available");
                 }
@@ -206,6 +207,9 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
             subscription.AddTask(task);
         }
     }
+
+    // A node that fell silent with most others stays UNKNOWN for minutes.
+    private static bool IsSilent(Node? node) => LostTasks.IsDown(node) || node?.Status?.Message == NodeMessages.Held;
 
     private Node? NodeOf(string nodeId) => store.Read(view => view.Get<Node>(nodeId));
 

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Manager.Dispatch.Sessions;
 using Skep.Manager.Tests.Support;
 using static Skep.Manager.Tests.Logs.LogFixture;
 
@@ -132,15 +133,17 @@ public sealed class LogBrokerTests
             "reasons: node leaves disconnected unexpectedly, node silent is not available", end.Detail, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_node_that_is_down_is_named_and_not_waited_for_although_its_stream_is_open()
+    [Theory]
+    [InlineData(NodeStatus.Types.State.Down, NodeMessages.Down)]
+    [InlineData(NodeStatus.Types.State.Unknown, NodeMessages.Held)]
+    public async Task A_silent_node_is_named_and_not_waited_for_although_its_stream_is_open(NodeStatus.Types.State state, string message)
     {
         await using LogFixture f = await StartedAsync();
         await f.Store.UpdateAsync(tx => tx.Create(new Node
         {
             Id = "n1",
             Description = new() { Hostname = "worker-1" },
-            Status = new() { State = NodeStatus.Types.State.Down },
+            Status = new() { State = state, Message = message },
         }));
         await f.AddTaskAsync("t1", "n1");
         f.Listen("n1");

@@ -58,7 +58,8 @@ internal sealed record Look(ContainerInspectResponse? Container, int EventCount)
 {
     /// <summary>Whether the container has ever run. If not, the engine reports a start in the year 1.</summary>
     public bool WasStarted => Container?.State is { } state
-        && (state.Status != "created" || (state.StartedAt is { Length: > 0 } at && !at.StartsWith("0001-", StringComparison.Ordinal)));
+        && (state.Status is not ("created" or "removing" or "dead")
+            || (state.StartedAt is { Length: > 0 } at && !at.StartsWith("0001-", StringComparison.Ordinal)));
 
     /// <summary>Whether the container has run and has ended. Podman calls this state "stopped".</summary>
     public bool HasEnded => WasCutOff || Container?.State is { Running: false, Status: "exited" or "stopped" or "removing" or "dead" };

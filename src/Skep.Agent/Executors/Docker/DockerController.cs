@@ -211,7 +211,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         {
             Look look = await _watch.LookAsync(ct);
             container = look.Container;
-            if (container is not null && container.State!.Status != "created")
+            if (container is not null && look.WasStarted)
             {
                 break;
             }

@@ -128,7 +128,9 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     public async Task<bool> WaitUntilServingAsync()
     {
         bool Serves(StreamsMetadata metadata) => Self is { } self && metadata.IsAlive(self.Id);
-        await WaitForAsync(Serves, ServingPatience);
+
+        // A broker whose disk has failed will not serve again, and its clients should try another before their own timeout.
+        await WaitForAsync(metadata => HasFailed || Serves(metadata), ServingPatience);
         return Serves(Metadata);
     }
 

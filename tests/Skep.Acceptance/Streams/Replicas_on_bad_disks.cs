@@ -66,6 +66,10 @@ public sealed class Replicas_on_bad_disks
         await new FaultReport(c, Topic).NamesActiveAsync(leader, Kind.DiskFailed);
         await Brokers.ProduceAsync(c, Topic, ["after"]);
         Assert.Equal(Written.Append("after"), await ReadAsync(c));
+
+        // The failed broker does not keep a client waiting, which could try another one meanwhile.
+        Said refused = await Shell.RunAsync("kcat", ["-L", "-b", Brokers.AddressOf(leader), "-m", "2"]);
+        Assert.Contains("Disconnected", refused.Errors, StringComparison.Ordinal);
         await c.ReachableAsync(3);
     }
 

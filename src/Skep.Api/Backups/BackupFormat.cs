@@ -30,6 +30,28 @@ public static class BackupFormat
     /// <exception cref="BackupException">The file is not a backup, has a newer format, or is damaged.</exception>
     public static BackupHeader ReadHeader(Stream file) => ReadHead(file).Header;
 
+    /// <summary>Reads the chunks without a key. This detects a truncated file, but not changed content.</summary>
+    /// <param name="file">The file, after its header.</param>
+    /// <exception cref="BackupException">The file does not end with its last chunk.</exception>
+    public static void CheckLength(Stream file)
+    {
+        ArgumentNullException.ThrowIfNull(file);
+        byte[] buffer = new byte[ChunkSizeBytes + TagSizeBytes];
+        uint word;
+        do
+        {
+            word = BinaryPrimitives.ReadUInt32LittleEndian(Read(sizeof(uint)));
+            _ = (word & ~LastMark) is <= ChunkSizeBytes and var length
+                ? Read((int)length + TagSizeBytes)
+                : throw Damaged("the length of a chunk was changed");
+        }
+        while ((word & LastMark) == 0);
+
+        Span<byte> Read(int size) => file.ReadAtLeast(buffer.AsSpan(0, size), size, throwOnEndOfStream: false) == size
+            ? buffer.AsSpan(0, size)
+            : throw Damaged("it was cut short");
+    }
+
     /// <summary>Makes the beginning of a file: the header, its hash and its signature.</summary>
     internal static byte[] WriteHead(BackupHeader header, BackupKeys keys)
     {

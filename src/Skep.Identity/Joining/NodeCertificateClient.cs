@@ -78,7 +78,9 @@ public sealed class NodeCertificateClient(
     {
         ArgumentNullException.ThrowIfNull(source);
         NodeIdentity present = source.Current;
-        string expired = $"it expired at {present.Certificate.NotAfter.ToUniversalTime():u}";
+        string expired = present.IsPremature(time.GetUtcNow())
+            ? $"it is not valid before {present.Certificate.NotBefore.ToUniversalTime():u}"
+            : $"it expired at {present.Certificate.NotAfter.ToUniversalTime():u}";
         string remedy = $"Restart swarmd with --join-addr {pickManager() ?? "MANAGER:4242"} --join-token TOKEN and the same state "
             + "directory: the node keeps its id, labels and volumes. `swarmctl cluster inspect default` on a manager shows the tokens";
         if (token is null)

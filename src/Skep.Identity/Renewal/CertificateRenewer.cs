@@ -56,8 +56,8 @@ public sealed class CertificateRenewer(
         {
             X509Certificate2 certificate = source.Current.Certificate;
             await WaitAsync(
-                failures > 0
-                    ? RetryDelay(failures)
+                failures > 0 ? RetryDelay(failures)
+                    : source.Current.IsPremature(time.GetUtcNow()) ? TimeSpan.Zero
                     : RenewalSchedule.Delay(
                         certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime(), time.GetUtcNow(), random),
                 ct);

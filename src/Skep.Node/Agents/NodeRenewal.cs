@@ -33,11 +33,8 @@ internal sealed class NodeRenewal(
     /// <exception cref="JoinRefusedException">The node gets none; the message says what to do.</exception>
     public async Task<NodeIdentity> RenewAsync(CancellationToken ct)
     {
-        if (source.Current.IsPremature(time.GetUtcNow()) && signOwn())
-        {
-            return source.Current;
-        }
-        if (!IsExpired)
+        DateTimeOffset now = time.GetUtcNow();
+        if (!source.Current.IsExpired(now) && !source.Current.IsPremature(now))
         {
             return await newClient(() => managers.Select() is { } manager ? addressOf(manager) : null).RenewAsync(source, ct);
         }
@@ -56,8 +53,6 @@ internal sealed class NodeRenewal(
             ct.ThrowIfCancellationRequested();
         }
     }
-
-    private bool IsExpired => source.Current.IsExpired(time.GetUtcNow());
 
     // In turn, because no session tells which managers are up. After months, --join-addr may be the only address that is still right.
     private string? NextManager()

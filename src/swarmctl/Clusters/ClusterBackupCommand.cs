@@ -27,7 +27,7 @@ internal static class ClusterBackupCommand
     private static readonly Option<bool> Force = new("--force", "-f") { Description = "Replace the file if it exists" };
     private static readonly Option<bool> Inspect = new("--inspect")
     {
-        Description = "Show the header of an existing backup; this needs no key",
+        Description = "Show the header of an existing backup, and check that it is not truncated; this needs no key",
     };
 
     public static Command Make() => CommandFactory.Make(
@@ -75,6 +75,10 @@ internal static class ClusterBackupCommand
             }).ConfigureAwait(false);
         head.Position = 0;
         BackupHeader header = ReadHeader(path, head);
+        if (header.SkepVersion is ['0', '.', '1' or '2', '.', ..])
+        {
+            s.Around.Warn($"the leader runs Skep {header.SkepVersion}, whose backups do not include coordination's znodes");
+        }
         if (s.Json)
         {
             s.WriteJson(header);
@@ -104,7 +108,13 @@ internal static class ClusterBackupCommand
         try
         {
             using FileStream file = File.OpenRead(path);
-            return ReadHeader(path, file);
+            BackupHeader header = ReadHeader(path, file);
+            BackupFormat.CheckLength(file);
+            return header;
+        }
+        catch (BackupException e)
+        {
+            throw new UserException($"{path}: {e.Message}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

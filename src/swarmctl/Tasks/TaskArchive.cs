@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Pipelines;
+using Skep.Linux;
 
 namespace Swarmctl.Tasks;
 
@@ -140,11 +141,37 @@ internal static class TaskArchive
         else if (entry.EntryType is TarEntryType.RegularFile or TarEntryType.V7RegularFile or TarEntryType.ContiguousFile)
         {
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            if (new FileInfo(path).LinkTarget is not null)
-            {
-                File.Delete(path);
-            }
+            await ReplaceAsync(entry, path, ct).ConfigureAwait(false);
+        }
+    }
+
+    // A copy that fails or is interrupted leaves the earlier file as it was.
+    private static async Task ReplaceAsync(TarEntry entry, string path, CancellationToken ct)
+    {
+        if (new FileInfo(path).LinkTarget is null && FileStatus.Of(path) is { Type: not FileType.Regular })
+        {
+            // A device or a pipe is written to, never replaced.
             await entry.ExtractToFileAsync(path, overwrite: true, ct).ConfigureAwait(false);
+            return;
+        }
+
+        string partial = Path.Combine(Path.GetDirectoryName(path)!, $".swarmctl-{Path.GetRandomFileName()}");
+        try
+        {
+            await entry.ExtractToFileAsync(partial, overwrite: false, ct).ConfigureAwait(false);
+            if (new FileInfo(partial).Length != entry.Length)
+            {
+                throw new IOException($"the copy ended in the middle of {entry.Name}");
+            }
+            File.Move(partial, path, overwrite: true);
+        }
+        catch (IOException e)
+        {
+            throw new IOException(e.Message.Replace(partial, path, StringComparison.Ordinal), e);
+        }
+        finally
+        {
+            File.Delete(partial);
         }
     }
 

@@ -54,6 +54,24 @@ public sealed class A_cluster_that_was_switched_off
     }
 
     [Fact]
+    public async Task Its_nodes_return_after_one_start_with_clocks_that_were_ahead()
+    {
+        await using var c = new SkepCluster();
+        await c.FoundAsync();
+        Daemon worker = c.Join("worker", await c.WorkerTokenAsync());
+        await c.ReadyAsync(2);
+        string id = (await c.NodeAsync("worker")).Id;
+
+        foreach ((int daysAgo, string service) in ((int, string)[])[(-400, "ahead"), (0, "corrected")])
+        {
+            await SwitchOffAsync(c, daysAgo);
+            Array.ForEach([c.Manager, worker], static d => d.Start());
+            await c.AnswersAsync();
+            Assert.Equal(id, await RunsOnAsync(c, service, "node.hostname==worker"));
+        }
+    }
+
+    [Fact]
     public async Task Three_locked_managers_return_together_one_returns_alone_and_a_demoted_one_becomes_a_worker()
     {
         await using var c = new SkepCluster { ClockOffsetDays = -300 };

@@ -151,13 +151,28 @@ public sealed class ClusterBackupTests : IAsyncLifetime
             (await _manager.RunAsync("cluster", "backup", "--inspect", File, "--format", "json")).Succeeds().Output,
             StringComparison.Ordinal);
 
+        await System.IO.File.WriteAllBytesAsync(File, _content[..^1]);
+        (await _manager.RunAsync("cluster", "backup", "--inspect", File)).Fails(
+            $"{File}: this backup is damaged: it was cut short; use another copy, or an older backup");
+
         _content[30] ^= 1;
         await System.IO.File.WriteAllBytesAsync(File, _content);
         (await _manager.RunAsync("cluster", "backup", "--inspect", File)).Fails(
             $"{File}: this backup is damaged: its header was changed; use another copy, or an older backup");
     }
 
-    private static byte[] Content()
+    [Fact]
+    public async Task A_leader_whose_release_leaves_out_znodes_gets_a_warning()
+    {
+        _manager.Managers.Pieces.Clear();
+        _manager.Managers.Pieces.Add(Content("0.2.0"));
+        CommandResult result = await _manager.RunAsync("cluster", "backup", File, "--with-unlock-key");
+        Assert.Equal(
+            (0, "Warning: the leader runs Skep 0.2.0, whose backups do not include coordination's znodes\n"),
+            (result.ExitCode, result.Errors));
+    }
+
+    private static byte[] Content(string version = "0.3.0")
     {
         using var file = new MemoryStream();
         var about = new BackupHeader
@@ -166,7 +181,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime
             Index = 4711,
             Term = 3,
             CreatedAt = Timestamp.FromDateTimeOffset(RedisCluster.Start.AddHours(-3)),
-            SkepVersion = "0.1.0",
+            SkepVersion = version,
             NodeId = "v8v9zkajvhc273lqnkomel4qa",
         };
         using var writer = BackupEncryptingStream.Create(file, about, BackupSecret.UnlockKey(new byte[32]));

@@ -47,6 +47,10 @@ public interface IController : IAsyncDisposable
     /// <summary>Returns the task's container or process (id, pid, exit code); null if there is none.</summary>
     Task<ContainerStatus?> GetContainerStatusAsync(CancellationToken ct);
 
+    /// <summary>Checks that the engine or the supervisor responds.</summary>
+    /// <exception cref="TaskTemporaryException">It does not.</exception>
+    Task CheckRuntimeAsync(CancellationToken ct);
+
     /// <summary>Returns the ports that the task publishes on this machine in host mode; null if there are none.</summary>
     Task<PortStatus?> GetPortStatusAsync(CancellationToken ct);
 

@@ -11,7 +11,14 @@ internal sealed class NodeDescriber(IExecutor executor, AgentOptions options)
 {
     private const long NanosPerCpu = 1_000_000_000;
 
-    /// <summary>Returns the current description. Equal properties always give equal descriptions.</summary>
+    // A node without a session is marked down, so registering must not wait for an engine that hangs.
+    private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    private Task<NodeDescription>? _request;
+    private NodeDescription? _last;
+
+    /// <summary>Returns the current description. Equal properties always give equal descriptions. One call at a time.</summary>
     public async Task<NodeDescription> DescribeAsync(CancellationToken ct)
     {
         var description = new NodeDescription
@@ -21,15 +28,7 @@ internal sealed class NodeDescriber(IExecutor executor, AgentOptions options)
             Resources = new Resources { NanoCpus = Environment.ProcessorCount * NanosPerCpu, MemoryBytes = MemorySizeBytes() },
             Engine = new EngineDescription(),
         };
-        try
-        {
-            description.MergeFrom(await executor.DescribeAsync(ct));
-        }
-        catch (TaskTemporaryException)
-        {
-            // Describe the machine even if an executor does not answer.
-        }
-
+        description.MergeFrom(await DescribeExecutorAsync(ct));
         if (options.Hostname.Length > 0)
         {
             description.Hostname = options.Hostname;
@@ -48,6 +47,30 @@ internal sealed class NodeDescriber(IExecutor executor, AgentOptions options)
         description.Resources.Generic.AddRange(options.GenericResources);
         description.TlsInfo = options.TlsInfo();
         return description;
+    }
+
+    // If the executor is slow, its previous description is used, and a later call gets the response.
+    private async Task<NodeDescription> DescribeExecutorAsync(CancellationToken ct)
+    {
+        Task<NodeDescription> request = _request ??= executor.DescribeAsync(CancellationToken.None);
+        await ((Task)request).WaitAsync(_last is null ? FirstTimeout : Timeout, options.Time, ct)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        ct.ThrowIfCancellationRequested();
+        if (!request.IsCompleted)
+        {
+            return _last ??= new();
+        }
+
+        _request = null;
+        try
+        {
+            return _last = await request;
+        }
+        catch (TaskTemporaryException)
+        {
+            // The machine is described even if an executor is not available.
+            return _last = new();
+        }
     }
 
     // The names that uname(1) and Docker use.

@@ -204,6 +204,11 @@ internal sealed class TaskManager : IDisposable
                     await _controller.UpdateAsync(task, step.Token);
                 }
 
+                if (await TryClearErrorAsync(task, step.Token))
+                {
+                    continue;
+                }
+
                 if (task is { Status.State: TaskState.Ready, DesiredState: TaskState.Running or TaskState.Complete }
                     && _whyWait(task) is { } reason)
                 {
@@ -238,6 +243,29 @@ internal sealed class TaskManager : IDisposable
                 }
             }
         }
+    }
+
+    // Waiting for a running task returns only at its end, so nothing else would remove the error of a runtime that has recovered.
+    private async Task<bool> TryClearErrorAsync(SwarmTask task, CancellationToken ct)
+    {
+        if (task is not { Status: { State: TaskState.Running, Err.Length: > 0 }, DesiredState: <= TaskState.Complete }
+            || task.Status.Err == Volatile.Read(ref _note))
+        {
+            return false;
+        }
+
+        try
+        {
+            await _controller!.CheckRuntimeAsync(ct);
+        }
+        catch (Exception) when (!ct.IsCancellationRequested)
+        {
+            // The next step meets the same error, and reports it.
+            return false;
+        }
+
+        await AcceptAsync(task, new(task.Status) { Err = "" }, StepOutcome.Retry);
+        return true;
     }
 
     private async Task AcceptAsync(SwarmTask before, TaskStatus status, StepOutcome outcome)

@@ -114,8 +114,9 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     // The allocator or the scheduler has looked at the task, and has said what it lacks.
     private static bool IsRefused(SwarmTask task) => task.IsWanted() && task.Status is { State: <= TaskState.Pending, Err.Length: > 0 };
 
-    // The task has ended too early, or is the next try after one of the same spec that failed.
+    // The task has ended too early, has a problem, or is the next try after one of the same spec that failed.
     private bool IsFailing(SwarmTask task) => task.HasEnded()
+        || (TaskExplainer.IsImpaired(task) && !cluster.IsLost(task))
         || (task.IsWanted() && task.Observed() < TaskState.Running && !IsRefused(task)
             && cluster.SlotOf(task).Tasks is [.., { Observed: TaskState.Failed or TaskState.Rejected } before, _]
             && Equals(before.Task.Spec, task.Spec));

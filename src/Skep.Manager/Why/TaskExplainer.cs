@@ -41,8 +41,14 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
 
     /// <summary>Whether a task is in its desired state.</summary>
     public static bool IsAsDesired(SwarmTask task) => task.IsWanted()
-        ? task.DesiredState is TaskState.Running or TaskState.Complete && task.Observed() == task.DesiredState
+        ? task.DesiredState is TaskState.Running or TaskState.Complete && task.Observed() == task.DesiredState && !IsImpaired(task)
         : task.HasEnded();
+
+    /// <summary>
+    /// Whether the node reports a problem with a task that has not ended: its engine does not respond, or a port cannot be opened.
+    /// </summary>
+    public static bool IsImpaired(SwarmTask task) =>
+        task.IsWanted() && task.Status is { State: TaskState.Starting or TaskState.Running, Err.Length: > 0 };
 
     /// <summary>The reason to show where there is room for one. A task that has no node gains nothing when its delay ends.</summary>
     public static Reason? MainReason(TaskExplanation task) =>
@@ -67,6 +73,10 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         if (IsAsDesired(task))
         {
             return IsCutOff(task, node) ? [Away(task, node, "sends no reports on the task")] : [];
+        }
+        if (IsImpaired(task) && !TaskFacts.IsUnreachable(node))
+        {
+            return [Impaired(task, node!)];
         }
         if (task.ServiceId.Length > 0 && service is null)
         {
@@ -142,6 +152,15 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
                 + GoDuration.Format(TimeSpan.FromSeconds(Math.Max(0, Math.Ceiling((deadline - cluster.Now).TotalSeconds))))
             : "the previous task keeps running until a replacement is ready",
         TaskId = old.Id,
+    };
+
+    private static Reason Impaired(SwarmTask task, Node node) => new()
+    {
+        Kind = Kind.NoAgentReport,
+        Summary = $"it was last {WireNames.Of(task.Observed())}, and {ObjectNames.Of(node)} reports: {task.Status.Err}",
+        Mend = $"Fix that on {ObjectNames.Of(node)}, or move its tasks: swarmctl node drain {ObjectNames.Of(node)}",
+        NodeId = task.NodeId,
+        EngineMessage = task.Status.Err,
     };
 
     private static Reason GivenUp(SwarmTask task)

@@ -61,10 +61,13 @@ internal sealed class MovedTask(SwarmTask task, MoveKind kind, Timestamp? since)
                 : (MoveState.InProgress, problem ?? (next is null ? "waiting" : Starting));
         }
 
-        // A node that is down cannot report that a task has stopped.
-        bool isStopping = old is not null && IsLive(old) && node is { Status.State: not NodeStatus.Types.State.Down };
-        return isStopping ? (MoveState.InProgress, "stopping")
-            : next?.Status?.State == TaskState.Running ? (MoveState.Done, "moved")
+        if (old is not null && IsLive(old) && node is not null)
+        {
+            return node.Status?.State == NodeStatus.Types.State.Down
+                ? (MoveState.Failed, "its node is down and has not confirmed that it stopped; it may still be running")
+                : (MoveState.InProgress, "stopping");
+        }
+        return next?.Status?.State == TaskState.Running ? (MoveState.Done, "moved")
             : problem is not null ? (MoveState.Failed, $"stopped, and {problem}")
             : next is not null ? (MoveState.InProgress, Starting)
             : (MoveState.Done, "stopped");

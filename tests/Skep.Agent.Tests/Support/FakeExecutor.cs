@@ -14,6 +14,9 @@ internal sealed class FakeExecutor : IExecutor
 
     public NodeDescription Description { get; set; } = new() { Engine = new EngineDescription { EngineVersion = "1.0" } };
 
+    /// <summary>Descriptions wait for this.</summary>
+    public Task Responding { get; set; } = Task.CompletedTask;
+
     public ConcurrentQueue<Node> Configured { get; } = new();
 
     /// <summary>Runs in every call of a controller: its name, the controller, the call's token.</summary>
@@ -25,7 +28,11 @@ internal sealed class FakeExecutor : IExecutor
 
     public bool Handles(SwarmTask task) => true;
 
-    public Task<NodeDescription> DescribeAsync(CancellationToken ct) => Task.FromResult(Description.Clone());
+    public async Task<NodeDescription> DescribeAsync(CancellationToken ct)
+    {
+        await Responding;
+        return Description.Clone();
+    }
 
     public Task ConfigureAsync(Node node, CancellationToken ct)
     {
@@ -82,6 +89,8 @@ internal sealed class FakeController(FakeExecutor executor, SwarmTask task, ITas
 
     public Task<ContainerStatus?> GetContainerStatusAsync(CancellationToken ct) =>
         Task.FromResult<ContainerStatus?>(new ContainerStatus { ContainerId = "c-" + task.Id, Pid = 7 });
+
+    public Task CheckRuntimeAsync(CancellationToken ct) => Call("check", ct);
 
     public Task<PortStatus?> GetPortStatusAsync(CancellationToken ct) => Task.FromResult<PortStatus?>(null);
 

@@ -22,8 +22,8 @@ public sealed class The_progress_of_a_move
     }
 
     [Fact]
-    public void Does_not_wait_for_the_report_of_a_node_that_is_down() => Assert.Equal(
-        (MoveState.Done, "stopped"),
+    public void Fails_if_the_node_is_down_and_cannot_confirm_the_stop() => Assert.Equal(
+        (MoveState.Failed, "its node is down and has not confirmed that it stopped; it may still be running"),
         new MovedTask(Running, MoveKind.Stop, Since)
             .Progress(Stopping, new() { Status = new() { State = NodeStatus.Types.State.Down } }, []));
 

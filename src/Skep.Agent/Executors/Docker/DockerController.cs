@@ -187,6 +187,8 @@ internal sealed class DockerController : IController, IReachableController, IExe
     public async Task<ContainerStatus?> GetContainerStatusAsync(CancellationToken ct) =>
         (await _watch.RecentAsync(ct)).Container is { } container ? StatusOf(container) : null;
 
+    public Task CheckRuntimeAsync(CancellationToken ct) => _watch.LookAsync(ct);
+
     public async Task<PortStatus?> GetPortStatusAsync(CancellationToken ct) =>
         (await _watch.RecentAsync(ct)).Container is { } container ? ContainerPorts.Status(container, _task) : null;
 

@@ -57,7 +57,7 @@ internal sealed class ProcessController : IController, IExecController, IReachab
 
     public async Task WaitAsync(CancellationToken ct)
     {
-        TaskReport end = await SupervisorErrors.TranslateAsync(() => _supervisor.WaitForEndAsync(_task.Id, ct))
+        TaskReport end = await WaitForEndAsync(ct)
             ?? throw new TaskExitedException(
                 TaskReport.UnknownExitCode,
                 "nothing is left of the task on this node: the machine was restarted, or the state directory was deleted");
@@ -84,6 +84,8 @@ internal sealed class ProcessController : IController, IExecController, IReachab
         _supervisor.MayKnowTasks && await SupervisorErrors.TranslateAsync(() => _supervisor.FindAsync(_task.Id, ct)) is { } report
             ? StatusOf(report)
             : null;
+
+    public Task CheckRuntimeAsync(CancellationToken ct) => SupervisorErrors.TranslateAsync(() => _supervisor.PingAsync(ct));
 
     public Task<PortStatus?> GetPortStatusAsync(CancellationToken ct)
     {
@@ -150,6 +152,29 @@ internal sealed class ProcessController : IController, IExecController, IReachab
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    // A supervisor that hangs reports no end, and the task would count as running for ever.
+    private async Task<TaskReport?> WaitForEndAsync(CancellationToken ct)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task<TaskReport?> end = SupervisorErrors.TranslateAsync(() => _supervisor.WaitForEndAsync(_task.Id, waiting.Token));
+        try
+        {
+            while (true)
+            {
+                await ((Task)end).WaitAsync(SupervisorClient.PingInterval, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (end.IsCompleted || ct.IsCancellationRequested)
+                {
+                    return await end;
+                }
+                await CheckRuntimeAsync(ct);
+            }
+        }
+        finally
+        {
+            await waiting.CancelAsync();
+        }
+    }
 
     private static LogMessage MessageOf(LogEntry entry) => new()
     {

@@ -14,16 +14,41 @@ internal sealed record LogEntry(long UnixNs, bool Stderr, byte[] Data);
 /// </summary>
 internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisposable
 {
+    /// <summary>How often a running task's supervisor is pinged, and how long it has to respond.</summary>
+    public static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(15);
+
     private const int Attempts = 4;
 
     private readonly SemaphoreSlim _turn = new(1, 1);
     private SupervisorSession? _session;
+    private volatile Task _ping = Task.CompletedTask;
 
     /// <summary>
     /// Whether a supervisor may know tasks: it is running, was killed, or has left records of ended tasks. If not, no supervisor needs to
     /// be started just to ask it.
     /// </summary>
     public bool MayKnowTasks => _session is { IsClosed: false } || launcher.MayKnowTasks;
+
+    /// <summary>Checks that the supervisor responds. Callers share a request in flight.</summary>
+    /// <exception cref="SupervisorUnavailableException">It does not.</exception>
+    public async Task PingAsync(CancellationToken ct)
+    {
+        // Supervisors of all releases respond to a request to stop a task that does not exist.
+        Task ping = _ping.IsCompleted ? _ping = StopAsync("ping", 0, -1, CancellationToken.None) : _ping;
+        try
+        {
+            await ping.WaitAsync(PingInterval, ct);
+        }
+        catch (SupervisorException)
+        {
+            // A refusal is a response, too.
+        }
+        catch (TimeoutException)
+        {
+            throw new SupervisorUnavailableException(
+                $"no response for {PingInterval.TotalSeconds} s, so the task's state is unknown; check the process swarmd-supervisor");
+        }
+    }
 
     /// <summary>Returns all tasks that the supervisor knows.</summary>
     public async Task<IReadOnlyList<TaskReport>> ListAsync(CancellationToken ct) => (await SessionAsync(ct)).All();

@@ -9,7 +9,9 @@ namespace Skep.Acceptance.Streams;
 public sealed class Client_Confluent_Kafka_for_DOTNET(OneBroker broker) : Clients_with_more_calls(broker)
 {
     private const int Count = 10;
-    private const long FirstMs = 1_700_000_000_000;
+
+    // Within the retention time, or the broker would delete the records.
+    private static readonly long FirstMs = DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeMilliseconds();
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private readonly StringBuilder _said = new();
 

@@ -44,13 +44,14 @@ public sealed class Newest_versions_of_the_protocol(OneBroker broker) : IAsyncDi
     [Fact]
     public async Task Records_are_written_found_and_read_by_the_topics_id()
     {
-        const long FirstMs = 1_700_000_000_000;
+        // Within the retention time, or the broker would delete the records.
+        long firstMs = DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeMilliseconds();
         using WireClient client = await ConnectAsync();
         Guid topic = (await CreateAsync(client, "records", partitions: 1)).TopicId;
         var batch = new RecordBatchBuilder();
         for (int i = 0; i < 3; i++)
         {
-            batch.Add(FirstMs + i, null, Encoding.UTF8.GetBytes($"{i}"));
+            batch.Add(firstMs + i, null, Encoding.UTF8.GetBytes($"{i}"));
         }
         byte[] records = batch.Build();
         ProducedPartition produced = (await ProduceAsync(client, topic, records)).Responses[0].Partitions[0];
@@ -58,7 +59,7 @@ public sealed class Newest_versions_of_the_protocol(OneBroker broker) : IAsyncDi
 
         ListedPartition found = (await client.AskAsync<ListOffsetsResponse>(11, new ListOffsetsRequest
         {
-            Topics = [new ListOffsetsTopic { Name = "records", Partitions = [new ListOffsetsPartition { Timestamp = FirstMs + 1 }] }],
+            Topics = [new ListOffsetsTopic { Name = "records", Partitions = [new ListOffsetsPartition { Timestamp = firstMs + 1 }] }],
         })).Topics[0].Partitions[0];
         Assert.Equal((0, 1L), (found.ErrorCode, found.Offset));
 

@@ -165,10 +165,11 @@ def offsets(topic):
 
 def by_time(topic):
     """Reading can begin at a time."""
-    produce(topic, [{"value": str(i), "timestamp": 1_700_000_000_000 + 1000 * i} for i in range(10)])
+    first_ms = int(time.time() - 3600) * 1000  # Within the retention time, or the broker would delete the records.
+    produce(topic, [{"value": str(i), "timestamp": first_ms + 1000 * i} for i in range(10)])
     reader = consumer(topic)
     found, after = (reader.offsets_for_times([TopicPartition(topic, 0, when)], timeout=PATIENCE)[0]
-                    for when in (1_700_000_003_500, 1_800_000_000_000))
+                    for when in (first_ms + 3500, first_ms + 60_000))
     reader.assign([found])
     first = read(reader, 1)[0].value().decode()
     print(f"the first since then is {first}; after the last one: {'none' if after.offset == OFFSET_END else after}")

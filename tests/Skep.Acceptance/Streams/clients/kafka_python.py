@@ -123,11 +123,12 @@ def offsets(topic):
 
 def by_time(topic):
     """Reading can begin at a time."""
-    produce(topic, [{"value": str(i).encode(), "timestamp_ms": 1_700_000_000_000 + 1000 * i} for i in range(10)])
+    first_ms = int(time.time() - 3600) * 1000  # Within the retention time, or the broker would delete the records.
+    produce(topic, [{"value": str(i).encode(), "timestamp_ms": first_ms + 1000 * i} for i in range(10)])
     partition = TopicPartition(topic, 0)
     reader = consumer()
     reader.assign([partition])
-    found, after = (reader.offsets_for_times({partition: when})[partition] for when in (1_700_000_003_500, 1_800_000_000_000))
+    found, after = (reader.offsets_for_times({partition: when})[partition] for when in (first_ms + 3500, first_ms + 60_000))
     reader.seek(partition, found.offset)
     print(f"the first since then is {read(reader, 1)[0].value.decode()}; after the last one: {'none' if after is None else after}")
     reader.close()

@@ -114,11 +114,12 @@ const scenarios = {
 
   // Reading can begin at a time.
   async by_time(topic) {
-    await produce(topic, numbers(10, i => ({ timestamp: `${1_700_000_000_000 + 1000 * i}` })))
-    const [{ offset }] = await admin.fetchTopicOffsetsByTimestamp(topic, 1_700_000_003_500)
+    const firstMs = Date.now() - 3_600_000 // Within the retention time, or the broker would delete the records.
+    await produce(topic, numbers(10, i => ({ timestamp: `${firstMs + 1000 * i}` })))
+    const [{ offset }] = await admin.fetchTopicOffsetsByTimestamp(topic, firstMs + 3500)
 
     // Where there is none, kafkajs gives the end of the partition.
-    const [{ offset: after }] = await admin.fetchTopicOffsetsByTimestamp(topic, 1_800_000_000_000)
+    const [{ offset: after }] = await admin.fetchTopicOffsetsByTimestamp(topic, firstMs + 60_000)
 
     // To seek while records are read is a race in kafkajs, so the group is given the offset.
     const first = await join(topic)

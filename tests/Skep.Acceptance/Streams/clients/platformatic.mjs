@@ -125,9 +125,10 @@ const scenarios = {
 
   // Reading can begin at a time.
   async by_time(topic) {
-    await produce(topic, numbers(10, i => ({ timestamp: BigInt(1_700_000_000_000 + 1000 * i) })))
-    const offset = await offsetAt(topic, 1_700_000_003_500n)
-    const after = await offsetAt(topic, 1_800_000_000_000n)
+    const firstMs = Date.now() - 3_600_000 // Within the retention time, or the broker would delete the records.
+    await produce(topic, numbers(10, i => ({ timestamp: BigInt(firstMs + 1000 * i) })))
+    const offset = await offsetAt(topic, BigInt(firstMs + 3500))
+    const after = await offsetAt(topic, BigInt(firstMs + 60_000))
     const { consumer, messages } = await join(topic, { mode: 'manual', offsets: [{ topic, partition: 0, offset }] })
     await until('records', () => messages.length > 0)
     console.log(`the first since then is ${messages[0].value}; after the last one: ${after === -1n ? 'none' : after}`)

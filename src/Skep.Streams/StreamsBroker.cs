@@ -32,6 +32,8 @@ public sealed class StreamsBroker : IAsyncDisposable
     private readonly Authenticator _authenticator;
     private readonly ILogger _logger;
     private readonly ITimer _idleCheck;
+    private readonly TaskCompletionSource _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Task _clientsClosed;
     private readonly ConcurrentDictionary<ClientConnection, LoginCalls> _connected = [];
 
     /// <param name="options">How the node is a broker.</param>
@@ -50,6 +52,7 @@ public sealed class StreamsBroker : IAsyncDisposable
         _router = new RequestRouter(_broker);
         _peers = new ConnectionListener(options.ListenPeers, ServePeerAsync, _broker.Faults, logger);
         _clients = new ConnectionListener(options.Listen, ServeClientAsync, _broker.Faults, logger);
+        _clientsClosed = CloseClientsAsync();
         _others = new OtherMachines(_broker, ServeClientAsync, logger);
         if (IPAddress.IsLoopback(options.Listen.Address))
         {
@@ -78,10 +81,18 @@ public sealed class StreamsBroker : IAsyncDisposable
         // The leaderships go first. Clients hear of it by the answers to their requests.
         await _broker.DisposeAsync();
         await _idleCheck.DisposeAsync();
-        await _clients.DisposeAsync();
+        _stopping.TrySetResult();
+        await _clientsClosed;
         await _others.DisposeAsync();
         await _peers.DisposeAsync();
         _authenticator.Dispose();
+    }
+
+    // librdkafka keeps asking a broker that accepts connections, and tries the others only when it is refused.
+    private async Task CloseClientsAsync()
+    {
+        await ((Task)Task.WhenAny(_broker.Failure, _stopping.Task)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await _clients.DisposeAsync();
     }
 
     private async Task ServePeerAsync(Socket socket, CancellationToken ct)

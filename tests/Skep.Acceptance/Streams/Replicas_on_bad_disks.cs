@@ -67,9 +67,9 @@ public sealed class Replicas_on_bad_disks
         await Brokers.ProduceAsync(c, Topic, ["after"]);
         Assert.Equal(Written.Append("after"), await ReadAsync(c));
 
-        // The failed broker does not keep a client waiting, which could try another one meanwhile.
+        // Clients try another broker only if the failed one refuses their connection.
         Said refused = await Shell.RunAsync("kcat", ["-L", "-b", Brokers.AddressOf(leader), "-m", "2"]);
-        Assert.Contains("Disconnected", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("Connection refused", refused.Errors, StringComparison.Ordinal);
         await c.ReachableAsync(3);
     }
 
@@ -97,7 +97,11 @@ public sealed class Replicas_on_bad_disks
         await brokers[1].KillAsync();
         await GoneAsync(brokers[1]);
 
-        Assert.Equal("on three\non two\n", (await StreamsAsync(null, "consume", Topic)).Ok);
+        // If the leader died before it had passed on its high watermark, the last replica cannot tell that its last record is committed.
+        Said alone = await StreamsAsync(null, "consume", Topic);
+        Assert.Equal(
+            alone.Errors.Contains("records may be missing", StringComparison.Ordinal) ? "on three\n" : "on three\non two\n",
+            alone.Output);
         Assert.Contains("refuses writes", (await StreamsAsync(null, "why", Topic)).Ok, StringComparison.Ordinal);
         await brokers[2].KillAsync();
         await GoneAsync(brokers[2]);

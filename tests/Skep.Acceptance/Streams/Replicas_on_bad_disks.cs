@@ -94,14 +94,13 @@ public sealed class Replicas_on_bad_disks
         await brokers[0].KillAsync();
         await GoneAsync(brokers[0]);
         _ = (await StreamsAsync("on two", "produce", Topic)).Ok;
+
+        // A replica that is left alone serves records only up to the high watermark that it knows.
+        await Wait.Until("the last broker has stored the high watermark", () => HasJournalAfter(brokers[2], "on two"u8));
         await brokers[1].KillAsync();
         await GoneAsync(brokers[1]);
 
-        // If the leader died before it had passed on its high watermark, the last replica cannot tell that its last record is committed.
-        Said alone = await StreamsAsync(null, "consume", Topic);
-        Assert.Equal(
-            alone.Errors.Contains("records may be missing", StringComparison.Ordinal) ? "on three\n" : "on three\non two\n",
-            alone.Output);
+        Assert.Equal("on three\non two\n", (await StreamsAsync(null, "consume", Topic)).Ok);
         Assert.Contains("refuses writes", (await StreamsAsync(null, "why", Topic)).Ok, StringComparison.Ordinal);
         await brokers[2].KillAsync();
         await GoneAsync(brokers[2]);
@@ -110,6 +109,20 @@ public sealed class Replicas_on_bad_disks
 
         await Wait.Until("writes are taken", async () => (await StreamsAsync("again", "produce", Topic)).Exit == 0, c.LogsAsync);
         Assert.Equal("on three\non two\nagain\n", (await StreamsAsync(null, "consume", Topic)).Ok);
+    }
+
+    // Without further records, the next block of the journal is the high watermark. Zeros follow the last block.
+    private static bool HasJournalAfter(Daemon broker, ReadOnlySpan<byte> lastRecord)
+    {
+        foreach (string journal in Directory.GetFiles(StoredRecords.DirectoryOf(broker), "journal-*"))
+        {
+            ReadOnlySpan<byte> bytes = StoredRecords.Read(journal);
+            if (bytes.IndexOf(lastRecord) is >= 0 and int at && bytes[(at + lastRecord.Length)..].ContainsAnyExcept((byte)0))
+            {
+                return true;
+            }
+        }
+        return false;
     }
 
     // One record in each batch.

@@ -33,7 +33,7 @@ internal sealed record Decision(SwarmTask Task, Node? Node, TaskStatus Status, I
         new(task, null, new(task.Status) { State = TaskState.Shutdown, Err = "" }, []);
 
     /// <summary>Writes the decision, with the records of the task's volumes.</summary>
-    /// <returns>False, without a change, if the decision no longer holds.</returns>
+    /// <returns>False, without a change, if the decision is stale.</returns>
     public bool TryWrite(WriteTransaction tx, Google.Protobuf.WellKnownTypes.Timestamp now)
     {
         if (tx.Get<SwarmTask>(Task.Id) is not { } task || task.Meta.Version.Index != Task.Meta.Version.Index)

@@ -148,7 +148,7 @@ public sealed class Connections_to_tasks(ThreeNodes nodes) : IClassFixture<Three
         {
             await swarmctl.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken);
 
-            // The name alone no longer tells which of two tasks is meant.
+            // With two tasks, the name alone is ambiguous.
             await c.OkAsync("service", "update", "moving", "--force", "--replicas", "2");
             await c.RunsAsync("moving", 2, t => t.Id != first);
             Assert.Equal("cba", await ExchangeAsync());

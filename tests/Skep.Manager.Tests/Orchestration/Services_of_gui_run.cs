@@ -4,7 +4,7 @@ using Skep.Manager.Connections;
 
 namespace Skep.Manager.Tests.Orchestration;
 
-/// <summary>The leader removes the service of a <c>gui run</c> that is no longer there to do it.</summary>
+/// <summary>The leader removes the service of a <c>gui run</c> whose command is gone.</summary>
 public sealed class Services_of_gui_run
 {
     private static readonly double Grace = GuiRunReaper.GracePeriod.TotalSeconds;

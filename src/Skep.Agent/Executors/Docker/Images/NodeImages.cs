@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Skep.Agent.Executors.Docker.Images;
 
-/// <summary>Provides the images of this node's tasks, and removes those that it has pulled and no longer needs.</summary>
+/// <summary>Provides the images of this node's tasks, and removes the unused ones that it has pulled.</summary>
 internal sealed class NodeImages : IDisposable
 {
     private readonly EngineClient _engine;

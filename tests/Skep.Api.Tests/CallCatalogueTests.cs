@@ -1,4 +1,3 @@
-using System.Reflection;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Reflection;
 using Skep.Api.Calls;
@@ -77,10 +76,6 @@ public sealed class CallCatalogueTests
 
     private static string Name(MethodDescriptor method) => $"/{method.Service.FullName}/{method.Name}";
 
-    private static IEnumerable<MethodDescriptor> AllMethods() => typeof(CA).Assembly.GetTypes()
-        .Where(t => t.Name.EndsWith("Reflection", StringComparison.Ordinal))
-        .Select(t => t.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static)?.GetValue(null))
-        .OfType<FileDescriptor>()
-        .SelectMany(f => f.Services)
+    private static IEnumerable<MethodDescriptor> AllMethods() => Contracts.Files.SelectMany(f => f.Services)
         .SelectMany(s => s.Methods);
 }

@@ -9,7 +9,7 @@ internal static class Contracts
     /// <summary>The files, in the order of their names.</summary>
     public static IReadOnlyList<FileDescriptor> Files { get; } =
     [
-        .. typeof(Control).Assembly.GetTypes()
+        .. typeof(Control).Assembly.GetTypes().Concat(typeof(Ids).Assembly.GetTypes())
             .Where(t => t.IsAbstract && t.IsSealed && t.Name.EndsWith("Reflection", StringComparison.Ordinal))
             .Select(t => t.GetProperty("Descriptor")?.GetValue(null) as FileDescriptor)
             .OfType<FileDescriptor>()

@@ -66,8 +66,6 @@ public sealed partial class References_between_folders
 
     /// <summary>What this test knows of a file: no more than its text tells, which is quick and needs no compiler.</summary>
     /// <param name="Folder">The top-level folder; "" for a file that lies beside the project's.</param>
-    /// <param name="Name">The file's name.</param>
-    /// <param name="Namespace">Its namespace.</param>
     /// <param name="Usings">The namespaces that it uses.</param>
     /// <param name="Types">The types that it declares, without nested ones.</param>
     /// <param name="Names">Names that can be those of types, each with the last part of a namespace where one stands before it.</param>

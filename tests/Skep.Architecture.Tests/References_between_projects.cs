@@ -34,9 +34,10 @@ public sealed partial class References_between_projects
     [Fact]
     public void Every_project_of_the_library_has_a_test_project()
     {
-        // What a generator makes is tested with the project that it makes it for.
+        // What a generator makes is tested with the project that it makes it for, and SwarmKit's contracts with ours.
         IEnumerable<string> projects = ReadTable().Keys
-            .Where(static p => p.StartsWith("Skep.", StringComparison.Ordinal) && !p.EndsWith(".Generator", StringComparison.Ordinal));
+            .Where(static p => p.StartsWith("Skep.", StringComparison.Ordinal) && !p.EndsWith(".Generator", StringComparison.Ordinal))
+            .Except(["Skep.SwarmKit"]);
         Assert.Empty(projects.Where(static project => !Directory.Exists(Path.Combine(Repository.Root, "tests", project + ".Tests"))));
     }
 

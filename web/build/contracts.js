@@ -3,12 +3,12 @@ import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import protobuf from "protobufjs";
 
-const PROTOS = "../src/Skep.Api/Protos";
+const PROTOS = ["../src/Skep.SwarmKit/Protos", "../src/Skep.Api/Protos"];
 const WELL_KNOWN = { Timestamp: "string", Duration: "string", BoolValue: "boolean", Int64Value: "int64", Any: "Any" };
 
 const root = new protobuf.Root();
-root.resolvePath = (_, path) => join(PROTOS, path);
-const files = readdirSync(PROTOS, { recursive: true }).filter((path) => path.endsWith(".proto"));
+root.resolvePath = (_, path) => join(PROTOS[path.startsWith("skep/") ? 1 : 0], path);
+const files = PROTOS.flatMap((dir) => readdirSync(dir, { recursive: true })).filter((path) => path.endsWith(".proto"));
 root.loadSync(files.sort(), { keepCase: true }).resolveAll();
 
 const within = (scope) => (scope.nestedArray ?? []).flatMap((child) => [child, ...within(child)]);

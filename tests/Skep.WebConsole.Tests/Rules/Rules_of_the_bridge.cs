@@ -55,7 +55,7 @@ public sealed partial class Rules_of_the_bridge : IAsyncLifetime
     [Fact]
     public void Every_method_of_the_contracts_has_one()
     {
-        IEnumerable<string> all = typeof(Ids).Assembly.GetTypes()
+        IEnumerable<string> all = typeof(Ids).Assembly.GetTypes().Concat(typeof(IStoreObject).Assembly.GetTypes())
             .Select(static type => type.GetProperty("Descriptor")).Where(static p => p?.PropertyType == typeof(ServiceDescriptor))
             .SelectMany(static p => ((ServiceDescriptor)p!.GetValue(null)!).Methods).Select(static m => m.FullName);
 

@@ -22,7 +22,6 @@ namespace Skep.Agent;
 /// </summary>
 /// <param name="options">The settings.</param>
 /// <param name="executor">Runs the tasks; the caller disposes it.</param>
-/// <param name="logger">Receives log messages.</param>
 [SuppressMessage(
     "Reliability", "CA1001", Justification = "Without a wait handle, neither needs disposal, and Leave may be called at any time.")]
 public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<NodeAgent> logger)

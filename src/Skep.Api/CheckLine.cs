@@ -11,7 +11,6 @@ public static class CheckLine
     /// <summary>The finding in one line: <c>warn  engine: nothing answers at …</c></summary>
     public static string Of(CheckFinding finding)
     {
-        ArgumentNullException.ThrowIfNull(finding);
         string level = finding.Level switch
         {
             CheckFinding.Types.Level.Ok => "ok   ",

@@ -23,7 +23,6 @@ public static class Ids
     /// <summary>Creates an id from a seeded generator, for simulations and tests.</summary>
     public static string New(Random random)
     {
-        ArgumentNullException.ThrowIfNull(random);
         Span<byte> entropy = stackalloc byte[EntropySizeBytes];
         random.NextBytes(entropy);
         return From(entropy);

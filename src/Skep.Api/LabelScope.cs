@@ -15,7 +15,6 @@ public sealed class LabelScope
     /// <exception cref="RpcException">There are too many labels, or one has another form.</exception>
     public LabelScope(IReadOnlyCollection<string> anyLabel)
     {
-        ArgumentNullException.ThrowIfNull(anyLabel);
         _labels = anyLabel.Count <= MaxLabels
             ? [.. anyLabel.Select(Parse)]
             : throw Invalid($"any_label has {anyLabel.Count} labels; at most {MaxLabels} are allowed");

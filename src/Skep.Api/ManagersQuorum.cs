@@ -11,7 +11,6 @@ public static class ManagersQuorum
     /// <summary>The members that vote; during a change of the members also those that are leaving.</summary>
     public static IEnumerable<ManagerMember> Voters(ManagersStatus status)
     {
-        ArgumentNullException.ThrowIfNull(status);
         return status.Members.Where(static m => m.Kind != ManagerMember.Types.Kind.Learner);
     }
 
@@ -25,8 +24,6 @@ public static class ManagersQuorum
     /// <param name="status">The status with its members; this method changes it.</param>
     public static ManagersStatus Conclude(ManagersStatus status)
     {
-        ArgumentNullException.ThrowIfNull(status);
-
         // During a change of the members, both the old and the new members need a majority.
         List<ManagerMember> all = [.. Voters(status)];
         List<ManagerMember> staying = [.. all.Where(static m => m.Kind == ManagerMember.Types.Kind.Voter)];

@@ -9,7 +9,6 @@ public static class ManagersSummary
     /// <param name="status">The status that a manager returned.</param>
     public static string Of(ManagersStatus status)
     {
-        ArgumentNullException.ThrowIfNull(status);
         List<ManagerMember> voters = [.. ManagersQuorum.Voters(status)];
         if (voters.Count == 0)
         {

@@ -15,7 +15,6 @@ public static class ObjectNames
     /// <summary>The full name of a task: its own name, or service.slot.id, or service.node.id if it belongs to a node.</summary>
     public static string Of(SwarmTask task)
     {
-        ArgumentNullException.ThrowIfNull(task);
         if (!string.IsNullOrEmpty(task.Annotations?.Name))
         {
             return task.Annotations.Name;
@@ -26,7 +25,6 @@ public static class ObjectNames
     /// <summary>The short name of a task: service.slot, or service.node if it belongs to a node.</summary>
     public static string ServiceAndSlot(SwarmTask task)
     {
-        ArgumentNullException.ThrowIfNull(task);
         string instance = task.Slot == 0 ? task.NodeId : task.Slot.ToString(System.Globalization.CultureInfo.InvariantCulture);
         return $"{task.ServiceAnnotations?.Name}.{instance}";
     }
@@ -45,7 +43,6 @@ public static class ObjectNames
     /// <summary>The name of a node for users: its host name, or its id until it has registered.</summary>
     public static string Of(Node node)
     {
-        ArgumentNullException.ThrowIfNull(node);
         return string.IsNullOrEmpty(node.Description?.Hostname) ? node.Id : node.Description.Hostname;
     }
 

@@ -22,7 +22,6 @@ public sealed class Paging
     /// <exception cref="RpcException">The limit is too high, or the search too long.</exception>
     public Paging(string search, uint offset, uint limit)
     {
-        ArgumentNullException.ThrowIfNull(search);
         if (limit > MaxLimit)
         {
             throw Invalid($"limit is {limit}, but a page has at most {MaxLimit} rows; ask for further pages with offset");

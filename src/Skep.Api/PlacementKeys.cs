@@ -18,7 +18,6 @@ public static class PlacementKeys
     /// <summary>Whether the property exists; after a label prefix, any name is possible.</summary>
     public static bool IsKnown(string key)
     {
-        ArgumentNullException.ThrowIfNull(key);
         return Whole.Contains(key, StringComparer.OrdinalIgnoreCase)
             || Prefixes.Any(p => key.Length > p.Length && key.StartsWith(p, StringComparison.OrdinalIgnoreCase));
     }
@@ -26,8 +25,6 @@ public static class PlacementKeys
     /// <summary>The known property with the most similar spelling; the name of a label stays the same.</summary>
     public static string Nearest(string key)
     {
-        ArgumentNullException.ThrowIfNull(key);
-
         if (!key.Contains('.'))
         {
             return Whole.FirstOrDefault(known => known.EndsWith("." + key, StringComparison.OrdinalIgnoreCase)) ?? NodeLabelPrefix + key;

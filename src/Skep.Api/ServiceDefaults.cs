@@ -45,7 +45,6 @@ public static class ServiceDefaults
     /// <summary>Returns a copy of a spec with all defaults filled in, for GetService with <c>insert_defaults</c>.</summary>
     public static ServiceSpec Interpolate(ServiceSpec spec)
     {
-        ArgumentNullException.ThrowIfNull(spec);
         ServiceSpec full = spec.Clone();
         TaskSpec task = full.Task ??= new();
         if (task.Container is { } container)

@@ -27,14 +27,12 @@ public static class SkepMark
     /// <summary>Whether a call comes from a node that runs Skep.</summary>
     public static bool IsOn(Metadata headers)
     {
-        ArgumentNullException.ThrowIfNull(headers);
         return headers.Any(h => h.Key == Header && !h.IsBinary && h.Value.Length > 0);
     }
 
     /// <summary>Whether a node in the store runs Skep.</summary>
     public static bool IsOn(Node node)
     {
-        ArgumentNullException.ThrowIfNull(node);
         return node.Description?.Engine?.Labels.ContainsKey(EngineLabel) ?? false;
     }
 }

@@ -13,7 +13,6 @@ public static class FlagText
     public static string Name(Option flag) => flag.HelpName is null ? flag.Name : $"{flag.Name} {flag.HelpName}";
 
     /// <summary>What the flag does, with its default value and its other names.</summary>
-    /// <param name="flag">The flag.</param>
     /// <param name="namesDefault">Whether the command applies a default.</param>
     public static string Words(Option flag, bool namesDefault)
     {

@@ -7,7 +7,6 @@ namespace Skep.CommandLine;
 /// <summary>The manual pages of a program, made from its commands: one for the program, and one for each group of commands.</summary>
 /// <param name="Program">The program's name.</param>
 /// <param name="Section">The manual's section: 1 for what users run, 8 for daemons.</param>
-/// <param name="Version">The program's version.</param>
 public sealed record Manual(string Program, int Section, string Version)
 {
     /// <summary>The pages as man(7) reads them, by the names of their files.</summary>

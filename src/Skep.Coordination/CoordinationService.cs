@@ -45,11 +45,8 @@ public sealed class CoordinationService : IAsyncDisposable
 
     /// <param name="options">How it is served.</param>
     /// <param name="time">The clock; must be monotonic, and not drift by more than a twentieth from the other members'.</param>
-    /// <param name="logs">Where messages go.</param>
     public CoordinationService(CoordinationOptions options, TimeProvider time, ILoggerFactory logs)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(time);
         (_options, _time, _logger, _consensus) =
             (options, time, logs.CreateLogger<CoordinationService>(), new GroupConsensus(options.MemberId));
         long start = time.GetTimestamp();
@@ -138,12 +135,12 @@ public sealed class CoordinationService : IAsyncDisposable
             {
                 try
                 {
-                    await group.ReadIndexAsync(either.Token).ConfigureAwait(false);
+                    await group.ReadIndexAsync(either.Token);
                     return _member.Capture().WritePersistentTo;
                 }
                 catch (NotLeaderException)
                 {
-                    await Task.Delay(BackupRetryInterval, _time, either.Token).ConfigureAwait(false);
+                    await Task.Delay(BackupRetryInterval, _time, either.Token);
                 }
             }
         }
@@ -156,17 +153,17 @@ public sealed class CoordinationService : IAsyncDisposable
     /// <summary>Ends all connections; their sessions live on in the group until their time is over.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _ticker.DisposeAsync().ConfigureAwait(false);
-        await _delayTimer.DisposeAsync().ConfigureAwait(false);
+        await _ticker.DisposeAsync();
+        await _delayTimer.DisposeAsync();
         _meter.Dispose();
         if (_listener is { } listener)
         {
-            await listener.DisposeAsync().ConfigureAwait(false);
+            await listener.DisposeAsync();
         }
         if (_audit is { } audit)
         {
             audit.Add(AuditLines.OfServer("serverStop", "invoked"));
-            await audit.DisposeAsync().ConfigureAwait(false);
+            await audit.DisposeAsync();
         }
     }
 

@@ -14,7 +14,6 @@ public sealed record RestoredCoordination(SeededGroup Group, int Znodes, long Zx
     /// <summary>Reads what <see cref="CoordinationService.CaptureBackupAsync"/> has written.</summary>
     /// <param name="backup">The tree; null for a backup without one, which gives an empty tree.</param>
     /// <param name="takenAt">When the backup was taken.</param>
-    /// <param name="now">The current time.</param>
     /// <exception cref="InvalidDataException">The stream holds no complete tree.</exception>
     public static RestoredCoordination Read(Stream? backup, DateTimeOffset takenAt, DateTimeOffset now)
     {

@@ -5,7 +5,6 @@ namespace Skep.Display;
 /// <summary>Where an X server listens, as the variable <c>DISPLAY</c> says.</summary>
 /// <param name="Path">The path of its unix socket; null if it listens on TCP.</param>
 /// <param name="Host">The host of a server that listens on TCP; null for a unix socket.</param>
-/// <param name="Number">The display's number.</param>
 public sealed record DisplayAddress(string? Path, string? Host, int Number)
 {
     private const int FirstPort = 6000;

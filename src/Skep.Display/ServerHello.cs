@@ -6,7 +6,6 @@ namespace Skep.Display;
 /// <param name="Refusal">Why the server refuses; null if it does not.</param>
 /// <param name="IdBase">The ids of the client's resources begin with these bits.</param>
 /// <param name="IdMask">The bits of an id that the client chooses.</param>
-/// <param name="Screens">The screens.</param>
 public sealed record ServerHello(string? Refusal, uint IdBase, uint IdMask, IReadOnlyList<DisplayScreen> Screens)
 {
     /// <summary>The number of bytes from which the length of the message is known.</summary>

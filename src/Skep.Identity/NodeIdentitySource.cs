@@ -18,7 +18,6 @@ public sealed class NodeIdentitySource(NodeIdentity initial)
     /// <summary>Replaces the identity.</summary>
     public void Replace(NodeIdentity next)
     {
-        ArgumentNullException.ThrowIfNull(next);
         TaskCompletionSource changed;
         lock (_gate)
         {

@@ -12,15 +12,12 @@ public static class NodeIdentityStore
     /// <exception cref="CertificateException">The file is not a bundle of CA certificates.</exception>
     public static RootCa? LoadRoot(StateDirectory state)
     {
-        ArgumentNullException.ThrowIfNull(state);
         return File.Exists(state.RootCertificate) ? RootCa.FromBundle(File.ReadAllBytes(state.RootCertificate)) : null;
     }
 
     /// <summary>Saves the root CA's bundle, without its key.</summary>
     public static void SaveRoot(StateDirectory state, RootCa root)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(root);
         state.Create();
         WholeFile.Write(state.RootCertificate, root.BundlePem, WholeFile.Public);
     }
@@ -34,7 +31,6 @@ public static class NodeIdentityStore
     /// <exception cref="CertificateException">The files do not match, or the certificate is not valid.</exception>
     public static NodeIdentity? Load(StateDirectory state, NodeKeyFile keys, DateTimeOffset now, bool allowExpired = false)
     {
-        ArgumentNullException.ThrowIfNull(keys);
         if (LoadRoot(state) is not { } root || !keys.Exists)
         {
             return null;

@@ -15,7 +15,6 @@ public sealed class MessageGenerator : IIncrementalGenerator
     private static readonly DiagnosticDescriptor Wrong = new(
         "SKAFKA1", "Schema text cannot be read", "{0}: {1}", "Schemas", DiagnosticSeverity.Error, isEnabledByDefault: true);
 
-    /// <inheritdoc/>
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
         IncrementalValuesProvider<(string Path, string Text)> files = context.AdditionalTextsProvider

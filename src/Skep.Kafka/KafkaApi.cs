@@ -2,7 +2,6 @@ namespace Skep.Kafka;
 
 /// <summary>A call of the protocol.</summary>
 /// <param name="Key">Its number.</param>
-/// <param name="Name">Its name.</param>
 /// <param name="From">The lowest version that is known.</param>
 /// <param name="To">The highest version that is known.</param>
 /// <param name="FlexibleFrom">The first version with tagged fields and short lengths.</param>

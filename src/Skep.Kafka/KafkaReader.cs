@@ -7,7 +7,6 @@ namespace Skep.Kafka;
 /// Reads a message. Counts and lengths come from a stranger, so they are compared with the bytes that are left before anything is
 /// allocated. Byte fields are parts of the message, not copies.
 /// </summary>
-/// <param name="message">The message.</param>
 public ref struct KafkaReader(ReadOnlyMemory<byte> message)
 {
     private readonly ReadOnlyMemory<byte> _message = message;
@@ -95,7 +94,6 @@ public ref struct KafkaReader(ReadOnlyMemory<byte> message)
     /// <typeparam name="T">The type of its elements.</typeparam>
     public T[]? NullableArray<T>(bool isFlexible, short version, ItemReader<T> read)
     {
-        ArgumentNullException.ThrowIfNull(read);
         int count = isFlexible ? ShortLength() : Int32();
         if (count < 0)
         {

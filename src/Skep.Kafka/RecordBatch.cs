@@ -102,7 +102,6 @@ public readonly ref struct RecordBatch
 
     /// <summary>Reads the batch at the beginning of some bytes.</summary>
     /// <param name="bytes">The bytes; what follows the batch is ignored.</param>
-    /// <param name="batch">The batch.</param>
     /// <returns>False if it is incomplete.</returns>
     /// <exception cref="KafkaFormatException">It is of another format, or its length is impossible.</exception>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out RecordBatch batch)

@@ -17,11 +17,9 @@ public sealed class RecordBuffer(int maxBytes) : IBufferWriter<byte>, IDisposabl
 
     internal int Room => maxBytes - _length;
 
-    /// <inheritdoc/>
     /// <exception cref="InvalidDataException">The limit is exceeded.</exception>
     public void Advance(int count) => _length += count <= Room ? count : throw TooLarge();
 
-    /// <inheritdoc/>
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
         long needed = (long)_length + Math.Max(sizeHint, 1);
@@ -36,7 +34,6 @@ public sealed class RecordBuffer(int maxBytes) : IBufferWriter<byte>, IDisposabl
         return _bytes.AsMemory(_length);
     }
 
-    /// <inheritdoc/>
     public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
     /// <summary>Returns the memory to the pool.</summary>

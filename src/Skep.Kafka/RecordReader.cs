@@ -26,7 +26,6 @@ public readonly ref struct KafkaRecord
 }
 
 /// <summary>Goes through the records of a batch, uncompressed.</summary>
-/// <param name="records">The records.</param>
 public ref struct RecordReader(ReadOnlySpan<byte> records)
 {
     private ReadOnlySpan<byte> _left = records;

@@ -7,7 +7,6 @@ namespace Skep.Linux;
 /// <param name="Type">Whether it is a plain file, a folder, a socket or something else.</param>
 /// <param name="Mode">Who may do what with it.</param>
 /// <param name="User">Its owner.</param>
-/// <param name="Group">Its group.</param>
 public readonly record struct FileStatus(FileType Type, UnixFileMode Mode, uint User, uint Group)
 {
     private const int CurrentFolder = -100;

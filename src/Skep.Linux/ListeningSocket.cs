@@ -9,11 +9,9 @@ public static class ListeningSocket
     private const int Backlog = 1_024;
 
     /// <summary>Listens at an address; at any of IPv6 also for IPv4.</summary>
-    /// <param name="address">The address.</param>
     /// <exception cref="SocketException">It cannot be listened on.</exception>
     public static Socket Open(IPEndPoint address)
     {
-        ArgumentNullException.ThrowIfNull(address);
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {

@@ -17,12 +17,10 @@ public static class PromptSocket
     /// Makes a socket one of these. Whoever reads from it must not block, nor take long, on the thread on which it goes on: it
     /// serves other sockets too.
     /// </summary>
-    /// <param name="socket">The socket.</param>
     /// <param name="isPrompt">false to make it as any other again.</param>
     /// <returns>false where the runtime cannot.</returns>
     public static bool TryMake(Socket socket, bool isPrompt = true)
     {
-        ArgumentNullException.ThrowIfNull(socket);
         try
         {
             Set(socket, isPrompt);

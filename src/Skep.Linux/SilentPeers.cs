@@ -14,7 +14,6 @@ public static class SilentPeers
     /// </summary>
     public static void Fail(Socket socket)
     {
-        ArgumentNullException.ThrowIfNull(socket);
         socket.NoDelay = true;
         socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpUserTimeoutOption, BitConverter.GetBytes(SilenceMs));
     }

@@ -42,7 +42,6 @@ public sealed class ManagerParts : IAsyncDisposable
     private readonly IReadOnlyList<ManagerLoop> _always;
 
     /// <summary>Creates all parts without starting them.</summary>
-    /// <param name="store">The store.</param>
     /// <param name="identity">The identity of this manager's node.</param>
     /// <param name="keys">The manager's key file, which is locked if the cluster is autolocked.</param>
     /// <param name="streams">The open streams of all nodes; they are closed when a node is removed.</param>
@@ -55,7 +54,6 @@ public sealed class ManagerParts : IAsyncDisposable
     /// <param name="bytesOf">The bytes of a call behind the messages that have been read.</param>
     /// <param name="time">The clock of all loops.</param>
     /// <param name="random">Makes heartbeat periods vary.</param>
-    /// <param name="logs">Receives log messages.</param>
     public ManagerParts(
         ClusterStore store,
         NodeIdentitySource identity,
@@ -72,8 +70,6 @@ public sealed class ManagerParts : IAsyncDisposable
         Random random,
         ILoggerFactory logs)
     {
-        ArgumentNullException.ThrowIfNull(identity);
-        ArgumentNullException.ThrowIfNull(addresses);
         var signer = new CertificateSigner(store, time, logs.CreateLogger<CertificateSigner>());
         var dispatcher = new NodeDispatcher(store, identity.Current.NodeId, time, random, logs.CreateLogger<NodeDispatcher>());
         var roster = new ManagerRoster(
@@ -228,7 +224,7 @@ public sealed class ManagerParts : IAsyncDisposable
     {
         Health.Set(HealthService.Raft, serving: false);
         Health.Set(HealthService.ControlApi, serving: false);
-        await StopLeadingAsync().ConfigureAwait(false);
-        await Task.WhenAll(_always.Select(static l => l.StopAsync())).ConfigureAwait(false);
+        await StopLeadingAsync();
+        await Task.WhenAll(_always.Select(static l => l.StopAsync()));
     }
 }

@@ -19,12 +19,12 @@ public static class RecordIO
     {
         byte[] one = new byte[1];
         long length = 0;
-        while (await stream.ReadAsync(one, ct).ConfigureAwait(false) == 1)
+        while (await stream.ReadAsync(one, ct) == 1)
         {
             if (one[0] == '\n')
             {
                 byte[] record = new byte[length];
-                await stream.ReadExactlyAsync(record, ct).ConfigureAwait(false);
+                await stream.ReadExactlyAsync(record, ct);
                 length = 0;
                 yield return record;
             }

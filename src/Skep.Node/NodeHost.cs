@@ -35,7 +35,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
     {
         try
         {
-            return await RunNodeAsync(ct).ConfigureAwait(false);
+            return await RunNodeAsync(ct);
         }
         catch (NodeStartException e)
         {
@@ -57,7 +57,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         CreateState(state);
         using var held = StateLock.Take(options.StateDirectory);
         var upgrade = new UpgradeFolder(options.StateDirectory);
-        await UpgradeWatch.WaitForReturnAsync(upgrade, time, ct).ConfigureAwait(false);
+        await UpgradeWatch.WaitForReturnAsync(upgrade, time, ct);
 
         // After a restart of the machine in the middle of an upgrade, nobody watches.
         UpgradeWatch.Start(options.StateDirectory, Path.Combine(AppContext.BaseDirectory, "swarmd"));
@@ -66,7 +66,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             byte[]? unlockKey = GivenUnlockKey();
             if (options.RestoreFrom is not null)
             {
-                unlockKey = await restore.RunAsync(ct).ConfigureAwait(false);
+                unlockKey = await restore.RunAsync(ct);
             }
             var keys = new NodeKeyFile(state, time, unlockKey);
             // Who forces a new cluster is there, and is told at once what is missing.
@@ -76,8 +76,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
                 upgrade.IsLocked = true;
                 ReadyNotice.Send("waits for its unlock key: swarmctl cluster unlock");
                 keys = await LockedNode.WaitAsync(
-                    options.ControlSocket, options.ControlGroup, key => new NodeKeyFile(state, time, key), logs, time, ct)
-                    .ConfigureAwait(false);
+                    options.ControlSocket, options.ControlGroup, key => new NodeKeyFile(state, time, key), logs, time, ct);
                 upgrade.IsLocked = false;
                 LogUnlocked(_logger);
             }
@@ -86,14 +85,14 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             {
                 LogPoolsKept(_logger);
             }
-            var source = new NodeIdentitySource(await IdentifyAsync(state, keys, ct).ConfigureAwait(false));
+            var source = new NodeIdentitySource(await IdentifyAsync(state, keys, ct));
             LogStarted(_logger, source.Current.NodeId, source.Current.ClusterId, source.Current.Role);
             if (options.ForceNewCluster)
             {
                 await new ForcedCluster(state, logs.CreateLogger<ForcedCluster>())
-                    .RunAsync(source.Current, keys, LocalAddress.Advertised(options), ct).ConfigureAwait(false);
+                    .RunAsync(source.Current, keys, LocalAddress.Advertised(options), ct);
             }
-            return await RunAsync(state, keys, source, ct).ConfigureAwait(false);
+            return await RunAsync(state, keys, source, ct);
         }
         catch (KeyLockedException e)
         {
@@ -117,9 +116,9 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             source,
             time,
             logs.CreateLogger<ManagerRole>());
-        await manager.StartAsync().ConfigureAwait(false);
+        await manager.StartAsync();
         await using MetricsServer? metrics = options.MetricsAddress is { } address
-            ? await MetricsServer.StartAsync(address, logs).ConfigureAwait(false)
+            ? await MetricsServer.StartAsync(address, logs)
             : null;
         using IDisposable? otlp = options.OtlpEndpoint is { } endpoint ? OtlpExport.Start(endpoint, source.Current.NodeId, logs) : null;
         await using var agent = new Agents.AgentHost(
@@ -134,7 +133,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             time);
         var stopped = new TaskCompletionSource();
         await using CancellationTokenRegistration stopping = ct.Register(() => stopped.TrySetResult());
-        Task first = await Task.WhenAny(stopped.Task, agent.Restart, agent.Failure, manager.Failure).ConfigureAwait(false);
+        Task first = await Task.WhenAny(stopped.Task, agent.Restart, agent.Failure, manager.Failure);
         if (first.IsFaulted)
         {
             // Fail stop: what the disk did not take must not be answered for.
@@ -168,7 +167,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         var client = new NodeCertificateClient(state, keys, () => options.JoinAddress, time, logs.CreateLogger<NodeCertificateClient>());
         try
         {
-            return await client.JoinAsync(token, NodeSpec.Types.Availability.Active, ct).ConfigureAwait(false);
+            return await client.JoinAsync(token, NodeSpec.Types.Availability.Active, ct);
         }
         catch (JoinRefusedException e)
         {

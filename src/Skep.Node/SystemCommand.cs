@@ -19,8 +19,8 @@ public static class SystemCommand
         Task<string> errors = process.StandardError.ReadToEndAsync(patience.Token);
         try
         {
-            await process.WaitForExitAsync(patience.Token).ConfigureAwait(false);
-            return (process.ExitCode, (await errors.ConfigureAwait(false) + await output.ConfigureAwait(false)).Trim());
+            await process.WaitForExitAsync(patience.Token);
+            return (process.ExitCode, (await errors + await output).Trim());
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -35,7 +35,7 @@ public static class SystemCommand
     /// <exception cref="NodeStartException">It has failed; the message says what it wrote.</exception>
     public static async Task RunAsync(string program, string[] arguments, CancellationToken ct)
     {
-        (int exitCode, string output) = await TryAsync(program, arguments, ct).ConfigureAwait(false);
+        (int exitCode, string output) = await TryAsync(program, arguments, ct);
         if (exitCode != 0)
         {
             throw new NodeStartException($"`{program} {string.Join(' ', arguments)}` failed: {output}");

@@ -17,7 +17,6 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
 
     internal FrameworksService(OffersLoop loop) => _loop = loop;
 
-    /// <inheritdoc/>
     public override Task<ListFrameworksResponse> List(ListFrameworksRequest request, ServerCallContext context) => AskAsync(master =>
         new ListFrameworksResponse
         {
@@ -28,7 +27,6 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
             },
         });
 
-    /// <inheritdoc/>
     public override Task<FrameworkRow> Inspect(FrameworkRequest request, ServerCallContext context) => AskAsync(master =>
     {
         Framework framework = Find(master, request.Framework);
@@ -39,7 +37,6 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
         return row;
     });
 
-    /// <inheritdoc/>
     public override Task<FrameworkRow> Teardown(FrameworkRequest request, ServerCallContext context) => AskAsync(master =>
     {
         Framework framework = Find(master, request.Framework);
@@ -105,7 +102,7 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
     {
         try
         {
-            return await _loop.AskAsync(ask).ConfigureAwait(false);
+            return await _loop.AskAsync(ask);
         }
         catch (CallRefusedException e)
         {

@@ -27,16 +27,16 @@ internal sealed class MasterZnode(Func<CoordinationClientOptions> options, Func<
         {
             try
             {
-                await using CoordinationClient client = await CoordinationClient.ConnectAsync(options(), ct).ConfigureAwait(false);
+                await using CoordinationClient client = await CoordinationClient.ConnectAsync(options(), ct);
                 while (true)
                 {
                     MasterInfo? info = master();
                     if (info is not null)
                     {
-                        await PublishAsync(client, info, ct).ConfigureAwait(false);
+                        await PublishAsync(client, info, ct);
                         said = null;
                     }
-                    await Task.Delay(info is null ? Pause : CheckInterval, Time, ct).ConfigureAwait(false);
+                    await Task.Delay(info is null ? Pause : CheckInterval, Time, ct);
                 }
             }
             catch (Exception e) when (e is CoordinationException or TimeoutException)
@@ -46,33 +46,33 @@ internal sealed class MasterZnode(Func<CoordinationClientOptions> options, Func<
                     Logger.NotPublished(said = e.Message);
                 }
             }
-            await Task.Delay(Pause, Time, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, Time, ct);
         }
     }
 
     // The znode of a killed leader would stay until its session ends. Those of other masters, such as Mesos's own, are left alone.
     private static async Task PublishAsync(CoordinationClient client, MasterInfo info, CancellationToken ct)
     {
-        if (await client.ExistsAsync(Folder, ct).ConfigureAwait(false) is null)
+        if (await client.ExistsAsync(Folder, ct) is null)
         {
-            await client.CreateAsync(Folder, ct: ct).ConfigureAwait(false);
+            await client.CreateAsync(Folder, ct: ct);
         }
         byte[] own = MesosCodec.Json.Write(info);
         byte[] ofCluster = Encoding.ASCII.GetBytes($"{{\"id\":\"{info.Id[..OffersService.ClusterPrefixLength]}-");
         bool isPublished = false;
-        NodeChildren all = await client.GetChildrenAsync(Folder, ct).ConfigureAwait(false);
+        NodeChildren all = await client.GetChildrenAsync(Folder, ct);
         foreach (string path in all.Children.Where(static n => n.StartsWith(Prefix, StringComparison.Ordinal)).Select(n => $"{Folder}/{n}"))
         {
             try
             {
-                NodeData znode = await client.GetDataAsync(path, ct).ConfigureAwait(false);
+                NodeData znode = await client.GetDataAsync(path, ct);
                 if (znode.Stat.EphemeralOwner == client.SessionId && znode.Data.Span.SequenceEqual(own))
                 {
                     isPublished = true;
                 }
                 else if (znode.Data.Span.StartsWith(ofCluster))
                 {
-                    await client.DeleteAsync(path, ct: ct).ConfigureAwait(false);
+                    await client.DeleteAsync(path, ct: ct);
                 }
             }
             catch (CoordinationException e) when (e.ErrorCode is ErrorCode.NoNode or ErrorCode.NoAuth)
@@ -82,8 +82,7 @@ internal sealed class MasterZnode(Func<CoordinationClientOptions> options, Func<
         }
         if (!isPublished)
         {
-            await client.CreateAsync($"{Folder}/{Prefix}", own, CreateMode.EphemeralSequential, Acls.ReadOnly, ct: ct)
-                .ConfigureAwait(false);
+            await client.CreateAsync($"{Folder}/{Prefix}", own, CreateMode.EphemeralSequential, Acls.ReadOnly, ct: ct);
         }
     }
 }

@@ -45,7 +45,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
             throw new CallRefusedException(503, "the leader is starting, or has too many calls to answer: try again");
         }
         Wake();
-        await call.Done.Task.ConfigureAwait(false);
+        await call.Done.Task;
         return answer;
     }
 
@@ -64,7 +64,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
         {
             while (!fleet.TryJoin(NoteFleetChange))
             {
-                await _wakes.Reader.ReadAsync(ct).ConfigureAwait(false);
+                await _wakes.Reader.ReadAsync(ct);
             }
             leading = new Leading(new Books(options(), fleet, new Random(), Logger), Time.GetTimestamp());
             SetTime(leading);
@@ -72,7 +72,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
             using (subscription)
             {
                 _leading = leading;
-                await ServeAsync(leading, subscription.Commits, ct).ConfigureAwait(false);
+                await ServeAsync(leading, subscription.Commits, ct);
             }
         }
         finally
@@ -104,10 +104,10 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
             Task<bool>? committed = null, woken = null;
             while (true)
             {
-                timer.Change(await StepAsync(leading, commits, ct).ConfigureAwait(false), Timeout.InfiniteTimeSpan);
+                timer.Change(await StepAsync(leading, commits, ct), Timeout.InfiniteTimeSpan);
                 committed ??= commits.WaitToReadAsync(ending.Token).AsTask();
                 woken ??= _wakes.Reader.ReadAsync(ending.Token).AsTask();
-                if (!await await Task.WhenAny(committed, woken).ConfigureAwait(false))
+                if (!await await Task.WhenAny(committed, woken))
                 {
                     return;
                 }
@@ -117,7 +117,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
         finally
         {
             // A reader that still waits would take the wake that the next run needs.
-            await ending.CancelAsync().ConfigureAwait(false);
+            await ending.CancelAsync();
         }
     }
 
@@ -134,7 +134,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
         }
         if (!books.Writes.IsEmpty)
         {
-            await master.WriteAsync(store, ct).ConfigureAwait(false);
+            await master.WriteAsync(store, ct);
             Observe();
         }
         leading.Running.ForEach(static call => call.Done.TrySetResult());

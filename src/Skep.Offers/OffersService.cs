@@ -55,14 +55,13 @@ public sealed class OffersService : IAsyncDisposable
     /// <exception cref="IOException">The address cannot be listened on.</exception>
     public Task StartAsync() => _server?.StartAsync() ?? Task.CompletedTask;
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         // In this order, the master never takes the closing of the port for frameworks that have left.
-        await Task.WhenAll(Loops.Select(static loop => loop.StopAsync())).ConfigureAwait(false);
+        await Task.WhenAll(Loops.Select(static loop => loop.StopAsync()));
         if (_server is not null)
         {
-            await _server.DisposeAsync().ConfigureAwait(false);
+            await _server.DisposeAsync();
         }
         _meter.Dispose();
     }

@@ -57,7 +57,6 @@ public sealed class ClusterStore : IDisposable
     /// <summary>Reads the committed state. The delegate holds off writers: it is short and materialises its lists.</summary>
     public TResult Read<TResult>(Func<IStoreView, TResult> read)
     {
-        ArgumentNullException.ThrowIfNull(read);
         _gate.EnterReadLock();
         try
         {
@@ -74,14 +73,13 @@ public sealed class ClusterStore : IDisposable
     /// <exception cref="StoreException">It was refused; nothing of it was applied.</exception>
     public async Task<ulong> UpdateAsync(Action<WriteTransaction> change, CancellationToken ct = default)
     {
-        ArgumentNullException.ThrowIfNull(change);
-        await _writer.WaitAsync(ct).ConfigureAwait(false);
+        await _writer.WaitAsync(ct);
         try
         {
-            ulong term = _proposer is null ? 0 : await _proposer.BeginAsync().ConfigureAwait(false);
+            ulong term = _proposer is null ? 0 : await _proposer.BeginAsync();
             WriteTransaction tx = Begin();
             Make(() => change(tx));
-            return await CommitAsync(tx, term).ConfigureAwait(false);
+            return await CommitAsync(tx, term);
         }
         finally
         {
@@ -96,16 +94,14 @@ public sealed class ClusterStore : IDisposable
     /// <exception cref="StoreException">A transaction was refused.</exception>
     public async Task BatchAsync<TItem>(IEnumerable<TItem> items, Action<WriteTransaction, TItem> change, CancellationToken ct = default)
     {
-        ArgumentNullException.ThrowIfNull(items);
-        ArgumentNullException.ThrowIfNull(change);
         using IEnumerator<TItem> rest = items.GetEnumerator();
         bool more = rest.MoveNext();
         while (more)
         {
-            await _writer.WaitAsync(ct).ConfigureAwait(false);
+            await _writer.WaitAsync(ct);
             try
             {
-                ulong term = _proposer is null ? 0 : await _proposer.BeginAsync().ConfigureAwait(false);
+                ulong term = _proposer is null ? 0 : await _proposer.BeginAsync();
                 WriteTransaction tx = Begin();
                 Make(() =>
                 {
@@ -116,7 +112,7 @@ public sealed class ClusterStore : IDisposable
                         more = rest.MoveNext();
                     }
                 });
-                await CommitAsync(tx, term).ConfigureAwait(false);
+                await CommitAsync(tx, term);
             }
             finally
             {
@@ -132,7 +128,6 @@ public sealed class ClusterStore : IDisposable
     /// <summary>Reads, and every commit after what was read: nothing missed, nothing twice.</summary>
     public (TResult Result, StoreSubscription Subscription) ReadAndSubscribe<TResult>(Func<IStoreView, TResult> read, int capacity = 10_000)
     {
-        ArgumentNullException.ThrowIfNull(read);
         _gate.EnterReadLock();
         try
         {
@@ -152,7 +147,6 @@ public sealed class ClusterStore : IDisposable
     /// <summary>As <see cref="ReadAndSubscribe"/>, but writers go on while the delegate walks the objects.</summary>
     public (TResult Result, StoreSubscription Subscription) LoadAndSubscribe<TResult>(Func<IStoreLists, TResult> load)
     {
-        ArgumentNullException.ThrowIfNull(load);
         (IStoreLists lists, StoreSubscription subscription) = ReadAndSubscribe(_ => CaptureLists());
         try
         {
@@ -239,7 +233,6 @@ public sealed class ClusterStore : IDisposable
     /// <summary>Replaces the whole state. Every subscription ends as if it had lagged.</summary>
     public void Restore(ulong index, Snapshot snapshot)
     {
-        ArgumentNullException.ThrowIfNull(snapshot);
         StoreSnapshot s = snapshot.Store ?? new();
         IEnumerable<IStoreObject>[] all =
             [s.Nodes, s.Services, s.Tasks, s.Networks, s.Clusters, s.Secrets, s.Configs, s.Resources, s.Extensions, s.Volumes];
@@ -270,7 +263,6 @@ public sealed class ClusterStore : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _writer.Dispose();
@@ -318,7 +310,7 @@ public sealed class ClusterStore : IDisposable
             byte[] bytes = request.ToByteArray();
             Volatile.Write(ref _proposing, new Proposing(tx.Actions, bytes));
             // What was proposed cannot be taken back, so the caller's token ends here.
-            return await _proposer.ProposeAsync(bytes, term, CancellationToken.None).ConfigureAwait(false);
+            return await _proposer.ProposeAsync(bytes, term, CancellationToken.None);
         }
         finally
         {

@@ -37,14 +37,11 @@ public sealed class StreamsBroker : IAsyncDisposable
     private readonly ConcurrentDictionary<ClientConnection, LoginCalls> _connected = [];
 
     /// <param name="options">How the node is a broker.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logs">Where messages go.</param>
     /// <exception cref="IOException">The data folder cannot be used.</exception>
     /// <exception cref="InvalidDataException">The data folder is damaged, or of a later version.</exception>
     /// <exception cref="SocketException">An address cannot be listened on.</exception>
     public StreamsBroker(StreamsBrokerOptions options, TimeProvider time, ILoggerFactory logs)
     {
-        ArgumentNullException.ThrowIfNull(options);
         ILogger logger = logs.CreateLogger<StreamsBroker>();
         (_options, _logger) = (options, logger);
         _broker = new LocalBroker(options, time, logger);
@@ -75,7 +72,6 @@ public sealed class StreamsBroker : IAsyncDisposable
     /// <summary>Publishes the broker's metrics until the result is disposed of.</summary>
     public IDisposable StartMetrics() => new BrokerMetrics(_broker);
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         // The leaderships go first. Clients hear of it by the answers to their requests.

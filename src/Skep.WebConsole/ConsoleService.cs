@@ -10,10 +10,7 @@ namespace Skep.WebConsole;
 /// The console of one manager. Where no address is given, its web server starts with the first <c>swarmctl console</c>, and costs nothing
 /// until then.
 /// </summary>
-/// <param name="manager">The manager.</param>
 /// <param name="options">How the console is served on the network; null if it is not.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logs">Where messages go.</param>
 public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? options, TimeProvider time, ILoggerFactory logs)
     : ConsoleTunnel.ConsoleTunnelBase, IAsyncDisposable
 {
@@ -36,7 +33,7 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
         {
             return;
         }
-        WebServer server = await ServerAsync().ConfigureAwait(false);
+        WebServer server = await ServerAsync();
         _logger.Serving(options.Url);
         if (!PageFiles.AreBuilt)
         {
@@ -45,24 +42,21 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
         _offering = OfferFirstLinkAsync(server.Logins, options.Url, _stopping.Token);
     }
 
-    /// <inheritdoc/>
     public override Task<LocateConsoleResponse> Locate(LocateConsoleRequest request, ServerCallContext context) => PageFiles.AreBuilt
         ? Task.FromResult(new LocateConsoleResponse { Url = options?.Url ?? (manager.OtherConsoles() is [var other, ..] ? other : "") })
         : throw Refusal.Of(StatusCode.FailedPrecondition, PageFiles.WhyMissing);
 
-    /// <inheritdoc/>
     public override async Task Open(
         IAsyncStreamReader<TunnelBytes> requestStream, IServerStreamWriter<TunnelBytes> responseStream, ServerCallContext context)
     {
-        WebServer server = await ServerAsync().ConfigureAwait(false);
-        await context.WriteResponseHeadersAsync([]).ConfigureAwait(false);
-        await server.Tunnels.CarryAsync(requestStream, responseStream, context.CancellationToken).ConfigureAwait(false);
+        WebServer server = await ServerAsync();
+        await context.WriteResponseHeadersAsync([]);
+        await server.Tunnels.CarryAsync(requestStream, responseStream, context.CancellationToken);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopping.CancelAsync();
         WebServer? server;
         lock (_gate)
         {
@@ -71,7 +65,7 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
         await Task.WhenAll(_started, _offering).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (server is not null)
         {
-            await server.DisposeAsync().ConfigureAwait(false);
+            await server.DisposeAsync();
         }
         _stopping.Dispose();
     }
@@ -92,7 +86,7 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
                 _started = _server.StartAsync();
             }
         }
-        await _started.ConfigureAwait(false);
+        await _started;
         return _server;
     }
 
@@ -103,7 +97,7 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
             try
             {
                 MakeLinkResponse made =
-                    await logins.MakeLinkAsync(new() { FirstAdministrator = true }, cancellationToken: ct).ConfigureAwait(false);
+                    await logins.MakeLinkAsync(new() { FirstAdministrator = true }, cancellationToken: ct);
                 _logger.FirstLink(url, made.Link);
                 return;
             }
@@ -114,7 +108,7 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
             catch (RpcException)
             {
                 // The control socket is not open yet, or nobody leads.
-                await Task.Delay(pause, time, ct).ConfigureAwait(false);
+                await Task.Delay(pause, time, ct);
             }
         }
     }

@@ -21,7 +21,7 @@ internal static class Refusal
     {
         try
         {
-            await store.UpdateAsync(change).ConfigureAwait(false);
+            await store.UpdateAsync(change);
         }
         catch (StoreException e)
         {

@@ -129,7 +129,7 @@ internal static class CommandTree
                 // end, and so must the connections to machines that are being added.
                 around.ProcessTerminationTimeout = TimeSpan.FromSeconds(2);
             }
-            return await parsed.InvokeAsync(around).ConfigureAwait(false);
+            return await parsed.InvokeAsync(around);
         }
         catch (UserException e)
         {

@@ -11,7 +11,6 @@ internal static class HelpText
     // If there is less room, a description would become a column of single words.
     private const int LeastRoom = 30;
 
-    /// <param name="command">The command.</param>
     /// <param name="path">What the user types to run it, such as <c>swarmctl service ls</c>.</param>
     /// <param name="root">The root command, whose flags all other commands have, too.</param>
     /// <param name="width">How many characters fit on a line.</param>

@@ -8,8 +8,8 @@ var output = new StreamWriter(new DescriptorStream(1), new UTF8Encoding(false), 
 var errors = new StreamWriter(new DescriptorStream(2), new UTF8Encoding(false)) { AutoFlush = true };
 try
 {
-    int exitCode = await CommandTree.RunAsync(args, new CommandEnvironment { Output = output, Error = errors }).ConfigureAwait(false);
-    await output.FlushAsync().ConfigureAwait(false);
+    int exitCode = await CommandTree.RunAsync(args, new CommandEnvironment { Output = output, Error = errors });
+    await output.FlushAsync();
     return exitCode;
 }
 catch (IOException e) when (Posix.IsBrokenPipe(e))

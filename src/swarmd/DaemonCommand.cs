@@ -40,7 +40,7 @@ internal static class DaemonCommand
         {
             EnableDefaultExceptionHandler = false,
             ProcessTerminationTimeout = TimeSpan.FromSeconds(15),
-        }).ConfigureAwait(false);
+        });
     }
 
     /// <summary>The command with its flags and subcommands.</summary>
@@ -76,8 +76,7 @@ internal static class DaemonCommand
         }
         bool again = false;
         int exitCode = await RunAsync(
-            parsed, async (logs, stop) => again = await new NodeHost(Options(parsed), logs, TimeProvider.System).RunAsync(stop), ct)
-            .ConfigureAwait(false);
+            parsed, async (logs, stop) => again = await new NodeHost(Options(parsed), logs, TimeProvider.System).RunAsync(stop), ct);
         return again
             ? Fail(OwnProcess.GoOnAs(Path.Combine(AppContext.BaseDirectory, "swarmd"), Environment.GetCommandLineArgs()[1..]))
             : exitCode;
@@ -88,7 +87,7 @@ internal static class DaemonCommand
     {
         try
         {
-            await run(ct).ConfigureAwait(false);
+            await run(ct);
             return 0;
         }
         catch (Exception e) when (e is NodeStartException or IOException or UnauthorizedAccessException)
@@ -124,7 +123,7 @@ internal static class DaemonCommand
             .AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace));
         try
         {
-            await run(logs, ct).ConfigureAwait(false);
+            await run(logs, ct);
             return 0;
         }
         catch (NodeStartException e)

@@ -38,13 +38,13 @@ internal static class PreflightCommand
                     "json" => ToJson,
                     var other => throw new NodeStartException($"invalid argument \"{other}\" for --format: expected text or json"),
                 };
-                IReadOnlyList<CheckResult> results = await PreflightRun.RunAsync(options, options.IgnoredChecks, ct).ConfigureAwait(false);
+                IReadOnlyList<CheckResult> results = await PreflightRun.RunAsync(options, options.IgnoredChecks, ct);
                 Console.WriteLine(write(results));
                 return results.Any(static result => result.Level == CheckLevel.Error) ? ErrorsExitCode : 0;
             }
             catch (NodeStartException e)
             {
-                await Console.Error.WriteLineAsync("Error: " + e.Message).ConfigureAwait(false);
+                await Console.Error.WriteLineAsync("Error: " + e.Message);
                 return ErrorsExitCode;
             }
         });

@@ -5,5 +5,5 @@ using Swarmd;
 // Process tasks can read the command line, and either secret would give them more than a task may have.
 OwnArguments.HideValues(args, "--join-token", "--unlock-key");
 return args is [UpgradeWatch.Command, .. var watched]
-    ? await UpgradeWatch.RunAsync(watched).ConfigureAwait(false)
-    : await DaemonCommand.RunAsync(args).ConfigureAwait(false);
+    ? await UpgradeWatch.RunAsync(watched)
+    : await DaemonCommand.RunAsync(args);

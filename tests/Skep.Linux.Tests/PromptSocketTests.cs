@@ -30,7 +30,7 @@ public sealed class PromptSocketTests
 
     private static async Task<bool> ReadAsync(Socket socket, CancellationToken ct)
     {
-        await socket.ReceiveAsync(new byte[1].AsMemory(), ct).ConfigureAwait(false);
+        await socket.ReceiveAsync(new byte[1].AsMemory(), ct);
         return Thread.CurrentThread.IsThreadPoolThread;
     }
 }

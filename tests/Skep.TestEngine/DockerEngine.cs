@@ -169,8 +169,6 @@ public sealed partial class DockerEngine : IAsyncDisposable
     }
 
     /// <summary>Makes an image of a root file system.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="tag">Its tag.</param>
     /// <param name="write">Writes the root file system as a tar.</param>
     /// <param name="changes">Lines of a Dockerfile.</param>
     public async Task ImportAsync(string name, string tag, Action<Stream> write, params IEnumerable<string> changes)
@@ -221,7 +219,6 @@ public sealed partial class DockerEngine : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         try

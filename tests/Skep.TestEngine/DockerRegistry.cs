@@ -60,7 +60,6 @@ public sealed class DockerRegistry : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await Tool.EndAsync(_process);

@@ -37,7 +37,6 @@ public sealed class NetworkNamespace : IDisposable
         return net;
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         try

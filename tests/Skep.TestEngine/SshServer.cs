@@ -69,7 +69,6 @@ public sealed class SshServer : IAsyncDisposable
         return ssh;
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await Tool.EndAsync(_server);

@@ -69,7 +69,6 @@ public sealed class XServer : IAsyncDisposable
         await Tool.RunAsync("xauth", "-f", CookieFile, "add", $":{number}", ".", cookie);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await Tool.EndAsync(_server);

@@ -40,7 +40,6 @@ internal sealed class Deployment(int replicas)
     /// <param name="control">The managers.</param>
     /// <param name="tasks">How many tasks.</param>
     /// <param name="tasksPerSecond">The pace; infinity makes all due at once.</param>
-    /// <param name="ct">Gives up.</param>
     /// <returns>The rate and the latencies, in words.</returns>
     public async Task<string> PlaceAsync(Control.ControlClient control, int tasks, double tasksPerSecond, CancellationToken ct)
     {

@@ -36,8 +36,6 @@ internal sealed class FarServer
     public Task Ended { get; }
 
     /// <param name="folder">A folder for its sockets, which is removed with it.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logger">Receives log messages.</param>
     /// <exception cref="IOException">It cannot be started.</exception>
     public static FarServer Start(string folder, TimeProvider time, ILogger logger)
     {

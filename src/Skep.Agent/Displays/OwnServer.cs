@@ -28,7 +28,6 @@ internal static class OwnServer
     public static bool Has(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
         .Any(folder => folder.Length > 0 && File.Exists(Path.Combine(folder, program)));
 
-    /// <param name="folder">The display's folder.</param>
     /// <param name="command">The server and its arguments.</param>
     /// <exception cref="IOException">It cannot be started; the message says why.</exception>
     /// <returns>The server's process, which the caller disposes.</returns>

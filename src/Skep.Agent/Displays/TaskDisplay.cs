@@ -33,7 +33,6 @@ public abstract class TaskDisplay : IDisposable
 
     /// <summary>What the next connection of a viewer is connected to; waits for it.</summary>
     /// <param name="isFar">Whether the viewer waits long for each answer.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="OperationCanceledException">The viewer has gone.</exception>
     /// <exception cref="DisplayException">There will be none; the message says why.</exception>
     internal abstract Task<DisplayClient> NextAsync(bool isFar, CancellationToken ct);

@@ -6,8 +6,6 @@ namespace Skep.Agent.Displays;
 
 /// <summary>The displays of this node's tasks.</summary>
 /// <param name="folder">Where each display has a folder, named by its task. Only root can reach it.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logger">Receives log messages.</param>
 internal sealed class TaskDisplays(string folder, TimeProvider time, ILogger logger) : IDisposable
 {
     private readonly Lock _gate = new();

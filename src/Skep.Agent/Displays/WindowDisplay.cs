@@ -53,10 +53,7 @@ internal sealed class WindowDisplay : TaskDisplay
     public byte[] Cookie { get; }
 
     /// <summary>Opens the display in a folder: with the same number and cookie if it was open there before.</summary>
-    /// <param name="folder">The display's folder.</param>
     /// <param name="waits">Whether programs wait for a viewer without a limit, or for a minute.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logger">Receives log messages.</param>
     /// <exception cref="IOException">It cannot be opened; the message says why.</exception>
     public static WindowDisplay Open(string folder, bool waits, TimeProvider time, ILogger logger)
     {

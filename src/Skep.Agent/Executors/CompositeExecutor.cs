@@ -9,7 +9,6 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
     // The executors that have removed leftovers already. A second search could mistake newly started tasks for leftovers.
     private readonly HashSet<IExecutor> _clean = [];
 
-    /// <inheritdoc/>
     public bool Handles(SwarmTask task) => executors.Any(e => e.Handles(task));
 
     /// <summary>
@@ -33,7 +32,6 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
         return whole;
     }
 
-    /// <inheritdoc/>
     public async Task ConfigureAsync(Node node, CancellationToken ct)
     {
         foreach (IExecutor executor in executors)
@@ -42,7 +40,6 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
         }
     }
 
-    /// <inheritdoc/>
     public async Task RemoveOrphansAsync(IReadOnlySet<string> knownTaskIds, CancellationToken ct)
     {
         Exception? failure = null;
@@ -65,13 +62,10 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
         }
     }
 
-    /// <inheritdoc/>
     public Task RemoveVolumeAsync(string name, CancellationToken ct) => Task.WhenAll(executors.Select(e => e.RemoveVolumeAsync(name, ct)));
 
-    /// <inheritdoc/>
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {
-        ArgumentNullException.ThrowIfNull(task);
         return executors.FirstOrDefault(e => e.Handles(task))?.CreateController(task, dependencies)
             ?? throw new TaskRejectedException(task.Spec?.RuntimeCase switch
             {
@@ -83,7 +77,6 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
             });
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         foreach (IExecutor executor in executors)

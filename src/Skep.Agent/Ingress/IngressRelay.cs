@@ -10,8 +10,6 @@ namespace Skep.Agent.Ingress;
 /// </summary>
 /// <param name="problem">Called with a task and the reason if a port of the task is not open; with an empty text when it is.</param>
 /// <param name="limits">The limits for each port.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logger">Receives log messages.</param>
 internal sealed class IngressRelay(Action<string, string> problem, RelayLimits limits, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     private readonly Lock _gate = new();

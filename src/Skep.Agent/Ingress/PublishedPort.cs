@@ -31,8 +31,6 @@ internal sealed class PublishedPort : IAsyncDisposable
     /// <param name="protocol">TCP or UDP.</param>
     /// <param name="limits">The limits for the port.</param>
     /// <param name="problem">Called with the reason if the port is not open; with an empty text when it is.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logger">Receives log messages.</param>
     /// <param name="connections">Cancels the port's connections.</param>
     public PublishedPort(
         int port,

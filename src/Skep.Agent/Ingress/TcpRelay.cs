@@ -14,7 +14,6 @@ namespace Skep.Agent.Ingress;
 /// <param name="port">The number of the port.</param>
 /// <param name="backends">The tasks.</param>
 /// <param name="limits">The limits for the port.</param>
-/// <param name="logger">Receives log messages.</param>
 /// <param name="connections">Cancels the connections.</param>
 [SuppressMessage(
     "Reliability", "CA1001", Justification = "Connections outlive the listener, and a semaphore without a wait handle needs no disposal.")]

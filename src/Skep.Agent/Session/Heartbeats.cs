@@ -9,10 +9,8 @@ namespace Skep.Agent.Session;
 /// Sends the heartbeats of one session. A late heartbeat is repeated on the same connection, because a new session would add to the load of
 /// a slow manager. It is also sent through the other managers, which keeps the node alive and shows whether one of them works better.
 /// </summary>
-/// <param name="channel">The session's channel.</param>
 /// <param name="others">Returns the managers besides the session's.</param>
 /// <param name="open">Opens a channel to one of those.</param>
-/// <param name="time">The clock.</param>
 internal sealed class Heartbeats(
     GrpcChannel channel, Func<IEnumerable<KnownManager>> others, Func<KnownManager, GrpcChannel> open, TimeProvider time) : IDisposable
 {

@@ -38,7 +38,6 @@ public sealed class Remotes
     public Remotes(
         IEnumerable<KnownManager> initial, Random random, Action<IReadOnlyList<KnownManager>>? save = null, KnownManager? hint = null)
     {
-        ArgumentNullException.ThrowIfNull(initial);
         _random = random;
         _save = save;
         _hint = hint;
@@ -75,7 +74,6 @@ public sealed class Remotes
     /// </summary>
     public void Replace(IEnumerable<WeightedPeer> managers)
     {
-        ArgumentNullException.ThrowIfNull(managers);
         var seen = managers.Take(MaxManagers)
             .Where(m => !string.IsNullOrEmpty(m.Peer?.Addr))
             .Select(m => (Manager: new KnownManager(m.Peer.NodeId, m.Peer.Addr), Weight: (int)Math.Clamp(m.Weight, MinWeight, MaxWeight)))
@@ -106,7 +104,6 @@ public sealed class Remotes
     /// <summary>Adds a manager from another source, such as this node itself.</summary>
     public void Add(KnownManager manager)
     {
-        ArgumentNullException.ThrowIfNull(manager);
         Change(() => _weights.TryAdd(manager, DefaultWeight));
     }
 

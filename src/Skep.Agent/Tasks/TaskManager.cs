@@ -34,8 +34,6 @@ internal sealed class TaskManager : IDisposable
     /// <param name="controller">Runs the task; null if no executor accepts it, which its status then says.</param>
     /// <param name="moved">Called with every new status, before the next step.</param>
     /// <param name="whyWait">Returns why the task may not start yet, or null.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logger">Receives log messages.</param>
     public TaskManager(
         SwarmTask task,
         IController? controller,

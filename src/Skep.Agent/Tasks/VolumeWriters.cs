@@ -10,7 +10,6 @@ namespace Skep.Agent.Tasks;
 internal static class VolumeWriters
 {
     /// <summary>Why a task may not start yet; null if it may.</summary>
-    /// <param name="task">The task.</param>
     /// <param name="others">The node's tasks. One that is being removed has the desired state REMOVE.</param>
     public static string? WhyWait(SwarmTask task, IEnumerable<SwarmTask> others)
     {

@@ -38,7 +38,6 @@ public sealed class BackupDecryptingStream : Stream
     /// </exception>
     public static BackupDecryptingStream Open(Stream input, Func<BackupHeader, BackupSecret> secret)
     {
-        ArgumentNullException.ThrowIfNull(secret);
         BackupHead head = BackupFormat.ReadHead(input);
         BackupSecret given = secret(head.Header);
         string kind = Name(head.Header.KeyKind);
@@ -56,29 +55,22 @@ public sealed class BackupDecryptingStream : Stream
     /// <summary>The header, whose signature has been checked.</summary>
     public BackupHeader Header { get; }
 
-    /// <inheritdoc/>
     public override bool CanRead => true;
 
-    /// <inheritdoc/>
     public override bool CanSeek => false;
 
-    /// <inheritdoc/>
     public override bool CanWrite => false;
 
-    /// <inheritdoc/>
     public override long Length => throw new NotSupportedException();
 
-    /// <inheritdoc/>
     public override long Position
     {
         get => throw new NotSupportedException();
         set => throw new NotSupportedException();
     }
 
-    /// <inheritdoc/>
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
-    /// <inheritdoc/>
     public override int Read(Span<byte> buffer)
     {
         while (_taken == _used && !_isAtEnd)
@@ -91,21 +83,16 @@ public sealed class BackupDecryptingStream : Stream
         return given;
     }
 
-    /// <inheritdoc/>
     public override void Flush()
     {
     }
 
-    /// <inheritdoc/>
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    /// <inheritdoc/>
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
-    /// <inheritdoc/>
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {
         if (disposing)

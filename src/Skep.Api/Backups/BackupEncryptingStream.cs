@@ -35,29 +35,22 @@ public sealed class BackupEncryptingStream : Stream
     public static BackupEncryptingStream Create(Stream output, BackupHeader about, BackupSecret secret) =>
         Create(output, about, secret, BackupKeys.Iterations);
 
-    /// <inheritdoc/>
     public override bool CanRead => false;
 
-    /// <inheritdoc/>
     public override bool CanSeek => false;
 
-    /// <inheritdoc/>
     public override bool CanWrite => true;
 
-    /// <inheritdoc/>
     public override long Length => throw new NotSupportedException();
 
-    /// <inheritdoc/>
     public override long Position
     {
         get => throw new NotSupportedException();
         set => throw new NotSupportedException();
     }
 
-    /// <inheritdoc/>
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
-    /// <inheritdoc/>
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         ObjectDisposedException.ThrowIf(_complete, this);
@@ -84,26 +77,19 @@ public sealed class BackupEncryptingStream : Stream
         _output.Flush();
     }
 
-    /// <inheritdoc/>
     public override void Flush()
     {
         // Chunks are written when they are full.
     }
 
-    /// <inheritdoc/>
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    /// <inheritdoc/>
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
-    /// <inheritdoc/>
     public override void SetLength(long value) => throw new NotSupportedException();
 
     internal static BackupEncryptingStream Create(Stream output, BackupHeader about, BackupSecret secret, int iterations)
     {
-        ArgumentNullException.ThrowIfNull(output);
-        ArgumentNullException.ThrowIfNull(about);
-        ArgumentNullException.ThrowIfNull(secret);
         BackupHeader header = about.Clone();
         header.Salt = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(BackupKeys.SaltSizeBytes));
         header.KeyKind = secret.Kind;
@@ -112,7 +98,6 @@ public sealed class BackupEncryptingStream : Stream
         return new BackupEncryptingStream(output, header, keys);
     }
 
-    /// <inheritdoc/>
     protected override void Dispose(bool disposing)
     {
         if (disposing)

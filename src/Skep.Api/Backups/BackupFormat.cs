@@ -35,7 +35,6 @@ public static class BackupFormat
     /// <exception cref="BackupException">The file does not end with its last chunk.</exception>
     public static void CheckLength(Stream file)
     {
-        ArgumentNullException.ThrowIfNull(file);
         byte[] buffer = new byte[ChunkSizeBytes + TagSizeBytes];
         uint word;
         do
@@ -67,7 +66,6 @@ public static class BackupFormat
     /// <exception cref="BackupException">The file is not a backup, has a newer format, or is damaged.</exception>
     internal static BackupHead ReadHead(Stream file)
     {
-        ArgumentNullException.ThrowIfNull(file);
         Span<byte> prefix = stackalloc byte[PrefixSizeBytes];
         if (file.ReadAtLeast(prefix, prefix.Length, throwOnEndOfStream: false) < prefix.Length || !prefix[..8].SequenceEqual(Magic))
         {
@@ -129,7 +127,6 @@ public static class BackupFormat
 }
 
 /// <summary>The beginning of a file.</summary>
-/// <param name="Header">The header.</param>
 /// <param name="Bytes">The signed bytes.</param>
 /// <param name="Hash">The hash of the header, which every chunk depends on.</param>
 /// <param name="Signature">The signature in the file.</param>

@@ -64,7 +64,6 @@ public sealed class BackupSecret
     /// <exception cref="BackupException">The passphrase is too short.</exception>
     public static BackupSecret Passphrase(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         return text.Length < MinPassphraseCharacters
             ? throw new BackupException($"the passphrase has {text.Length} characters; give one of at least {MinPassphraseCharacters}")
             : new(BackupHeader.Types.KeyKind.Passphrase, Encoding.UTF8.GetBytes(text));

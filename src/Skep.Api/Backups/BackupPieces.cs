@@ -15,8 +15,6 @@ public static class BackupPieces
     /// <summary>Appends the bytes that <paramref name="write"/> writes as pieces, followed by the end mark.</summary>
     public static void Write(Stream content, Action<Stream> write)
     {
-        ArgumentNullException.ThrowIfNull(content);
-        ArgumentNullException.ThrowIfNull(write);
         using var pieces = new Writer(content);
         write(pieces);
         WritePiece(content, []);
@@ -26,8 +24,6 @@ public static class BackupPieces
     /// <exception cref="BackupException">The pieces are invalid, or not all of them were read.</exception>
     public static T Read<T>(Stream content, Func<Stream, T> read)
     {
-        ArgumentNullException.ThrowIfNull(content);
-        ArgumentNullException.ThrowIfNull(read);
         using var pieces = new Reader(content);
         T result = read(pieces);
         return pieces.ReadByte() < 0 ? result : throw Invalid();

@@ -11,7 +11,6 @@ public static class SpecTemplates
     /// <exception cref="TemplateException">A template is invalid; the message names the field.</exception>
     public static void Expand(ContainerSpec container, TemplateContext context)
     {
-        ArgumentNullException.ThrowIfNull(container);
         container.Hostname = Expand(container.Hostname, "hostname", context);
         Expand(container.Env, context);
         Expand(container.Mounts, context);
@@ -21,7 +20,6 @@ public static class SpecTemplates
     /// <exception cref="TemplateException">A template is invalid; the message names the field.</exception>
     public static void Expand(ProcessSpec process, TemplateContext context)
     {
-        ArgumentNullException.ThrowIfNull(process);
         process.Hostname = Expand(process.Hostname, "hostname", context);
         Expand(process.Env, context);
         Expand(process.Mounts, context);

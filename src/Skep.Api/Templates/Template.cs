@@ -10,8 +10,6 @@ public static class Template
     /// <exception cref="TemplateException">The template is invalid, or refers to something that does not exist.</exception>
     public static string Expand(string text, TemplateContext context)
     {
-        ArgumentNullException.ThrowIfNull(text);
-        ArgumentNullException.ThrowIfNull(context);
         return text.Contains("{{", StringComparison.Ordinal)
             ? new TemplateRun(context).Expand(TemplateParser.Parse(text, context.Functions.Keys))
             : text;

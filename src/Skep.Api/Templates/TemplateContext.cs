@@ -12,13 +12,11 @@ public sealed class TemplateContext
     private static readonly Dictionary<string, Func<IReadOnlyList<string>, string>> NoFunctions = [];
 
     /// <summary>Creates the data for a task's templates.</summary>
-    /// <param name="task">The task.</param>
     /// <param name="node">The node, as far as it is known.</param>
     /// <param name="functions">Functions in addition to those that every template has.</param>
     public TemplateContext(
         SwarmTask task, NodeDescription? node, IReadOnlyDictionary<string, Func<IReadOnlyList<string>, string>>? functions = null)
     {
-        ArgumentNullException.ThrowIfNull(task);
         Functions = functions ?? NoFunctions;
         Root = new(
             ("Service", new TemplateStruct(

@@ -19,7 +19,6 @@ internal sealed record JumpNode(string Keyword) : TemplateNode;
 /// <summary>A sequence of commands. Each takes the value of the previous one as its last argument.</summary>
 /// <param name="Variables">The variables that receive the value: none, one, or two for a <c>range</c>.</param>
 /// <param name="IsDeclaration">Whether the variables are declared (<c>:=</c>) or changed (<c>=</c>).</param>
-/// <param name="Commands">The commands.</param>
 internal sealed record Pipeline(IReadOnlyList<string> Variables, bool IsDeclaration, IReadOnlyList<Command> Commands);
 
 /// <summary>A value, or a function with its arguments.</summary>

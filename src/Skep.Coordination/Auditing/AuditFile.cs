@@ -47,7 +47,7 @@ internal sealed partial class AuditFile : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _lines.Writer.TryComplete();
-        await _writing.ConfigureAwait(false);
+        await _writing;
     }
 
     private string Now() => _time.GetUtcNow().ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
@@ -67,7 +67,7 @@ internal sealed partial class AuditFile : IAsyncDisposable
     {
         var text = new StringBuilder();
         bool isTorn = false;
-        while (await _lines.Reader.WaitToReadAsync().ConfigureAwait(false))
+        while (await _lines.Reader.WaitToReadAsync())
         {
             text.Clear();
             long lost = Interlocked.Exchange(ref _lost, 0);
@@ -88,9 +88,9 @@ internal sealed partial class AuditFile : IAsyncDisposable
             try
             {
                 FileStream file = Open();
-                await using (file.ConfigureAwait(false))
+                await using (file)
                 {
-                    await file.WriteAsync(Encoding.UTF8.GetBytes(text.ToString())).ConfigureAwait(false);
+                    await file.WriteAsync(Encoding.UTF8.GetBytes(text.ToString()));
                 }
                 isTorn = false;
             }

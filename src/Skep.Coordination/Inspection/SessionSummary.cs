@@ -1,7 +1,6 @@
 namespace Skep.Coordination.Inspection;
 
 /// <summary>A session without its password.</summary>
-/// <param name="Id">Its id.</param>
 /// <param name="TimeoutMs">How long its client may be silent.</param>
 /// <param name="Ephemerals">How many znodes go with it.</param>
 /// <param name="Identities">Who its client has proved to be, each as scheme:name, without a password's hash.</param>

@@ -31,7 +31,6 @@ internal sealed class BatchDelay
     /// <summary>A command was decided, and its clients were answered.</summary>
     /// <param name="decided">How many writes it had.</param>
     /// <param name="waiting">How many came meanwhile.</param>
-    /// <param name="nowMs">The time.</param>
     public void Expect(int decided, int waiting, long nowMs) => (_expected, _sinceMs) = (Math.Min(decided + waiting, Enough), nowMs);
 
     /// <summary>The timer says that the wait is over, whatever the clock says.</summary>

@@ -121,7 +121,7 @@ internal sealed class GroupConsensus(ulong memberId) : IConsensus
             // The group has ended.
             return;
         }
-        List<ReplicaProgress> connected = [.. (await asked.ConfigureAwait(false)).Where(
+        List<ReplicaProgress> connected = [.. (await asked).Where(
             s => s.Id != memberId && s.SilentMs < LongestSilenceMs)];
         int Synced(IReadOnlyList<RaftMember> of) => connected.Count(s => s.IsCaughtUp && of.Any(m => m.Id == s.Id));
         Volatile.Write(ref _learners, new Learners(connected.Count, Synced(members.Voters), Synced(members.Learners)));

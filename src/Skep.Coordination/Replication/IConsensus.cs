@@ -2,7 +2,6 @@ namespace Skep.Coordination.Replication;
 
 /// <summary>What a member sees of its group.</summary>
 /// <param name="LeaderId">Who leads as far as is known; 0 for nobody.</param>
-/// <param name="Term">The term.</param>
 /// <param name="Leads">Whether this member leads, and has applied all that was committed before it did.</param>
 /// <param name="Members">How many members vote.</param>
 /// <param name="Observes">Whether this member is in the group and does not vote.</param>
@@ -38,7 +37,6 @@ internal interface IConsensus
     /// Proposes a command; it waits for <see cref="ProposeQueued"/>. The bytes are copied during the call. The outcome shows when the
     /// command is applied, if it ever is.
     /// </summary>
-    /// <param name="command">The command.</param>
     /// <param name="awaitedBy">Members that are to be told at once that it is committed: their clients wait for it.</param>
     /// <param name="decided">Called when it was applied here or will perhaps never be, on any thread.</param>
     void Propose(ReadOnlyMemory<byte> command, ulong[] awaitedBy, Action decided);

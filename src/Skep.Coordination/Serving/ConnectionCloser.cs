@@ -50,7 +50,6 @@ internal sealed class ConnectionCloser(
     }
 
     /// <summary>Closes a connection whose bytes are no request.</summary>
-    /// <param name="connection">The connection.</param>
     /// <param name="left">The bytes, from the beginning of the frame.</param>
     /// <param name="why">What was wrong with them.</param>
     public void TurnAwayBadFrame(Connection connection, in ReadOnlySequence<byte> left, string why)

@@ -26,7 +26,6 @@ internal sealed class ConnectionUpkeep(
 
     /// <summary>Looks at the connections where that is due.</summary>
     /// <param name="isCutOff">Whether this member is cut off from the group, and may serve read-only sessions.</param>
-    /// <param name="nowMs">The time.</param>
     public void Tick(bool isCutOff, long nowMs)
     {
         // After a pause between ticks nobody can have confirmed that the leader is in contact: it is asked first.

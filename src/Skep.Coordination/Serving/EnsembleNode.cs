@@ -44,7 +44,6 @@ internal sealed class EnsembleNode(
 
     /// <summary>Changes the node where it does not say what this member knows.</summary>
     /// <param name="leads">Whether this member leads.</param>
-    /// <param name="nowMs">The time.</param>
     public void Update(bool leads, long nowMs)
     {
         replica.Tree.Exists(ConfigPath, out Stat stat);

@@ -6,7 +6,6 @@ namespace Skep.Coordination.Serving;
 /// Tells the log why clients are turned away. Most clients try again at once, so there is one line a minute at most for one address and one
 /// fault, and <see cref="MostTold"/> lines in all.
 /// </summary>
-/// <param name="log">The log.</param>
 /// <param name="nowMs">A clock that only goes forward, in ms.</param>
 internal sealed partial class Refusals(ILogger log, Func<long> nowMs)
 {

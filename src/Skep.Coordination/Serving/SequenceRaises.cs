@@ -35,7 +35,6 @@ internal sealed class SequenceRaises(IConsensus consensus, Outbox outbox)
     /// tries again. No sequence is below 0, so a request for 0 or less only asks whether it could be done.
     /// </summary>
     /// <param name="body">The request.</param>
-    /// <param name="nowMs">The time.</param>
     /// <returns>What the client is told at once; null where the request is to become a command.</returns>
     public ErrorCode? Check(ReadOnlyMemory<byte> body, long nowMs)
     {

@@ -16,10 +16,8 @@ internal sealed class SessionStart(
     private const int PasswordBytes = 16;
 
     /// <summary>Answers a connection's first request, at once or when the group has agreed.</summary>
-    /// <param name="connection">The connection.</param>
     /// <param name="asked">The request.</param>
     /// <param name="isCutOff">Whether this member is cut off from the group.</param>
-    /// <param name="nowMs">The time.</param>
     public void Begin(Connection connection, ConnectRequest asked, bool isCutOff, long nowMs)
     {
         connection.Asked = asked with { Password = null };
@@ -49,7 +47,6 @@ internal sealed class SessionStart(
     }
 
     /// <summary>The group has given a connection its session, or with null refused it.</summary>
-    /// <param name="connection">The connection.</param>
     /// <param name="sessionId">The session.</param>
     /// <param name="session">What the group knows of it.</param>
     /// <returns>Whether the client has its session, and is served from here on.</returns>

@@ -59,7 +59,6 @@ internal sealed class LeaderContact(long nowMs)
 
     /// <summary>Whether a report is to be sent.</summary>
     /// <param name="hasSessions">Whether there are clients, who are only served while this member is in contact with the leader.</param>
-    /// <param name="nowMs">The time.</param>
     public bool IsReportDue(bool hasSessions, long nowMs) =>
         (hasSessions || _heard.Count > 0 || _unconfirmed.Count > 0) && nowMs - _reportedMs > ReportEveryMs - TickToleranceMs;
 

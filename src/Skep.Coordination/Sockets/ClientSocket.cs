@@ -49,7 +49,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
     {
         try
         {
-            await Task.WhenAny(ReceiveAsync(), _closing.Task).Unwrap().ConfigureAwait(false);
+            await Task.WhenAny(ReceiveAsync(), _closing.Task).Unwrap();
 
             // The last answers are still sent, but a client that does not read them is not waited for.
             await _over.Task.WaitAsync(LastWordPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -61,7 +61,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
         finally
         {
             _member.Detach(_connection);
-            await _stream.DisposeAsync().ConfigureAwait(false);
+            await _stream.DisposeAsync();
         }
     }
 
@@ -107,7 +107,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
                     {
                         ValueTask<int> waiting = _stream.ReadAsync(Memory<byte>.Empty);
                         inARow = waiting.IsCompleted ? inARow : 0;
-                        await waiting.ConfigureAwait(false);
+                        await waiting;
                     }
                 }
                 received.MakeRoom();
@@ -119,7 +119,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
                 }
                 ValueTask<int> reading = _stream.ReadAsync(received.Room);
                 inARow = reading.IsCompleted ? inARow : 0;
-                int count = await reading.ConfigureAwait(false);
+                int count = await reading;
                 if (count == 0)
                 {
                     _over.TrySetResult();
@@ -139,7 +139,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
                     {
                         return;
                     }
-                    await UntilRoomAsync().ConfigureAwait(false);
+                    await UntilRoomAsync();
                 }
             }
         }
@@ -181,7 +181,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
             Volatile.Write(ref _room, room);
             if (_member.IsFull(_connection))
             {
-                await room.Task.ConfigureAwait(false);
+                await room.Task;
             }
         }
     }
@@ -209,7 +209,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
                     _isOneOfFew &= output.Length < LargeAnswerBytes;
                     try
                     {
-                        await _stream.WriteAsync(output.Buffer.AsMemory(0, output.Length)).ConfigureAwait(false);
+                        await _stream.WriteAsync(output.Buffer.AsMemory(0, output.Length));
                     }
                     finally
                     {

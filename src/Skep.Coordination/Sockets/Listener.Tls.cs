@@ -23,7 +23,7 @@ internal sealed partial class Listener
         var secured = new SslStream(stream);
         try
         {
-            if (await socket.ReceiveAsync(first, SocketFlags.Peek, patience.Token).ConfigureAwait(false) == 0)
+            if (await socket.ReceiveAsync(first, SocketFlags.Peek, patience.Token) == 0)
             {
                 // The client connected and hung up, as health checks do.
                 throw new IOException("the client closed the connection and said nothing");
@@ -34,8 +34,7 @@ internal sealed partial class Listener
                     "it speaks without TLS, and this port is served by TLS",
                     "have it use TLS (in Java zookeeper.client.secure=true, in kazoo use_ssl=True)");
             }
-            await secured.AuthenticateAsServerAsync(tls(Plain((socket.LocalEndPoint as IPEndPoint)?.Address)), patience.Token)
-                .ConfigureAwait(false);
+            await secured.AuthenticateAsServerAsync(tls(Plain((socket.LocalEndPoint as IPEndPoint)?.Address)), patience.Token);
         }
         catch (OperationCanceledException e) when (!_stop.IsCancellationRequested)
         {

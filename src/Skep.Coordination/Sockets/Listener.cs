@@ -43,7 +43,7 @@ internal sealed partial class Listener : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
+        await _stop.CancelAsync();
         _socket.Dispose();
         await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach ((ClientSocket client, Task serving) in _clients)
@@ -61,13 +61,13 @@ internal sealed partial class Listener : IAsyncDisposable
             Socket client;
             try
             {
-                client = await _socket.AcceptAsync(_stop.Token).ConfigureAwait(false);
+                client = await _socket.AcceptAsync(_stop.Token);
             }
             catch (SocketException e)
             {
                 // There is no file descriptor left, or the client has gone already.
                 LogNotAccepted(_logger, e.Message);
-                await Task.Delay(NoHandlesPause, _time, _stop.Token).ConfigureAwait(false);
+                await Task.Delay(NoHandlesPause, _time, _stop.Token);
                 continue;
             }
             IPAddress address = AddressOf(client);
@@ -94,7 +94,7 @@ internal sealed partial class Listener : IAsyncDisposable
             {
                 try
                 {
-                    stream = await SecureAsync(socket, stream, tls, identities).ConfigureAwait(false);
+                    stream = await SecureAsync(socket, stream, tls, identities);
                 }
                 catch (TurnedAwayException e)
                 {
@@ -110,7 +110,7 @@ internal sealed partial class Listener : IAsyncDisposable
             _clients[client] = serving;
             try
             {
-                await serving.ConfigureAwait(false);
+                await serving;
             }
             finally
             {

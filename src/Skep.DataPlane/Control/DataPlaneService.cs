@@ -18,10 +18,8 @@ public sealed class DataPlaneService(
     private static readonly TimeSpan CaptureLook = TimeSpan.FromMilliseconds(20);
     private readonly SemaphoreSlim _capturing = new(1);
 
-    /// <inheritdoc/>
     public override Task<ApplyResponse> Apply(ApplyRequest request, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
         try
         {
             ulong version = engine.Apply(request.Table ?? new DataPlaneTable());
@@ -38,17 +36,13 @@ public sealed class DataPlaneService(
         }
     }
 
-    /// <inheritdoc/>
     public override Task<DataPlaneTable> Table(TableRequest request, ServerCallContext context) => Task.FromResult(engine.Table);
 
-    /// <inheritdoc/>
     public override Task<DataPlaneStats> Stats(DataPlaneStatsRequest request, ServerCallContext context) =>
         Task.FromResult(StatsToApi.Of(engine));
 
-    /// <inheritdoc/>
     public override Task<TopTalkers> Top(TopRequest request, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
         if (request.Count > MaxTop)
         {
             throw new RpcException(new Status(StatusCode.InvalidArgument, $"the first {request.Count}: the maximum is {MaxTop}"));
@@ -58,14 +52,10 @@ public sealed class DataPlaneService(
         return Task.FromResult(TopTalkersToApi.Of(traffic, window, request.Count == 0 ? TopTalkersToApi.UsualCount : (int)request.Count));
     }
 
-    /// <inheritdoc/>
     public override async Task Capture(CaptureRequest request, IServerStreamWriter<CapturedFrame> responseStream, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
-        ArgumentNullException.ThrowIfNull(responseStream);
-        ArgumentNullException.ThrowIfNull(context);
         (CaptureFilter filter, int maxFrameBytes) = CaptureRequests.Read(request, engine.Ports);
-        if (!await _capturing.WaitAsync(TimeSpan.Zero, context.CancellationToken).ConfigureAwait(false))
+        if (!await _capturing.WaitAsync(TimeSpan.Zero, context.CancellationToken))
         {
             throw new RpcException(new Status(StatusCode.ResourceExhausted, "another capture is running; only one is possible at a time"));
         }
@@ -78,8 +68,8 @@ public sealed class DataPlaneService(
                 engine.Workers[i].Worker.CaptureBy(taps[i]);
             }
             // The caller now knows that the capture has begun, and sees all frames from here on.
-            await context.WriteResponseHeadersAsync([]).ConfigureAwait(false);
-            await PassOnAsync(taps, responseStream, context.CancellationToken).ConfigureAwait(false);
+            await context.WriteResponseHeadersAsync([]);
+            await PassOnAsync(taps, responseStream, context.CancellationToken);
         }
         catch (OperationCanceledException)
         {
@@ -90,14 +80,13 @@ public sealed class DataPlaneService(
             foreach (WorkerThread thread in engine.Workers)
             {
                 thread.Worker.CaptureBy(null);
-                await LeftByAsync(thread).ConfigureAwait(false);
+                await LeftByAsync(thread);
             }
             taps?.Dispose();
             _capturing.Release();
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _capturing.Dispose();
 
     private async Task PassOnAsync(CaptureTaps taps, IServerStreamWriter<CapturedFrame> stream, CancellationToken ct)
@@ -116,9 +105,9 @@ public sealed class DataPlaneService(
                         Data = UnsafeByteOperations.UnsafeWrap(frame.Bytes),
                         Lost = (ulong)frame.LostBefore,
                     },
-                    ct).ConfigureAwait(false);
+                    ct);
             }
-            await Task.Delay(CaptureLook, time, ct).ConfigureAwait(false);
+            await Task.Delay(CaptureLook, time, ct);
         }
     }
 
@@ -129,7 +118,7 @@ public sealed class DataPlaneService(
         long round = thread.Worker.Rounds;
         while (thread.Worker.Rounds < round + 2 && !thread.Ended.IsCompleted)
         {
-            await Task.Delay(CaptureLook, time).ConfigureAwait(false);
+            await Task.Delay(CaptureLook, time);
         }
     }
 }

@@ -23,7 +23,6 @@ public static class TableText
     /// <exception cref="FormatException">The text is not a table; the message names the place and what was expected.</exception>
     public static DataPlaneTable Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         if (text.Length > MaxLength)
         {
             throw new FormatException($"it has {text.Length} characters: the maximum is {MaxLength}");

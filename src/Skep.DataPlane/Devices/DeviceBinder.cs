@@ -24,7 +24,6 @@ public sealed class DeviceBinder(DeviceTree tree, Action<string, string>? write 
     }
 
     /// <summary>Checks whether a device can be bound to a driver.</summary>
-    /// <param name="device">The device.</param>
     /// <param name="driver">The driver's name.</param>
     /// <param name="force">Whether this is allowed even if it may disconnect the machine from the network.</param>
     /// <exception cref="DeviceRefusedException">The device cannot be bound, or this would be dangerous.</exception>

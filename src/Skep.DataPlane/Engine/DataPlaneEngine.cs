@@ -23,15 +23,11 @@ public sealed class DataPlaneEngine : IAsyncDisposable
 
     /// <summary>Opens the ports and starts the workers.</summary>
     /// <param name="options">The settings.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logger">Receives log messages.</param>
     /// <exception cref="IOException">A port cannot be opened; the message says which, why, and how to mend it.</exception>
     /// <exception cref="BalancerConfigException">The addresses of the ports are invalid.</exception>
     /// <exception cref="ArgumentException">The number of workers, or their cores, are invalid.</exception>
     public DataPlaneEngine(DataPlaneOptions options, TimeProvider time, ILogger logger)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(time);
         options.Check();
         StartedAt = time.GetUtcNow();
         Clients = new ClientRegister(time);
@@ -96,7 +92,6 @@ public sealed class DataPlaneEngine : IAsyncDisposable
     /// <exception cref="StaleTableException">A newer table has been applied.</exception>
     public ulong Apply(DataPlaneTable table)
     {
-        ArgumentNullException.ThrowIfNull(table);
         return Keeper.Apply(TableFromApi.Of(table));
     }
 
@@ -128,10 +123,10 @@ public sealed class DataPlaneEngine : IAsyncDisposable
     /// <summary>Stops the workers and closes the ports.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _collecting.ConfigureAwait(false);
+        await _stopping.CancelAsync();
+        await _collecting;
         _workers.ForEach(static w => w.Stop());
-        await Keeper.DisposeAsync().ConfigureAwait(false);
+        await Keeper.DisposeAsync();
         Free();
         _stopping.Dispose();
     }
@@ -170,7 +165,7 @@ public sealed class DataPlaneEngine : IAsyncDisposable
         long seen = 0;
         try
         {
-            while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false))
+            while (await timer.WaitForNextTickAsync(_stopping.Token))
             {
                 long forwarded = _workers.Sum(static w => w.Worker.Counters.Forwarded);
                 if (forwarded != seen)

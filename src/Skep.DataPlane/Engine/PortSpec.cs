@@ -4,7 +4,6 @@ using Skep.DataPlane.Packets;
 namespace Skep.DataPlane.Engine;
 
 /// <summary>A port as a user specifies it: <c>afpacket:eth1,address=192.0.2.1/24,gateway=192.0.2.254,tap=skep0</c>.</summary>
-/// <param name="Driver">The driver.</param>
 /// <param name="Device">The driver's name for it.</param>
 /// <param name="Interface">The addresses and gateways.</param>
 /// <param name="Tap">The name of the tap device that passes other packets to the kernel; null for none.</param>

@@ -18,7 +18,6 @@ internal sealed class TableKeeper : IAsyncDisposable
     private int _refreshing;
 
     /// <param name="interfaces">The addresses and gateways of the ports.</param>
-    /// <param name="telemetry">The telemetry.</param>
     /// <param name="time">The clock for health checks.</param>
     /// <param name="logger">Receives messages when backends go down or come up.</param>
     /// <exception cref="BalancerConfigException">The interfaces are invalid.</exception>

@@ -10,7 +10,6 @@ internal sealed class WorkerThread : IDisposable
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Thread _thread;
 
-    /// <param name="worker">The worker.</param>
     /// <param name="number">The number in the thread's name.</param>
     /// <param name="core">The core for the thread; null for any.</param>
     public WorkerThread(IBalancerWorker worker, int number, int? core)

@@ -4,7 +4,6 @@ using Skep.DataPlane.Balancing.Configuration;
 namespace Skep.DataPlane.Health;
 
 /// <summary>Runs the health checks of all backends, each at its own interval, and keeps the results.</summary>
-/// <param name="time">The clock.</param>
 internal sealed class HealthChecker(TimeProvider time) : IAsyncDisposable
 {
     // The maximum number of checks at the same time, so that the process does not run out of file descriptors.
@@ -61,7 +60,7 @@ internal sealed class HealthChecker(TimeProvider time) : IAsyncDisposable
             _watched.Clear();
         }
         all.ForEach(static w => w.Stop.Cancel());
-        await Task.WhenAll(all.Select(static w => w.Running)).ConfigureAwait(false);
+        await Task.WhenAll(all.Select(static w => w.Running));
         _probe.Dispose();
         _looks.Dispose();
     }
@@ -76,10 +75,10 @@ internal sealed class HealthChecker(TimeProvider time) : IAsyncDisposable
             do
             {
                 string? failure;
-                await _looks.WaitAsync(stop).ConfigureAwait(false);
+                await _looks.WaitAsync(stop);
                 try
                 {
-                    failure = await _probe.LookAsync(watched.Check, address, key.Port, time, stop).ConfigureAwait(false);
+                    failure = await _probe.LookAsync(watched.Check, address, key.Port, time, stop);
                 }
                 finally
                 {
@@ -96,7 +95,7 @@ internal sealed class HealthChecker(TimeProvider time) : IAsyncDisposable
                     Changed?.Invoke(key, watched.Health);
                 }
             }
-            while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false));
+            while (await timer.WaitForNextTickAsync(stop));
         }
         catch (OperationCanceledException)
         {

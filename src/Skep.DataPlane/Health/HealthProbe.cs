@@ -28,8 +28,8 @@ internal sealed class HealthProbe : IDisposable
         try
         {
             return check.Kind == HealthCheckKind.Http
-                ? await AskAsync(at, check, either.Token).ConfigureAwait(false)
-                : await ConnectAsync(at, either.Token).ConfigureAwait(false);
+                ? await AskAsync(at, check, either.Token)
+                : await ConnectAsync(at, either.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -46,7 +46,7 @@ internal sealed class HealthProbe : IDisposable
     private static async Task<string?> ConnectAsync(IPEndPoint at, CancellationToken ct)
     {
         using var socket = new Socket(at.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(at, ct).ConfigureAwait(false);
+        await socket.ConnectAsync(at, ct);
         return null;
     }
 
@@ -54,8 +54,7 @@ internal sealed class HealthProbe : IDisposable
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{at}{check.Path}"));
         request.Headers.Host = check.Host.Length > 0 ? check.Host : null;
-        using HttpResponseMessage answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct)
-            .ConfigureAwait(false);
+        using HttpResponseMessage answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
         return (int)answer.StatusCode is >= 200 and < 400 ? null : $"http://{at}{check.Path} answers {(int)answer.StatusCode}";
     }
 }

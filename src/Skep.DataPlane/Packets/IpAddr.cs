@@ -59,7 +59,6 @@ public readonly record struct IpAddr(ulong High, ulong Low)
         return bytes.Length == 4 ? ReadV4(bytes) : ReadV6(bytes);
     }
 
-    /// <inheritdoc />
     public override string ToString()
     {
         byte[] bytes = new byte[SizeBytes];

@@ -46,7 +46,6 @@ public readonly record struct MacAddress(ulong Value)
         return new MacAddress(value);
     }
 
-    /// <inheritdoc />
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"{(byte)(Value >> 40):x2}:{(byte)(Value >> 32):x2}:{(byte)(Value >> 24):x2}:{(byte)(Value >> 16):x2}:{(byte)(Value >> 8):x2}:"
         + $"{(byte)Value:x2}");

@@ -26,22 +26,16 @@ public sealed class MemoryPort : IPort
         _outbound = new FrameRing(slots, pool.BufferBytes);
     }
 
-    /// <inheritdoc />
     public string Name { get; }
 
-    /// <inheritdoc />
     public MacAddress Mac { get; }
 
-    /// <inheritdoc />
     public int MtuBytes { get; init; } = int.MaxValue;
 
-    /// <inheritdoc />
     public int WaitDescriptor => -1;
 
-    /// <inheritdoc />
     public PacketPool Pool => _pool;
 
-    /// <inheritdoc />
     public PortCounters Counters { get; } = new();
 
     /// <summary>Whether the worker has received all injected frames.</summary>
@@ -70,7 +64,6 @@ public sealed class MemoryPort : IPort
         return copy;
     }
 
-    /// <inheritdoc />
     public int Receive(Span<Packet> burst)
     {
         int count = 0;
@@ -83,7 +76,6 @@ public sealed class MemoryPort : IPort
         return count;
     }
 
-    /// <inheritdoc />
     public int Send(ReadOnlySpan<Packet> burst)
     {
         int count = 0;
@@ -96,10 +88,8 @@ public sealed class MemoryPort : IPort
         return count;
     }
 
-    /// <inheritdoc />
     public void Return(ReadOnlySpan<Packet> burst) => _pool.Return(burst);
 
-    /// <inheritdoc />
     public void Dispose()
     {
         _inbound.Dispose();

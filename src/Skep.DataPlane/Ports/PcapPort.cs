@@ -23,22 +23,16 @@ public sealed class PcapPort : IPort
         (Name, Mac, _pool, _reader, _writer, _time) = (name, mac, pool, reader, writer, time);
     }
 
-    /// <inheritdoc />
     public string Name { get; }
 
-    /// <inheritdoc />
     public MacAddress Mac { get; }
 
-    /// <inheritdoc />
     public int WaitDescriptor => -1;
 
-    /// <inheritdoc />
     public PacketPool Pool => _pool;
 
-    /// <inheritdoc />
     public PortCounters Counters { get; } = new();
 
-    /// <inheritdoc />
     public int Receive(Span<Packet> burst)
     {
         int count = 0;
@@ -56,7 +50,6 @@ public sealed class PcapPort : IPort
         return count;
     }
 
-    /// <inheritdoc />
     public int Send(ReadOnlySpan<Packet> burst)
     {
         foreach (ref readonly Packet packet in burst)
@@ -68,10 +61,8 @@ public sealed class PcapPort : IPort
         return burst.Length;
     }
 
-    /// <inheritdoc />
     public void Return(ReadOnlySpan<Packet> burst) => _pool.Return(burst);
 
-    /// <inheritdoc />
     public void Dispose()
     {
         _reader?.Dispose();

@@ -84,6 +84,5 @@ public sealed class PcapReader : IDisposable
     private uint Read32(ReadOnlySpan<byte> bytes) =>
         _bigEndian ? BinaryPrimitives.ReadUInt32BigEndian(bytes) : BinaryPrimitives.ReadUInt32LittleEndian(bytes);
 
-    /// <inheritdoc />
     public void Dispose() => _stream.Dispose();
 }

@@ -40,6 +40,5 @@ public sealed class PcapWriter : IDisposable
         _stream.Write(frame);
     }
 
-    /// <inheritdoc />
     public void Dispose() => _stream.Dispose();
 }

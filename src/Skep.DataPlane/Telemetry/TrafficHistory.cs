@@ -4,7 +4,6 @@ namespace Skep.DataPlane.Telemetry;
 
 /// <summary>The traffic that the workers have counted, in time slices. It keeps the last slices, and the sum of all.</summary>
 /// <param name="seed">The seed of the workers' sketches.</param>
-/// <param name="time">The clock.</param>
 internal sealed class TrafficHistory(SketchSeed seed, TimeProvider time)
 {
     /// <summary>The length of a slice.</summary>

@@ -28,7 +28,6 @@ internal sealed class TrafficSketch(SketchSeed seed)
     public int LongestSampledBytes { get; private set; }
 
     /// <summary>Counts a packet of a client.</summary>
-    /// <param name="client">The client.</param>
     /// <param name="sizeBytes">The length of the packet.</param>
     /// <param name="weight">How many packets it stands for.</param>
     public void Add(IpAddr client, int sizeBytes, int weight = 1)

@@ -14,7 +14,6 @@ public interface IWaitStrategy
 /// <summary>Polls again immediately: the shortest delay, but it always uses a whole core.</summary>
 public readonly struct BusyWait : IWaitStrategy
 {
-    /// <inheritdoc />
     public bool Wait(long idleRounds)
     {
         Thread.SpinWait(1);
@@ -25,7 +24,6 @@ public readonly struct BusyWait : IWaitStrategy
 /// <summary>Yields the core to other threads; uses a whole core if no other thread needs it.</summary>
 public readonly struct YieldWait : IWaitStrategy
 {
-    /// <inheritdoc />
     public bool Wait(long idleRounds)
     {
         Thread.Yield();
@@ -38,7 +36,6 @@ public readonly struct AdaptiveSleep : IWaitStrategy
 {
     private const int SpinRounds = 200;
 
-    /// <inheritdoc />
     public bool Wait(long idleRounds)
     {
         if (idleRounds > SpinRounds)

@@ -29,7 +29,6 @@ public sealed class AnswerFilter(bool isBigEndian, ServerFacts facts, SelectionT
     /// <param name="output">Receives what the program gets.</param>
     public void Filter(ReadOnlySpan<byte> input, IBufferWriter<byte> output)
     {
-        ArgumentNullException.ThrowIfNull(output);
         while (!input.IsEmpty)
         {
             if (_rest > 0)

@@ -36,7 +36,6 @@ public sealed class RequestFilter
     /// <param name="transfers">Where the program is asked to put data.</param>
     public RequestFilter(bool isBigEndian, OwnResources own, ServerFacts facts, SelectionTransfers transfers)
     {
-        ArgumentNullException.ThrowIfNull(facts);
         (_order, _own, _facts) = (new ByteOrder(isBigEndian), own, facts);
         _special = new SpecialRequests(own, facts, transfers);
         foreach ((string name, byte opcode) in facts.Extensions)
@@ -51,7 +50,6 @@ public sealed class RequestFilter
     /// <exception cref="DisplayException">This is not a sequence of X requests.</exception>
     public void Filter(ReadOnlySpan<byte> input, IBufferWriter<byte> output)
     {
-        ArgumentNullException.ThrowIfNull(output);
         while (!input.IsEmpty)
         {
             if (_rest > 0)

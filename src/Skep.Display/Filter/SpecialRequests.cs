@@ -50,7 +50,6 @@ internal sealed class SpecialRequests(OwnResources own, ServerFacts facts, Selec
     }
 
     /// <summary>Decides on a request whose ids have been checked, and changes what it must not say.</summary>
-    /// <param name="r">The request.</param>
     /// <param name="extension">Its extension; null for the core protocol.</param>
     public Verdict Check(ref RequestHead r, string? extension) => extension switch
     {

@@ -55,7 +55,6 @@ public sealed class ActiveStreams
     /// <returns>The number of closed streams.</returns>
     public int CloseRemoved(Func<string, bool> isRemoved)
     {
-        ArgumentNullException.ThrowIfNull(isRemoved);
         List<Entry> closing;
         lock (_gate)
         {

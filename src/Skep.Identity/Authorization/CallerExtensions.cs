@@ -9,7 +9,6 @@ public static class CallerExtensions
     /// <exception cref="RpcException">The call was not authorized: a listener without authorization must not serve it.</exception>
     public static CallerIdentity Caller(this ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(context);
         return context.UserState.TryGetValue(CallerIdentity.UserStateKey, out object? value) && value is CallerIdentity caller
             ? caller
             : throw new RpcException(new Status(StatusCode.PermissionDenied, "Permission denied: the caller was not authorized"));
@@ -18,7 +17,6 @@ public static class CallerExtensions
     /// <summary>Stores the caller of this call.</summary>
     public static void SetCaller(this ServerCallContext context, CallerIdentity caller)
     {
-        ArgumentNullException.ThrowIfNull(context);
         context.UserState[CallerIdentity.UserStateKey] = caller;
     }
 }

@@ -30,7 +30,6 @@ public sealed record CallerIdentity(
     /// <summary>The node itself, for its control socket, which is protected by the file's permissions.</summary>
     public static CallerIdentity Local(NodeIdentity node)
     {
-        ArgumentNullException.ThrowIfNull(node);
         return new CallerIdentity(node.NodeId, [RoleNames.Of(node.Role)], node.ClusterId);
     }
 

@@ -13,7 +13,6 @@ public sealed record ClusterMembership(string ClusterId, Func<string, bool> IsRe
     /// <summary>Reads the information from the cluster object.</summary>
     public static ClusterMembership Of(Cluster cluster)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         return new ClusterMembership(cluster.Id, cluster.BlacklistedCertificates.ContainsKey);
     }
 }

@@ -20,7 +20,6 @@ public sealed record ForwardedCertificate(CertificateFacts Certificate, string? 
     /// <summary>Reads the information from headers; null if the call was not forwarded.</summary>
     public static ForwardedCertificate? From(Metadata headers)
     {
-        ArgumentNullException.ThrowIfNull(headers);
         if (headers.Count(h => h.Key == Marker) != 1 || headers.GetValue(Marker) != "true")
         {
             return null;
@@ -37,7 +36,6 @@ public sealed record ForwardedCertificate(CertificateFacts Certificate, string? 
     /// </summary>
     public Metadata AppendTo(Metadata original)
     {
-        ArgumentNullException.ThrowIfNull(original);
         var headers = new Metadata();
         foreach (Metadata.Entry? header in original.Where(h => !HeaderNames.Contains(h.Key)))
         {

@@ -17,7 +17,6 @@ public sealed record CertificateFacts(string CommonName, IReadOnlyList<string> O
     /// <summary>Reads them from a certificate; missing parts are empty.</summary>
     public static CertificateFacts Of(X509Certificate2 certificate)
     {
-        ArgumentNullException.ThrowIfNull(certificate);
         (string? commonName, string? organization, List<string>? units) = ("", "", new List<string>());
         foreach (X500RelativeDistinguishedName part in certificate.SubjectName.EnumerateRelativeDistinguishedNames(reversed: false))
         {

@@ -17,7 +17,6 @@ public static class KeyProof
     /// <exception cref="CertificateException">The key is not an ECDSA key, as the keys of Skep's and Docker's nodes are.</exception>
     public static byte[] Sign(NodeIdentity identity, ReadOnlySpan<byte> csrPem)
     {
-        ArgumentNullException.ThrowIfNull(identity);
         using ECDsa key = identity.Certificate.GetECDsaPrivateKey() ?? throw new CertificateException("the node's key is not an ECDSA key");
         return key.SignData(Message(csrPem), HashAlgorithmName.SHA256, DSASignatureFormat.Rfc3279DerSequence);
     }
@@ -27,7 +26,6 @@ public static class KeyProof
     /// <param name="csrPem">The request for the new certificate.</param>
     /// <param name="signature">The result of <see cref="Sign"/>.</param>
     /// <param name="root">The root that must have issued the certificate.</param>
-    /// <param name="now">The current time.</param>
     /// <exception cref="CertificateException">The root has not issued the certificate, or its key has not signed the request.</exception>
     public static X509Certificate2 Verify(
         ReadOnlySpan<byte> certificatePem, ReadOnlySpan<byte> csrPem, ReadOnlySpan<byte> signature, RootCa root, DateTimeOffset now)

@@ -18,7 +18,6 @@ public sealed record NodeSubject(string NodeId, NodeRole Role, string ClusterId)
     /// <exception cref="CertificateException">The certificate does not belong to a node.</exception>
     public static NodeSubject Of(X509Certificate2 certificate)
     {
-        ArgumentNullException.ThrowIfNull(certificate);
         var facts = CertificateFacts.Of(certificate);
         NodeRole? role = facts.OrganizationalUnits.Select(RoleNames.Parse).FirstOrDefault(r => r is not null);
         return role is { } known && facts.CommonName.Length > 0 && facts.Organization.Length > 0

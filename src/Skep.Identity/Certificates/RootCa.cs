@@ -99,7 +99,6 @@ public sealed class RootCa
     /// <param name="expiry">
     /// How long the certificate is valid; less than an hour means <see cref="CertificateProfile.DefaultExpiry"/>.
     /// </param>
-    /// <param name="now">The current time.</param>
     /// <param name="hosts">Additional DNS names and IP addresses; a node's own certificate has none.</param>
     /// <returns>The certificate and the intermediates as PEM, without the root.</returns>
     /// <exception cref="CertificateException">The request is invalid, or its key is too weak.</exception>
@@ -129,7 +128,6 @@ public sealed class RootCa
     /// <exception cref="InvalidOperationException">This root cannot sign.</exception>
     public byte[] CrossSign(RootCa successor, DateTimeOffset now)
     {
-        ArgumentNullException.ThrowIfNull(successor);
         if (SigningKeyPem is null || _signingCertificate is null)
         {
             throw new InvalidOperationException("this root CA has no signing key");

@@ -22,7 +22,6 @@ internal static class SameNameChain
     /// <summary>
     /// Returns the certificate's issuer if the signatures lead to one of the roots, and all certificates on the way are valid.
     /// </summary>
-    /// <param name="certificate">The certificate.</param>
     /// <param name="between">The certificates that the peer sent with it.</param>
     /// <param name="roots">The trusted roots.</param>
     /// <param name="usage">The usage that the certificate must allow.</param>

@@ -16,7 +16,6 @@ public static class TrustedChain
     /// </summary>
     public static X509ChainPolicy Policy(RootCa root, bool peerIsServer)
     {
-        ArgumentNullException.ThrowIfNull(root);
         var policy = new X509ChainPolicy
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
@@ -29,9 +28,7 @@ public static class TrustedChain
     }
 
     /// <summary>Checks a certificate and returns its issuer.</summary>
-    /// <param name="certificate">The certificate.</param>
     /// <param name="intermediates">Possible certificates between it and the root.</param>
-    /// <param name="root">The root.</param>
     /// <param name="now">When it must be valid.</param>
     /// <param name="allowExpired">Whether an expired certificate is acceptable; it is for its own renewal.</param>
     /// <exception cref="CertificateException">The root has not issued it, or it is not valid at that time.</exception>
@@ -42,7 +39,6 @@ public static class TrustedChain
         DateTimeOffset now,
         bool allowExpired = false)
     {
-        ArgumentNullException.ThrowIfNull(certificate);
         X509ChainPolicy policy = Policy(root, peerIsServer: false);
         policy.ExtraStore.AddRange(intermediates);
         policy.VerificationTimeIgnored = false;

@@ -20,7 +20,6 @@ public static class KnownManagers
     /// <exception cref="InvalidDataException">The file exists but is not such a list.</exception>
     public static IReadOnlyList<KnownManager> Load(StateDirectory state)
     {
-        ArgumentNullException.ThrowIfNull(state);
         var file = new FileInfo(state.KnownManagers);
         if (!file.Exists)
         {
@@ -47,7 +46,6 @@ public static class KnownManagers
     /// <summary>Replaces the list.</summary>
     public static void Save(StateDirectory state, IEnumerable<KnownManager> managers)
     {
-        ArgumentNullException.ThrowIfNull(state);
         byte[] json = JsonSerializer.SerializeToUtf8Bytes([.. managers], KnownManagersJson.Default.ListKnownManager);
         WholeFile.Write(state.KnownManagers, json);
     }

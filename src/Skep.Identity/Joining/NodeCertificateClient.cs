@@ -22,8 +22,6 @@ namespace Skep.Identity.Joining;
 /// <param name="state">Where to store the results.</param>
 /// <param name="keys">The node's key file.</param>
 /// <param name="pickManager">Returns the address (host:port) of the manager to try next; null while none is known.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logger">Receives log messages.</param>
 public sealed class NodeCertificateClient(
     StateDirectory state, NodeKeyFile keys, Func<string?> pickManager, TimeProvider time, ILogger<NodeCertificateClient> logger)
 {
@@ -60,7 +58,6 @@ public sealed class NodeCertificateClient(
     /// <exception cref="CertificateException">The certificate expired before a manager responded.</exception>
     public async Task<NodeIdentity> RenewAsync(NodeIdentitySource source, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(source);
         NodeIdentity present = source.Current;
         (NodeIdentity identity, byte[] keyPem) = await RequestAsync(
             address => present.IsExpired(time.GetUtcNow())
@@ -76,7 +73,6 @@ public sealed class NodeCertificateClient(
     /// <exception cref="JoinRefusedException">There is no token, or the manager refused; the message says what to do.</exception>
     public async Task<NodeIdentity> RenewExpiredAsync(NodeIdentitySource source, string? token, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(source);
         NodeIdentity present = source.Current;
         string expired = present.IsPremature(time.GetUtcNow())
             ? $"it is not valid before {present.Certificate.NotBefore.ToUniversalTime():u}"

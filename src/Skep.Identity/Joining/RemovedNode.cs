@@ -11,7 +11,6 @@ public static class RemovedNode
     /// <summary>Adds the remedy to a manager's refusal of a removed node; other messages stay unchanged.</summary>
     public static string WithRemedy(string message)
     {
-        ArgumentNullException.ThrowIfNull(message);
         return message.Contains(Words, StringComparison.Ordinal)
             ? $"{message}; to join again, stop swarmd, delete its state directory, and start it with --join-addr and --join-token"
             : message;

@@ -40,7 +40,6 @@ public sealed class NodeKeyFile
     /// <param name="unlockKey">The key for a locked manager; null if it is not locked.</param>
     public NodeKeyFile(StateDirectory state, TimeProvider time, byte[]? unlockKey = null)
     {
-        ArgumentNullException.ThrowIfNull(state);
         (_state, _time) = (state, time);
         _kek = new KeyEncryptionKey(unlockKey, 0);
     }
@@ -148,7 +147,6 @@ public sealed class NodeKeyFile
     /// <returns>The data keys in the file after the change.</returns>
     public DataKeys ChangeDataKeys(Func<DataKeys, DataKeys> change)
     {
-        ArgumentNullException.ThrowIfNull(change);
         lock (_gate)
         {
             NodeKey content = ReadKey();
@@ -188,7 +186,6 @@ public sealed class NodeKeyFile
     /// <exception cref="InvalidOperationException">The version is the same, but the key is different.</exception>
     public bool Rewrap(KeyEncryptionKey next)
     {
-        ArgumentNullException.ThrowIfNull(next);
         lock (_gate)
         {
             NodeKey content = ReadKey();

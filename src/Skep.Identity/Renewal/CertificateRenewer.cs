@@ -13,9 +13,7 @@ namespace Skep.Identity.Renewal;
 /// </summary>
 /// <param name="source">The node's identity.</param>
 /// <param name="renew">Gets a new certificate and uses it, like <see cref="NodeCertificateClient.RenewAsync"/>.</param>
-/// <param name="time">The clock.</param>
 /// <param name="random">A seeded generator, which chooses the points.</param>
-/// <param name="logger">Receives log messages.</param>
 public sealed class CertificateRenewer(
     NodeIdentitySource source,
     Func<CancellationToken, Task<NodeIdentity>> renew,

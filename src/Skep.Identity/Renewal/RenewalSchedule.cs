@@ -12,11 +12,9 @@ public static class RenewalSchedule
     /// <summary>How long to wait; zero if the chosen point has passed.</summary>
     /// <param name="notBefore">The beginning of the certificate's validity.</param>
     /// <param name="notAfter">The end of its validity.</param>
-    /// <param name="now">The current time.</param>
     /// <param name="random">Chooses the point.</param>
     public static TimeSpan Delay(DateTimeOffset notBefore, DateTimeOffset notAfter, DateTimeOffset now, Random random)
     {
-        ArgumentNullException.ThrowIfNull(random);
         DateTimeOffset point = notBefore + (notAfter - notBefore) * (Earliest + (Latest - Earliest) * random.NextDouble());
         return point > now ? point - now : TimeSpan.Zero;
     }

@@ -19,7 +19,6 @@ public static class BrokerStream
     /// <exception cref="IOException">The broker cannot be reached, or another node answers.</exception>
     public static async Task<Stream> DialAsync(NodeIdentitySource source, string nodeId, string address, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(source);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
         patience.CancelAfter(Patience);
         SslStream? secure = null;
@@ -45,7 +44,6 @@ public static class BrokerStream
     /// <exception cref="IOException">It is not.</exception>
     public static async Task<Stream> AcceptAsync(ServerTls tls, Stream plain, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(tls);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
         patience.CancelAfter(Patience);
         var secure = new SslStream(plain);

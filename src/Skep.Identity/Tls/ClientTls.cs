@@ -39,7 +39,6 @@ public static class ClientTls
     /// <summary>For a node with a certificate.</summary>
     public static SslClientAuthenticationOptions As(NodeIdentity identity)
     {
-        ArgumentNullException.ThrowIfNull(identity);
         SslClientAuthenticationOptions options = Joining(identity.Root);
         options.ClientCertificateContext = identity.Presented;
         return options;

@@ -29,7 +29,6 @@ public static class ConsensusStream
     public static async Task<(Stream Stream, string NodeId)> DialAsync(
         NodeIdentitySource source, ulong self, string address, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(source);
         SslStream? secure = null;
         try
         {

@@ -30,7 +30,6 @@ public static class ManagerChannel
     /// <exception cref="FormatException">The address is not host:port.</exception>
     public static GrpcChannel As(NodeIdentitySource source, string address)
     {
-        ArgumentNullException.ThrowIfNull(source);
         EndPoint endpoint = ParseAddress(address);
         return Open(
             new IdentityFollowingHandler(source, id => Handler(ClientTls.As(id), endpoint)), RoleNames.Manager, MaxReceiveSizeBytes);
@@ -45,7 +44,6 @@ public static class ManagerChannel
     /// <exception cref="FormatException">The address is not host:port.</exception>
     public static HttpMessageInvoker InvokerAs(NodeIdentitySource source, string address, bool pings = true)
     {
-        ArgumentNullException.ThrowIfNull(source);
         EndPoint endpoint = ParseAddress(address);
         return new HttpMessageInvoker(new IdentityFollowingHandler(source, id => Handler(ClientTls.As(id), endpoint, pings)));
     }
@@ -74,7 +72,6 @@ public static class ManagerChannel
     /// <exception cref="FormatException">The text does not have this form.</exception>
     public static EndPoint ParseAddress(string address)
     {
-        ArgumentNullException.ThrowIfNull(address);
         int colon = address.LastIndexOf(':');
         if (colon > 0
             && int.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int port)

@@ -39,7 +39,6 @@ public sealed record JoinToken
     /// <summary>Creates a token for the cluster of <paramref name="root"/>. To rotate a token, create a new one.</summary>
     public static JoinToken Generate(RootCa root, bool fips = false)
     {
-        ArgumentNullException.ThrowIfNull(root);
         Span<byte> secret = stackalloc byte[SecretSizeBytes];
         RandomNumberGenerator.Fill(secret);
         return new JoinToken([.. root.Digest], Base36.Encode(secret, SecretLength), fips ? 2 : 1, fips);
@@ -90,10 +89,8 @@ public sealed record JoinToken
         !string.IsNullOrEmpty(expected)
         && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(expected), Encoding.UTF8.GetBytes(presented ?? ""));
 
-    /// <inheritdoc />
     public bool Equals(JoinToken? other) => other is not null && Matches(ToString(), other.ToString());
 
-    /// <inheritdoc />
     public override int GetHashCode() => StringComparer.Ordinal.GetHashCode(Secret);
 
     /// <summary>The token as text.</summary>

@@ -24,7 +24,6 @@ public static class UnlockKey
     /// <exception cref="FormatException">The text is not an unlock key.</exception>
     public static byte[] Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         if (text.StartsWith(Prefix, StringComparison.Ordinal))
         {
             string body = text[Prefix.Length..];

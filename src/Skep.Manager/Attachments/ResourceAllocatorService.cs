@@ -12,10 +12,8 @@ namespace Skep.Manager.Attachments;
 /// for the attachment (source: moby/swarmkit manager/resourceapi).
 /// </summary>
 /// <param name="store">The cluster's objects.</param>
-/// <param name="time">The clock.</param>
 public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider time) : ResourceAllocator.ResourceAllocatorBase
 {
-    /// <inheritdoc/>
     public override async Task<AttachNetworkResponse> AttachNetwork(AttachNetworkRequest request, ServerCallContext context)
     {
         string nodeId = context.Caller().NodeId;
@@ -46,11 +44,10 @@ public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider ti
             Status = new() { State = TaskState.New, Timestamp = Timestamp.FromDateTimeOffset(time.GetUtcNow()), Message = "created" },
             DesiredState = TaskState.Running,
         };
-        await UpdateAsync(tx => tx.Create(task), context.CancellationToken).ConfigureAwait(false);
+        await UpdateAsync(tx => tx.Create(task), context.CancellationToken);
         return new() { AttachmentId = task.Id };
     }
 
-    /// <inheritdoc/>
     public override async Task<DetachNetworkResponse> DetachNetwork(DetachNetworkRequest request, ServerCallContext context)
     {
         string nodeId = context.Caller().NodeId;
@@ -73,7 +70,7 @@ public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider ti
                 }
                 tx.Remove<SwarmTask>(id);
             },
-            context.CancellationToken).ConfigureAwait(false);
+            context.CancellationToken);
         return new();
     }
 
@@ -83,7 +80,7 @@ public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider ti
     {
         try
         {
-            await store.UpdateAsync(change, ct).ConfigureAwait(false);
+            await store.UpdateAsync(change, ct);
         }
         catch (StoreException e)
         {

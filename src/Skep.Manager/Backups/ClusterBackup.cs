@@ -29,7 +29,6 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
 
     /// <summary>Writes the file.</summary>
     /// <param name="clusterId">Whose it is.</param>
-    /// <param name="term">The group's term.</param>
     /// <param name="secret">What it is encrypted to.</param>
     /// <param name="send">Takes a piece; its bytes are not kept.</param>
     /// <param name="ct">Stops.</param>
@@ -46,7 +45,7 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
             SkepVersion = Version,
             NodeId = nodeId,
         };
-        ServicesBackup services = await Services(ct).ConfigureAwait(false);
+        ServicesBackup services = await Services(ct);
         var pipe = new Pipe(
             new PipeOptions(
                 pauseWriterThreshold: MaxUnsentBytes, resumeWriterThreshold: MaxUnsentBytes / 2, useSynchronizationContext: false));
@@ -56,10 +55,10 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
         {
             while (true)
             {
-                ReadResult read = await pipe.Reader.ReadAsync(ct).ConfigureAwait(false);
+                ReadResult read = await pipe.Reader.ReadAsync(ct);
                 foreach (ReadOnlyMemory<byte> piece in read.Buffer)
                 {
-                    await send(piece).ConfigureAwait(false);
+                    await send(piece);
                 }
                 pipe.Reader.AdvanceTo(read.Buffer.End);
                 if (read.IsCompleted)
@@ -67,17 +66,17 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
                     break;
                 }
             }
-            await pipe.Reader.CompleteAsync().ConfigureAwait(false);
+            await pipe.Reader.CompleteAsync();
         }
         catch (Exception e)
         {
             // The writer, which may wait for room, is told.
-            await stop.CancelAsync().ConfigureAwait(false);
-            await pipe.Reader.CompleteAsync(e).ConfigureAwait(false);
+            await stop.CancelAsync();
+            await pipe.Reader.CompleteAsync(e);
             await encrypting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
-        await encrypting.ConfigureAwait(false);
+        await encrypting;
     }
 
     private void Encrypt(BackupHeader header, ServicesBackup services, BackupSecret secret, PipeWriter output, CancellationToken ct)

@@ -27,7 +27,6 @@ public sealed class CertificateSigner : ManagerLoop
 
     internal CertificateWaiters Waiters { get; } = new(MaxWaiters);
 
-    /// <inheritdoc />
     protected override async Task RunAsync(CancellationToken ct)
     {
         (HashSet<string>? wanted, StoreSubscription subscription) = _store.ReadAndSubscribe(

@@ -23,13 +23,9 @@ public static class ClusterFounding
     /// <summary>Makes root CA, cluster id and the first manager's certificate, and saves them.</summary>
     /// <param name="state">A state directory without an identity.</param>
     /// <param name="keys">Its key file.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="expiry">Life of the first certificate.</param>
     public static NodeIdentity Found(StateDirectory state, NodeKeyFile keys, TimeProvider time, TimeSpan? expiry = null)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(keys);
-        ArgumentNullException.ThrowIfNull(time);
         state.Create();
         RootCa root = Resume(state) ?? NewRoot(state, time);
         DateTimeOffset now = time.GetUtcNow();
@@ -44,7 +40,6 @@ public static class ClusterFounding
     /// <summary>Whether a founding was begun here and is not complete.</summary>
     public static bool IsUnderWay(StateDirectory state)
     {
-        ArgumentNullException.ThrowIfNull(state);
         return File.Exists(KeyPath(state));
     }
 
@@ -54,17 +49,12 @@ public static class ClusterFounding
     /// </summary>
     /// <param name="store">The founder's store; it must lead.</param>
     /// <param name="state">Its state directory, which still holds the root CA's key.</param>
-    /// <param name="founder">The founder.</param>
     /// <param name="settings">What the cluster starts with.</param>
     /// <param name="ct">Stops before the write.</param>
     /// <exception cref="CertificateException">There is no cluster object, and the root CA's key is gone.</exception>
     public static async Task CompleteAsync(
         ClusterStore store, StateDirectory state, NodeIdentity founder, FoundingSettings settings, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(store);
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(founder);
-        ArgumentNullException.ThrowIfNull(settings);
         if (store.Read(ClusterObject.Find) is null)
         {
             RootCa root = Resume(state) ?? throw new CertificateException(

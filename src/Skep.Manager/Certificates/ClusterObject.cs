@@ -14,14 +14,12 @@ public static class ClusterObject
     /// <summary>The cluster object; null before the first manager has written it.</summary>
     public static Cluster? Find(IStoreView view)
     {
-        ArgumentNullException.ThrowIfNull(view);
         return view.ByName<Cluster>(Name);
     }
 
     /// <summary>How long node certificates live.</summary>
     public static TimeSpan CertificateExpiry(Cluster cluster)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         TimeSpan expiry = cluster.Spec?.CaConfig?.NodeCertExpiry?.ToTimeSpan() ?? CertificateProfile.DefaultExpiry;
         return expiry < CertificateProfile.MinExpiry ? CertificateProfile.DefaultExpiry : expiry;
     }

@@ -14,7 +14,6 @@ namespace Skep.Manager.Certificates;
 /// and gets no higher role than both its certificate and the store give it. Served by the leader.
 /// </summary>
 /// <param name="store">The cluster.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Receives accepted and refused requests.</param>
 public sealed class ExpiredCertificateService(ClusterStore store, TimeProvider time, ILogger<ExpiredCertificateService> logger)
     : ExpiredCertificates.ExpiredCertificatesBase
@@ -22,7 +21,6 @@ public sealed class ExpiredCertificateService(ClusterStore store, TimeProvider t
     /// <summary>Stores the request, which <see cref="CertificateSigner"/> then signs.</summary>
     public override async Task<RenewExpiredResponse> Renew(RenewExpiredRequest request, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
         string address = context.Caller().RemoteAddress ?? context.Peer;
         try
         {

@@ -46,8 +46,6 @@ public static class FirstCluster
     /// <param name="settings">What else it starts with.</param>
     public static Cluster Create(string clusterId, RootCa root, FoundingSettings settings)
     {
-        ArgumentNullException.ThrowIfNull(root);
-        ArgumentNullException.ThrowIfNull(settings);
         var cluster = new Cluster
         {
             Id = clusterId,
@@ -80,7 +78,6 @@ public static class FirstCluster
     /// <summary>The first manager's node: it signed its own certificate, so there is no request.</summary>
     public static Node CreateManager(string nodeId, FoundingSettings settings)
     {
-        ArgumentNullException.ThrowIfNull(settings);
         return new Node
         {
             Id = nodeId,

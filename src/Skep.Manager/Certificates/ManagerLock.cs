@@ -14,7 +14,6 @@ namespace Skep.Manager.Certificates;
 /// <param name="store">Where the cluster object is.</param>
 /// <param name="tryCatchUp">Brings the store to what is committed; false where no leader answers.</param>
 /// <param name="keys">The file.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Told of each change.</param>
 public sealed class ManagerLock(
     ClusterStore store, Func<CancellationToken, Task<bool>> tryCatchUp, NodeKeyFile keys, TimeProvider time, ILogger<ManagerLock> logger)
@@ -25,14 +24,12 @@ public sealed class ManagerLock(
     /// <summary>The key a manager's file is to be locked with under this cluster object.</summary>
     public static KeyEncryptionKey KeyOf(Cluster cluster)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         byte[]? key = cluster.Spec?.EncryptionConfig?.AutoLockManagers == true
             ? cluster.UnlockKeys.FirstOrDefault(k => k.Subsystem == RoleNames.Manager)?.Key.ToByteArray()
             : null;
         return new KeyEncryptionKey(key, cluster.Meta?.Version?.Index ?? 0);
     }
 
-    /// <inheritdoc />
     protected override async Task RunAsync(CancellationToken ct)
     {
         // A store that is still behind shows unlock keys of the past. A file that is locked with one of them when the machine stops is

@@ -11,7 +11,6 @@ namespace Skep.Manager.Certificates;
 public sealed class NetworkKeyRotation(ClusterStore store, TimeProvider time, ILogger<NetworkKeyRotation> logger)
     : ManagerLoop(time, logger)
 {
-    /// <inheritdoc />
     protected override async Task RunAsync(CancellationToken ct)
     {
         await ChangeAsync(NetworkKeys.Fill, ct);

@@ -25,7 +25,6 @@ public static class NetworkKeys
     /// <returns>Whether any was missing.</returns>
     public static bool Fill(Cluster cluster)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         if (cluster.NetworkBootstrapKeys.Count == 0 && cluster.EncryptionKeyLamportClock == 0)
         {
             cluster.EncryptionKeyLamportClock = (ulong)RandomNumberGenerator.GetInt32(MaxFirstLamportTime);
@@ -48,7 +47,6 @@ public static class NetworkKeys
     /// <param name="cluster">A clone of the cluster object that has its keys; it is changed.</param>
     public static void Rotate(Cluster cluster)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         foreach (string subsystem in Subsystems)
         {
             Add(cluster, subsystem);

@@ -15,12 +15,9 @@ public static class NodeBlacklist
     /// removes the node.
     /// </summary>
     /// <param name="cluster">A clone of the cluster object; it is changed.</param>
-    /// <param name="node">The node.</param>
     /// <param name="now">Now.</param>
     public static void Add(Cluster cluster, Node node, DateTimeOffset now)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
-        ArgumentNullException.ThrowIfNull(node);
         DropExpired(cluster, now);
 
         // A node that has not exchanged its manager's certificate still has its log, and renews that certificate itself. Its entry stays.
@@ -41,7 +38,6 @@ public static class NodeBlacklist
     /// <param name="now">Now.</param>
     public static void DropExpired(Cluster cluster, DateTimeOffset now)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         foreach ((string? id, BlacklistedCertificate? entry) in cluster.BlacklistedCertificates.ToList())
         {
             if (entry.Expiry is { } expiry && expiry.ToDateTimeOffset() + Grace < now)

@@ -17,7 +17,6 @@ namespace Skep.Manager.Certificates;
 /// <param name="store">The cluster.</param>
 /// <param name="signer">Signs what is written down here; nobody waits unless it runs.</param>
 /// <param name="members">Says whether the cluster takes another manager.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Says who was let in and who was not.</param>
 public sealed class NodeCertificateService(
     ClusterStore store,
@@ -41,7 +40,6 @@ public sealed class NodeCertificateService(
     public override async Task<IssueNodeCertificateResponse> IssueNodeCertificate(
         IssueNodeCertificateRequest request, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
         CallerIdentity caller = context.Caller();
         try
         {
@@ -65,7 +63,6 @@ public sealed class NodeCertificateService(
     public override async Task<NodeCertificateStatusResponse> NodeCertificateStatus(
         NodeCertificateStatusRequest request, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
         if (request.NodeId.Length == 0)
         {
             throw Refuse(StatusCode.InvalidArgument, "node_id is missing: it says whose certificate is asked for");

@@ -18,15 +18,10 @@ public static class OwnCertificate
     /// <param name="findCluster">Returns the cluster object; null if the manager has not received it.</param>
     /// <param name="keys">The manager's key file.</param>
     /// <param name="source">The manager's identity.</param>
-    /// <param name="time">The clock.</param>
     /// <returns>Whether it was renewed: false while it is valid, and if the manager does not have the root CA's key.</returns>
     /// <exception cref="CertificateException">The cluster object has another root CA than this manager trusts.</exception>
     public static bool RenewIfExpired(Func<Cluster?> findCluster, NodeKeyFile keys, NodeIdentitySource source, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(findCluster);
-        ArgumentNullException.ThrowIfNull(keys);
-        ArgumentNullException.ThrowIfNull(source);
-        ArgumentNullException.ThrowIfNull(time);
         NodeIdentity own = source.Current;
         DateTimeOffset now = time.GetUtcNow();
         if (!(own.IsExpired(now) || own.IsPremature(now)) || findCluster() is not { RootCa: not null } cluster
@@ -49,9 +44,6 @@ public static class OwnCertificate
     /// manager trusts.</exception>
     public static NodeIdentity? WithHosts(ClusterStore store, NodeIdentity own, IReadOnlyCollection<string> hosts, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(store);
-        ArgumentNullException.ThrowIfNull(own);
-        ArgumentNullException.ThrowIfNull(time);
         return store.Read(ClusterObject.Find) is { RootCa: not null } cluster
             ? (Sign(cluster, own, hosts, time.GetUtcNow())
                 ?? throw new CertificateException("the cluster has no key to sign with")).Identity

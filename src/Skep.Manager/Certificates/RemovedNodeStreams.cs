@@ -13,7 +13,6 @@ namespace Skep.Manager.Certificates;
 public sealed class RemovedNodeStreams(
     ClusterStore store, ActiveStreams streams, TimeProvider time, ILogger<RemovedNodeStreams> logger) : ManagerLoop(time, logger)
 {
-    /// <inheritdoc />
     protected override async Task RunAsync(CancellationToken ct)
     {
         (Cluster? cluster, StoreSubscription subscription) = store.ReadAndSubscribe(ClusterObject.Find);

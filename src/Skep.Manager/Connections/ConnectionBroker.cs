@@ -15,7 +15,6 @@ namespace Skep.Manager.Connections;
 /// connections end.
 /// </summary>
 /// <param name="store">The cluster's objects.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Notes each connection: who looks into a task sees more than its log.</param>
 public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider time, ILogger<ConnectionBroker> logger)
     : ManagerLoop(time, logger)
@@ -155,7 +154,6 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         }
     }
 
-    /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         using var leading = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -166,7 +164,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
 
         try
         {
-            await Task.Delay(Timeout.InfiniteTimeSpan, Time, ct).ConfigureAwait(false);
+            await Task.Delay(Timeout.InfiniteTimeSpan, Time, ct);
         }
         finally
         {
@@ -175,7 +173,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
                 _leading = null;
             }
 
-            await leading.CancelAsync().ConfigureAwait(false);
+            await leading.CancelAsync();
         }
     }
 

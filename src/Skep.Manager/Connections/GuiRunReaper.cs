@@ -18,10 +18,8 @@ internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time
     // All wait equally long, so the first is due first.
     private readonly Queue<(string ServiceId, DateTimeOffset Due)> _ended = new();
 
-    /// <inheritdoc/>
     public override DateTimeOffset? NextWake => _ended.TryPeek(out (string, DateTimeOffset Due) first) ? first.Due : null;
 
-    /// <inheritdoc/>
     public override void Load(IStoreLists view)
     {
         _ended.Clear();
@@ -31,7 +29,6 @@ internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time
         }
     }
 
-    /// <inheritdoc/>
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)
@@ -43,14 +40,13 @@ internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time
         }
     }
 
-    /// <inheritdoc/>
     public override async Task StepAsync(CancellationToken ct)
     {
         while (NextWake <= time.GetUtcNow())
         {
             string id = _ended.Dequeue().ServiceId;
             string? removed = null;
-            await store.UpdateAsync(tx => removed = RemoveIfOver(tx, id), ct).ConfigureAwait(false);
+            await store.UpdateAsync(tx => removed = RemoveIfOver(tx, id), ct);
             if (removed is not null)
             {
                 LogRemoved(logger, removed);

@@ -13,7 +13,6 @@ namespace Skep.Manager.Connections;
 /// The bytes of a call behind the messages that have been read. Once two calls are paired, the frames of one are passed to the other
 /// unread: both sides have the same messages.
 /// </param>
-/// <param name="time">The clock.</param>
 public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerCallContext, IDuplexPipe> bytesOf, TimeProvider time)
     : TaskConnections.TaskConnectionsBase
 {
@@ -21,27 +20,22 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <inheritdoc/>
     public override Task Exec(
         IAsyncStreamReader<ClientFrame> requestStream, IServerStreamWriter<TaskFrame> responseStream, ServerCallContext context) =>
         OpenAsync(ConnectionRequest.KindOneofCase.Exec, requestStream, responseStream, context);
 
-    /// <inheritdoc/>
     public override Task Copy(
         IAsyncStreamReader<ClientFrame> requestStream, IServerStreamWriter<TaskFrame> responseStream, ServerCallContext context) =>
         OpenAsync(ConnectionRequest.KindOneofCase.Copy, requestStream, responseStream, context);
 
-    /// <inheritdoc/>
     public override Task Forward(
         IAsyncStreamReader<ClientFrame> requestStream, IServerStreamWriter<TaskFrame> responseStream, ServerCallContext context) =>
         OpenAsync(ConnectionRequest.KindOneofCase.Port, requestStream, responseStream, context);
 
-    /// <inheritdoc/>
     public override Task Look(
         IAsyncStreamReader<ClientFrame> requestStream, IServerStreamWriter<TaskFrame> responseStream, ServerCallContext context) =>
         OpenAsync(ConnectionRequest.KindOneofCase.Display, requestStream, responseStream, context);
 
-    /// <inheritdoc/>
     public override Task<ListViewersResponse> ListViewers(ListViewersRequest request, ServerCallContext context) =>
         Task.FromResult(new ListViewersResponse { Viewers = { broker.Viewers() } });
 
@@ -53,14 +47,14 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, broker.EnsureLeading());
         using TaskConnection connection = broker.Open(
-            await RequestAsync(kind, requestStream, ending.Token).ConfigureAwait(false), bytesOf(context).Output);
+            await RequestAsync(kind, requestStream, ending.Token), bytesOf(context).Output);
         Task sending = Task.CompletedTask;
         try
         {
-            await context.WriteResponseHeadersAsync([]).ConfigureAwait(false);
-            PipeWriter agent = await connection.Agent.WaitAsync(Patience, time, ending.Token).ConfigureAwait(false);
+            await context.WriteResponseHeadersAsync([]);
+            PipeWriter agent = await connection.Agent.WaitAsync(Patience, time, ending.Token);
             sending = CopyAsync(bytesOf(context).Input, agent, ending.Token);
-            await connection.Ended.WaitAsync(ending.Token).ConfigureAwait(false);
+            await connection.Ended.WaitAsync(ending.Token);
         }
         catch (TimeoutException)
         {
@@ -74,12 +68,11 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         finally
         {
             broker.Close(connection);
-            await ending.CancelAsync().ConfigureAwait(false);
+            await ending.CancelAsync();
             await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <inheritdoc/>
     public override async Task Listen(
         ListenRequest request, IServerStreamWriter<ConnectionRequest> responseStream, ServerCallContext context)
     {
@@ -88,9 +81,9 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         ChannelReader<ConnectionRequest> requests = broker.Listen(nodeId);
         try
         {
-            await foreach (ConnectionRequest asked in requests.ReadAllAsync(ending.Token).ConfigureAwait(false))
+            await foreach (ConnectionRequest asked in requests.ReadAllAsync(ending.Token))
             {
-                await responseStream.WriteAsync(asked, ending.Token).ConfigureAwait(false);
+                await responseStream.WriteAsync(asked, ending.Token);
             }
         }
         catch (OperationCanceledException)
@@ -103,21 +96,20 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         }
     }
 
-    /// <inheritdoc/>
     public override async Task Serve(
         IAsyncStreamReader<TaskFrame> requestStream, IServerStreamWriter<ClientFrame> responseStream, ServerCallContext context)
     {
         string nodeId = NodeOf(context);
-        await context.WriteResponseHeadersAsync([]).ConfigureAwait(false);
+        await context.WriteResponseHeadersAsync([]);
         IDuplexPipe bytes = bytesOf(context);
-        TaskConnection connection = await requestStream.MoveNext(context.CancellationToken).ConfigureAwait(false)
+        TaskConnection connection = await requestStream.MoveNext(context.CancellationToken)
             && broker.Take(requestStream.Current.ConnectionId, nodeId) is { } found && found.Attach(bytes.Output)
             ? found
             : throw ConnectionBroker.Refused(StatusCode.NotFound, "nobody waits for this connection");
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, connection.Closing);
         try
         {
-            await CopyAsync(bytes.Input, connection.ToClient, ending.Token).ConfigureAwait(false);
+            await CopyAsync(bytes.Input, connection.ToClient, ending.Token);
             connection.End();
         }
         catch (Exception)
@@ -132,7 +124,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
     {
         try
         {
-            bool came = await client.MoveNext(ct).WaitAsync(Patience, time, ct).ConfigureAwait(false);
+            bool came = await client.MoveNext(ct).WaitAsync(Patience, time, ct);
             return came && client.Current.Request is { } request && request.KindCase == kind && IsWhole(request)
                 ? request
                 : throw ConnectionBroker.Refused(
@@ -167,14 +159,14 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
     {
         while (true)
         {
-            ReadResult read = await from.ReadAsync(ct).ConfigureAwait(false);
+            ReadResult read = await from.ReadAsync(ct);
             foreach (ReadOnlyMemory<byte> part in read.Buffer)
             {
                 to.Write(part.Span);
             }
 
             from.AdvanceTo(read.Buffer.End);
-            FlushResult written = await to.FlushAsync(ct).ConfigureAwait(false);
+            FlushResult written = await to.FlushAsync(ct);
             if (read.IsCompleted || written.IsCompleted)
             {
                 return;

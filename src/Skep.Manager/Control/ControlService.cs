@@ -39,7 +39,7 @@ public sealed partial class ControlService : Contract.ControlBase
     {
         try
         {
-            await _store.UpdateAsync(change, context?.CancellationToken ?? default).ConfigureAwait(false);
+            await _store.UpdateAsync(change, context?.CancellationToken ?? default);
         }
         catch (StoreException e)
         {

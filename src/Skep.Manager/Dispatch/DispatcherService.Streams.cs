@@ -20,14 +20,13 @@ public sealed partial class DispatcherService
     /// </summary>
     private static readonly TimeSpan PortPause = TimeSpan.FromMilliseconds(500);
 
-    /// <inheritdoc/>
     public override async Task Session(
         SessionRequest request, IServerStreamWriter<SessionMessage> responseStream, ServerCallContext context)
     {
         dispatcher.EnsureRunning();
         CallerIdentity caller = Caller(context);
         string own = ownAddress(context);
-        NodeSession session = await OpenSessionAsync(request, caller, context.CancellationToken).ConfigureAwait(false);
+        NodeSession session = await OpenSessionAsync(request, caller, context.CancellationToken);
         using NodeFeed feed = dispatcher.Router.Open(caller.NodeId, FeedInterest.Session);
         await WhileSessionLasts(session, context, async ct =>
         {
@@ -37,19 +36,18 @@ public sealed partial class DispatcherService
                 SessionMessage message = Describe(session, own);
                 if (last is null && IsEngineBesideManager(message))
                 {
-                    await Task.Delay(PortPause, dispatcher.Clock, ct).ConfigureAwait(false);
+                    await Task.Delay(PortPause, dispatcher.Clock, ct);
                 }
                 if (!message.Equals(last))
                 {
-                    await responseStream.WriteAsync(message, ct).ConfigureAwait(false);
+                    await responseStream.WriteAsync(message, ct);
                     last = message;
                 }
-                await feed.WaitAsync(ct).ConfigureAwait(false);
+                await feed.WaitAsync(ct);
             }
-        }).ConfigureAwait(false);
+        });
     }
 
-    /// <inheritdoc/>
     public override async Task Assignments(
         AssignmentsRequest request, IServerStreamWriter<AssignmentsMessage> responseStream, ServerCallContext context)
     {
@@ -61,22 +59,21 @@ public sealed partial class DispatcherService
         {
             var set = new AssignmentSet(nodeId);
             Read(set.Resync);
-            await responseStream.WriteAsync(set.Take(AssignmentsMessage.Types.Type.Complete), ct).ConfigureAwait(false);
+            await responseStream.WriteAsync(set.Take(AssignmentsMessage.Types.Type.Complete), ct);
             TimeSpan sent = dispatcher.Now;
             while (true)
             {
-                await NextAsync(feed, sent, ct).ConfigureAwait(false);
+                await NextAsync(feed, sent, ct);
                 TakeUp(feed, set.Resync, set.Apply);
                 if (set.HasChanges)
                 {
-                    await responseStream.WriteAsync(set.Take(AssignmentsMessage.Types.Type.Incremental), ct).ConfigureAwait(false);
+                    await responseStream.WriteAsync(set.Take(AssignmentsMessage.Types.Type.Incremental), ct);
                     sent = dispatcher.Now;
                 }
             }
-        }).ConfigureAwait(false);
+        });
     }
 
-    /// <inheritdoc/>
     [Obsolete("For agents of version 1.12, which support no other stream.")]
     public override async Task Tasks(TasksRequest request, IServerStreamWriter<TasksMessage> responseStream, ServerCallContext context)
     {
@@ -90,26 +87,26 @@ public sealed partial class DispatcherService
             Read(list.Resync);
             while (true)
             {
-                await responseStream.WriteAsync(list.Take(), ct).ConfigureAwait(false);
+                await responseStream.WriteAsync(list.Take(), ct);
                 TimeSpan sent = dispatcher.Now;
                 do
                 {
-                    await NextAsync(feed, sent, ct).ConfigureAwait(false);
+                    await NextAsync(feed, sent, ct);
                     TakeUp(feed, list.Resync, list.Apply);
                 }
                 while (!list.HasChanges);
             }
-        }).ConfigureAwait(false);
+        });
     }
 
     /// <summary>Waits for changes. If there are only few, it also waits until the last message is long enough ago.</summary>
     private async Task NextAsync(NodeFeed feed, TimeSpan sent, CancellationToken ct)
     {
-        await feed.WaitAsync(ct).ConfigureAwait(false);
+        await feed.WaitAsync(ct);
         TimeSpan wait = sent + dispatcher.Options.AssignmentInterval - dispatcher.Now;
         if (wait > TimeSpan.Zero)
         {
-            await feed.WaitFullAsync(wait, dispatcher.Clock, ct).ConfigureAwait(false);
+            await feed.WaitFullAsync(wait, dispatcher.Clock, ct);
         }
     }
 
@@ -137,7 +134,7 @@ public sealed partial class DispatcherService
         using var either = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, session.Ended);
         try
         {
-            await stream(either.Token).ConfigureAwait(false);
+            await stream(either.Token);
         }
         catch (Exception e)
             when (session.Ended.IsCancellationRequested && e is OperationCanceledException or InvalidOperationException or IOException)

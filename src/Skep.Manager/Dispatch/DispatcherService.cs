@@ -28,7 +28,6 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
     private const int MaxStatusBytes = 64 * 1024;
     private const int MaxTextChars = 4096;
 
-    /// <inheritdoc/>
     public override Task<HeartbeatResponse> Heartbeat(HeartbeatRequest request, ServerCallContext context)
     {
         dispatcher.EnsureRunning();
@@ -36,7 +35,6 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         return Task.FromResult(new HeartbeatResponse { Period = Duration.FromTimeSpan(period) });
     }
 
-    /// <inheritdoc/>
     public override async Task<UpdateTaskStatusResponse> UpdateTaskStatus(UpdateTaskStatusRequest request, ServerCallContext context)
     {
         dispatcher.EnsureRunning();
@@ -58,11 +56,10 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         await dispatcher.WriteAsync(
             [.. accepted.Select(
                 u => (Action<WriteTransaction>)(tx => StatusChanges.Observe(tx, u.TaskId, nodeId, u.Status, dispatcher.NodeId, now)))],
-            context.CancellationToken).ConfigureAwait(false);
+            context.CancellationToken);
         return new();
     }
 
-    /// <inheritdoc/>
     public override async Task<UpdateVolumeStatusResponse> UpdateVolumeStatus(UpdateVolumeStatusRequest request, ServerCallContext context)
     {
         dispatcher.EnsureRunning();
@@ -75,7 +72,7 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         await dispatcher.WriteAsync(
             [.. request.Updates.Where(u => u.Unpublished).Select(
                 u => (Action<WriteTransaction>)(tx => StatusChanges.Unpublish(tx, u.Id, nodeId)))],
-            context.CancellationToken).ConfigureAwait(false);
+            context.CancellationToken);
         return new();
     }
 
@@ -128,11 +125,11 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
             if (StatusChanges.Registered(dispatcher.Store.Read(v => v.Get<Node>(caller.NodeId)), request.Description, address) is not null)
             {
                 await dispatcher.WriteAsync(
-                    [tx => StatusChanges.Register(tx, caller.NodeId, request.Description, address)], ct).ConfigureAwait(false);
+                    [tx => StatusChanges.Register(tx, caller.NodeId, request.Description, address)], ct);
             }
             return session;
         }
-        return await dispatcher.RegisterAsync(caller.NodeId, request.Description, address, ct).ConfigureAwait(false);
+        return await dispatcher.RegisterAsync(caller.NodeId, request.Description, address, ct);
     }
 
     private NodeSession? TryGet(string nodeId, string sessionId)

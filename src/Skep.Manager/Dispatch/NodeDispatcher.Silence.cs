@@ -149,7 +149,7 @@ public sealed partial class NodeDispatcher
         try
         {
             await _writes.WriteAsync(
-                [.. nodeIds.Select(id => (Action<WriteTransaction>)(tx => MarkHeldOrReady(tx, id)))], ct).ConfigureAwait(false);
+                [.. nodeIds.Select(id => (Action<WriteTransaction>)(tx => MarkHeldOrReady(tx, id)))], ct);
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
@@ -189,7 +189,7 @@ public sealed partial class NodeDispatcher
     {
         try
         {
-            await _writes.WriteAsync([tx => MarkDown(tx, nodeId, message)], ct).ConfigureAwait(false);
+            await _writes.WriteAsync([tx => MarkDown(tx, nodeId, message)], ct);
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {

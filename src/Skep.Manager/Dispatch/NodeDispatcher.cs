@@ -26,9 +26,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
     private long _refusedRegistrations;
 
     /// <summary>Creates a dispatcher, which is not started yet.</summary>
-    /// <param name="store">The store.</param>
     /// <param name="nodeId">The id of this manager's node; every status that it stores contains it.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="random">Makes heartbeat periods vary.</param>
     /// <param name="logger">Where it says what it does.</param>
     /// <param name="options">The settings; null for SwarmKit's.</param>
@@ -41,7 +39,6 @@ public sealed partial class NodeDispatcher : ManagerLoop
         DispatcherOptions? options = null)
         : base(time, logger)
     {
-        ArgumentNullException.ThrowIfNull(time);
         _options = options ?? new();
         Store = store;
         NodeId = nodeId;
@@ -87,7 +84,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
         EnsureRunning();
         try
         {
-            await _writes.WriteAsync(changes, ct).ConfigureAwait(false);
+            await _writes.WriteAsync(changes, ct);
         }
         catch (StoreException e)
         {
@@ -106,7 +103,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
                 Interlocked.Increment(ref _refusedRegistrations);
                 throw new RpcException(Refusals.Busy);
             }
-            return await BeginSessionAsync(nodeId, description, address, ct).ConfigureAwait(false);
+            return await BeginSessionAsync(nodeId, description, address, ct);
         }
         finally
         {
@@ -125,7 +122,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
         // From here on, the node counts as alive. Otherwise, the end of its previous session could mark it as down after it was marked as
         // ready.
         Sessions.Expect(nodeId, Now);
-        await WriteAsync([tx => StatusChanges.Register(tx, nodeId, description, address)], ct).ConfigureAwait(false);
+        await WriteAsync([tx => StatusChanges.Register(tx, nodeId, description, address)], ct);
         NodeSession session = Sessions.Begin(nodeId, Ids.New(), Now);
         if (!_running)
         {
@@ -135,7 +132,6 @@ public sealed partial class NodeDispatcher : ManagerLoop
         return session;
     }
 
-    /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -143,7 +139,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
         {
             if (!_takenOver)
             {
-                await TakeOverAsync(ct).ConfigureAwait(false);
+                await TakeOverAsync(ct);
                 _takenOver = true;
             }
             (ClusterFacts read, StoreSubscription subscription) = Store.ReadAndSubscribe(ClusterFacts.Read);
@@ -157,11 +153,11 @@ public sealed partial class NodeDispatcher : ManagerLoop
                     _ => FindSilent(stopping), null, ListeningClock.Interval, ListeningClock.Interval);
                 _running = true;
                 Task[] parts = [RouteAsync(subscription, stop.Token), _writes.RunAsync(stop.Token)];
-                Task first = await Task.WhenAny(parts).ConfigureAwait(false);
-                await stop.CancelAsync().ConfigureAwait(false);
+                Task first = await Task.WhenAny(parts);
+                await stop.CancelAsync();
                 await Task.WhenAll(parts).ContinueWith(
-                    static _ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default).ConfigureAwait(false);
-                await first.ConfigureAwait(false);
+                    static _ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+                await first;
             }
         }
         finally
@@ -194,12 +190,12 @@ public sealed partial class NodeDispatcher : ManagerLoop
         await Store.BatchAsync(
             byIsDown[false],
             static (tx, nodeId) => StatusChanges.Mark(tx, nodeId, NodeStatus.Types.State.Unknown, NodeMessages.NewLeader),
-            ct).ConfigureAwait(false);
+            ct);
     }
 
     private async Task RouteAsync(StoreSubscription subscription, CancellationToken ct)
     {
-        await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(ct).ConfigureAwait(false))
+        await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(ct))
         {
             if (ClusterFacts.Concerns(commit))
             {
@@ -230,7 +226,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
             List<string> ids = Store.Read(view => view.TasksByNode(nodeId).Where(StatusChanges.IsUnderWay).Select(t => t.Id).ToList());
             await _writes.WriteAsync(
                 [.. ids.Select(id => (Action<WriteTransaction>)(tx => StatusChanges.Orphan(tx, id, NodeId, Time.GetUtcNow())))],
-                ct).ConfigureAwait(false);
+                ct);
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {

@@ -19,7 +19,6 @@ public sealed class HealthService : Docker.Swarmkit.V1.Health.HealthBase
     public void Set(string part, bool serving) => _parts[part] =
         serving ? HealthCheckResponse.Types.ServingStatus.Serving : HealthCheckResponse.Types.ServingStatus.NotServing;
 
-    /// <inheritdoc/>
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context)
     {
         if (request.Service.Length == 0)

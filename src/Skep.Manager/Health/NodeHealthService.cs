@@ -10,7 +10,6 @@ namespace Skep.Manager.Health;
 
 /// <summary>Keeps what nodes have found wrong with their machines. They tell it again to each new leader.</summary>
 /// <param name="store">The cluster's nodes.</param>
-/// <param name="time">The clock.</param>
 public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : NodeHealth.NodeHealthBase
 {
     private const int MaxFindings = 32;
@@ -25,10 +24,8 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
     /// <summary>Forgets what was told when this manager led before.</summary>
     public void Clear() => _reports.Clear();
 
-    /// <inheritdoc/>
     public override Task<NodeHealthReportResponse> Report(NodeHealthReport request, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
         var kept = new NodeHealthReport();
         kept.Findings.AddRange(request.Findings.Take(MaxFindings).Select(static f => new CheckFinding
         {
@@ -52,10 +49,8 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
         return Task.FromResult(new NodeHealthReportResponse());
     }
 
-    /// <inheritdoc/>
     public override Task<ShowNodeHealthResponse> Show(ShowNodeHealthRequest request, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
         var answer = new ShowNodeHealthResponse();
         (Node? found, CheckFinding? taken) = store.Read<(Node?, CheckFinding?)>(view =>
             view.Get<Node>(request.NodeId) is { } node ? (node, SameName(node, view.List<Node>())) : (null, null));
@@ -78,7 +73,6 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
         return Task.FromResult(answer);
     }
 
-    /// <inheritdoc/>
     public override Task<FullDisks> ListFullDisks(ListFullDisksRequest request, ServerCallContext context)
     {
         (string NodeId, string Text)[] reported =

@@ -53,14 +53,13 @@ internal sealed class ChangeHistory : ManagerLoop
         }
     }
 
-    /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         try
         {
-            while (await CatchUp().WaitToReadAsync(ct).ConfigureAwait(false))
+            while (await CatchUp().WaitToReadAsync(ct))
             {
-                await Task.Delay(Pause, Time, ct).ConfigureAwait(false);
+                await Task.Delay(Pause, Time, ct);
             }
         }
         finally

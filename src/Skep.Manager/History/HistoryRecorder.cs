@@ -27,7 +27,6 @@ internal sealed class HistoryRecorder(HistoryLog log, Func<string, Node?> nodeOf
     private Timestamp? _lastWrite;
 
     /// <summary>Takes note of a commit. The usual changes of tasks allocate nothing.</summary>
-    /// <param name="commit">The commit.</param>
     /// <param name="now">The current time; null if the commit is known to be an old one.</param>
     public void Note(StoreCommit commit, DateTimeOffset? now)
     {

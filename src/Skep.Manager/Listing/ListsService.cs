@@ -21,31 +21,24 @@ public sealed class ListsService : Lists.ListsBase
     /// <summary>The name, state and counts of every service, for metrics.</summary>
     public IReadOnlyList<ServiceRow> ServiceCounts() => _digest.Services(static _ => true).ConvertAll(ServiceList.Counts);
 
-    /// <inheritdoc/>
     public override Task<ServiceRows> Services(ServiceRowsRequest request, ServerCallContext context) =>
         Task.FromResult(ServiceList.Of(request, _digest));
 
-    /// <inheritdoc/>
     public override Task<TaskRows> Tasks(TaskRowsRequest request, ServerCallContext context) =>
         Task.FromResult(TaskList.Of(request, _store, _digest.Snapshot()));
 
-    /// <inheritdoc/>
     public override Task<NodeRows> Nodes(NodeRowsRequest request, ServerCallContext context) =>
         Task.FromResult(NodeList.Of(request, _digest.Nodes(), _health));
 
-    /// <inheritdoc/>
     public override Task<FileRows> Secrets(RowsRequest request, ServerCallContext context) =>
         Task.FromResult(new UsedObjectList(request, _store).Secrets());
 
-    /// <inheritdoc/>
     public override Task<FileRows> Configs(RowsRequest request, ServerCallContext context) =>
         Task.FromResult(new UsedObjectList(request, _store).Configs());
 
-    /// <inheritdoc/>
     public override Task<NetworkRows> Networks(RowsRequest request, ServerCallContext context) =>
         Task.FromResult(new UsedObjectList(request, _store).Networks());
 
-    /// <inheritdoc/>
     public override Task<HistoryRows> History(HistoryRequest request, ServerCallContext context) =>
         Task.FromResult(_history.Read(request));
 }

@@ -27,7 +27,7 @@ internal sealed class FailureOutputs(LogHub hub, TimeProvider time)
         .Where(static r => r.FailedTaskId.Length > 0)
         .DistinctBy(static r => r.FailedTaskId)
         .Take(MaxTasksPerCall)
-        .Select(async r => r.Output.Add(await GetAsync(r.FailedTaskId).ConfigureAwait(false))));
+        .Select(async r => r.Output.Add(await GetAsync(r.FailedTaskId))));
 
     private Task<string[]> GetAsync(string taskId)
     {
@@ -57,7 +57,7 @@ internal sealed class FailureOutputs(LogHub hub, TimeProvider time)
             // A tail of -n-1 requests the last n lines.
             subscription = hub.Subscribe(new() { TaskIds = { taskId } }, new() { Tail = -LogTail.MaxLines - 1 });
             var tail = new LogTail();
-            await foreach (PublishLogsMessage logs in subscription.Published.ReadAllAsync(timeout.Token).ConfigureAwait(false))
+            await foreach (PublishLogsMessage logs in subscription.Published.ReadAllAsync(timeout.Token))
             {
                 timeout.Token.ThrowIfCancellationRequested();
                 foreach (LogMessage message in logs.Messages)

@@ -9,7 +9,6 @@ namespace Skep.Manager.Logs;
 /// <param name="hub">Connects readers with agents.</param>
 public sealed class LogBrokerService(LogHub hub) : LogBroker.LogBrokerBase
 {
-    /// <inheritdoc/>
     public override async Task ListenSubscriptions(
         ListenSubscriptionsRequest request, IServerStreamWriter<SubscriptionMessage> responseStream, ServerCallContext context)
     {
@@ -19,10 +18,10 @@ public sealed class LogBrokerService(LogHub hub) : LogBroker.LogBrokerBase
         {
             while (true)
             {
-                await listener.WaitAsync(either.Token).ConfigureAwait(false);
+                await listener.WaitAsync(either.Token);
                 foreach (SubscriptionMessage message in hub.Next(listener))
                 {
-                    await responseStream.WriteAsync(message, either.Token).ConfigureAwait(false);
+                    await responseStream.WriteAsync(message, either.Token);
                 }
             }
         }
@@ -36,7 +35,6 @@ public sealed class LogBrokerService(LogHub hub) : LogBroker.LogBrokerBase
         }
     }
 
-    /// <inheritdoc/>
     public override async Task<PublishLogsResponse> PublishLogs(
         IAsyncStreamReader<PublishLogsMessage> requestStream, ServerCallContext context)
     {
@@ -46,7 +44,7 @@ public sealed class LogBrokerService(LogHub hub) : LogBroker.LogBrokerBase
         string? error = null;
         try
         {
-            while (await requestStream.MoveNext(context.CancellationToken).ConfigureAwait(false))
+            while (await requestStream.MoveNext(context.CancellationToken))
             {
                 PublishLogsMessage message = requestStream.Current;
                 subscription = Match(subscription, message.SubscriptionId);
@@ -55,7 +53,7 @@ public sealed class LogBrokerService(LogHub hub) : LogBroker.LogBrokerBase
                     break;
                 }
                 CheckSender(message, nodeId);
-                await subscription.PublishAsync(message, context.CancellationToken).ConfigureAwait(false);
+                await subscription.PublishAsync(message, context.CancellationToken);
             }
             return new();
         }

@@ -12,8 +12,6 @@ namespace Skep.Manager.Logs;
 /// Connects clients that read logs with the agents that have them. It runs only on the leading manager; otherwise it refuses every call. It
 /// also watches the store, because a followed service gets new tasks, and nodes may go down.
 /// </summary>
-/// <param name="store">The store.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Where it says what it does.</param>
 public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogger<LogHub> logger) : ManagerLoop(time, logger)
 {
@@ -131,7 +129,6 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
         }
     }
 
-    /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         using StoreSubscription changes = store.Subscribe();
@@ -147,7 +144,7 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
         }
         try
         {
-            await foreach (StoreCommit commit in changes.Commits.ReadAllAsync(ct).ConfigureAwait(false))
+            await foreach (StoreCommit commit in changes.Commits.ReadAllAsync(ct))
             {
                 Route(commit);
             }
@@ -158,7 +155,7 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
             {
                 _open = null;
             }
-            await running.CancelAsync().ConfigureAwait(false);
+            await running.CancelAsync();
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed class LogListener(string nodeId)
 
     public void Wake() => _changed.Set();
 
-    public async Task WaitAsync(CancellationToken ct) => await _changed.WaitAsync(ct).ConfigureAwait(false);
+    public async Task WaitAsync(CancellationToken ct) => await _changed.WaitAsync(ct);
 
     /// <summary>Returns the messages for the agent, given all open subscriptions.</summary>
     public List<SubscriptionMessage> Next(IReadOnlyCollection<LogSubscription> open)

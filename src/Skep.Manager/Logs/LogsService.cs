@@ -10,7 +10,6 @@ public sealed class LogsService(LogHub hub) : Docker.Swarmkit.V1.Logs.LogsBase
     /// <summary>The maximum number of lines in a message.</summary>
     private const int BatchLines = 1_000;
 
-    /// <inheritdoc/>
     public override async Task SubscribeLogs(
         SubscribeLogsRequest request, IServerStreamWriter<SubscribeLogsMessage> responseStream, ServerCallContext context)
     {
@@ -19,7 +18,7 @@ public sealed class LogsService(LogHub hub) : Docker.Swarmkit.V1.Logs.LogsBase
         LogSubscription subscription = hub.Subscribe(request.Selector, request.Options);
         try
         {
-            while (await subscription.Published.WaitToReadAsync(either.Token).ConfigureAwait(false))
+            while (await subscription.Published.WaitToReadAsync(either.Token))
             {
                 var message = new SubscribeLogsMessage();
                 while (message.Messages.Count < BatchLines && subscription.Published.TryRead(out PublishLogsMessage? logs))
@@ -28,7 +27,7 @@ public sealed class LogsService(LogHub hub) : Docker.Swarmkit.V1.Logs.LogsBase
                 }
                 if (message.Messages.Count > 0)
                 {
-                    await responseStream.WriteAsync(message, either.Token).ConfigureAwait(false);
+                    await responseStream.WriteAsync(message, either.Token);
                 }
             }
             if (subscription.Shortfall() is { } shortfall)

@@ -57,16 +57,15 @@ public abstract partial class ManagerLoop : IAsyncDisposable
         }
         if (source is not null)
         {
-            await source.CancelAsync().ConfigureAwait(false);
-            await ending.ConfigureAwait(false);
+            await source.CancelAsync();
+            await ending;
             source.Dispose();
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await StopAsync().ConfigureAwait(false);
+        await StopAsync();
         GC.SuppressFinalize(this);
     }
 
@@ -84,7 +83,7 @@ public abstract partial class ManagerLoop : IAsyncDisposable
             long started = Time.GetTimestamp();
             try
             {
-                await RunAsync(ct).ConfigureAwait(false);
+                await RunAsync(ct);
                 return;
             }
             catch (OperationCanceledException) when (ct.IsCancellationRequested)
@@ -102,7 +101,7 @@ public abstract partial class ManagerLoop : IAsyncDisposable
             backoff = Time.GetElapsedTime(started) > LongestBackoff ? FirstBackoff : backoff;
             try
             {
-                await Task.Delay(backoff, Time, ct).ConfigureAwait(false);
+                await Task.Delay(backoff, Time, ct);
             }
             catch (OperationCanceledException)
             {

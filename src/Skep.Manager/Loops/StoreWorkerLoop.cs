@@ -10,7 +10,6 @@ internal abstract class StoreWorkerLoop(ClusterStore store, StoreWorker worker, 
     // Longer waits are made of several; timers cannot be set for years.
     private static readonly TimeSpan LongestWait = TimeSpan.FromHours(1);
 
-    /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         (_, StoreSubscription subscription) = store.LoadAndSubscribe(view =>
@@ -23,14 +22,14 @@ internal abstract class StoreWorkerLoop(ClusterStore store, StoreWorker worker, 
             Task<bool>? more = null;
             while (true)
             {
-                await worker.StepAsync(ct).ConfigureAwait(false);
+                await worker.StepAsync(ct);
                 more ??= subscription.Commits.WaitToReadAsync(ct).AsTask();
-                await WaitAsync(more, ct).ConfigureAwait(false);
+                await WaitAsync(more, ct);
                 if (!more.IsCompleted)
                 {
                     continue;
                 }
-                if (!await more.ConfigureAwait(false))
+                if (!await more)
                 {
                     return;
                 }
@@ -47,7 +46,7 @@ internal abstract class StoreWorkerLoop(ClusterStore store, StoreWorker worker, 
     {
         if (worker.NextWake is not { } wake)
         {
-            await Task.WhenAny(commits).ConfigureAwait(false);
+            await Task.WhenAny(commits);
             return;
         }
         TimeSpan wait = wake - Time.GetUtcNow();
@@ -56,7 +55,7 @@ internal abstract class StoreWorkerLoop(ClusterStore store, StoreWorker worker, 
             return;
         }
         using var timer = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        await Task.WhenAny(commits, Task.Delay(wait < LongestWait ? wait : LongestWait, Time, timer.Token)).ConfigureAwait(false);
-        await timer.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAny(commits, Task.Delay(wait < LongestWait ? wait : LongestWait, Time, timer.Token));
+        await timer.CancelAsync();
     }
 }

@@ -17,7 +17,6 @@ public sealed class AwaitedManagers(TimeProvider time)
     /// <summary>Keeps what was said last of a node; what is out of date goes.</summary>
     public void Note(string nodeId, string why)
     {
-        ArgumentNullException.ThrowIfNull(why);
         foreach ((string id, (string _, long at)) in _told)
         {
             if (time.GetElapsedTime(at) >= HoldsFor)
@@ -31,7 +30,6 @@ public sealed class AwaitedManagers(TimeProvider time)
     /// <summary>Why a node that is no member of the managers' group is none; null where it is not to be one.</summary>
     public string? WhyNot(Node node)
     {
-        ArgumentNullException.ThrowIfNull(node);
         if (node.Spec?.DesiredRole != NodeRole.Manager)
         {
             return null;

@@ -22,12 +22,10 @@ public sealed class ManagerRoster(
     /// <summary>What the leader knew of each member when it last looked; empty elsewhere.</summary>
     internal IReadOnlyDictionary<ulong, MemberProgress> Progress => _progress;
 
-    /// <inheritdoc/>
     public string? FullReason => members.View.Members.Count(static m => m.Kind != MemberKind.Leaving) >= MaxManagers
         ? $"the cluster has {MaxManagers} managers already, which is the most; demote one first, or use the worker token"
         : null;
 
-    /// <inheritdoc/>
     public ManagerStatus? Find(string nodeId)
     {
         MembersView view = members.View;
@@ -42,7 +40,6 @@ public sealed class ManagerRoster(
             };
     }
 
-    /// <inheritdoc/>
     public bool CanLose(string nodeId)
     {
         MembersView view = members.View;
@@ -54,7 +51,6 @@ public sealed class ManagerRoster(
         return rest.Count > 0 && rest.Count(v => IsReachable(view, v.Id)) > rest.Count / 2;
     }
 
-    /// <inheritdoc/>
     public ManagersStatus Status()
     {
         MembersView view = members.View;
@@ -70,5 +66,5 @@ public sealed class ManagerRoster(
 
     /// <summary>Asks the group anew how its members fare.</summary>
     internal async Task RefreshAsync(CancellationToken ct) =>
-        _progress = (await members.ReadProgressAsync(ct).ConfigureAwait(false)).ToDictionary(static s => s.Id);
+        _progress = (await members.ReadProgressAsync(ct)).ToDictionary(static s => s.Id);
 }

@@ -17,7 +17,6 @@ namespace Skep.Manager.Membership;
 
 /// <summary>How the managers fare, and a copy of what they hold.</summary>
 /// <param name="store">The cluster.</param>
-/// <param name="members">The members.</param>
 /// <param name="awaited">Who is to be one and is not yet.</param>
 /// <param name="ownNodeId">The manager that answers.</param>
 /// <param name="time">Tells when a copy was taken.</param>
@@ -36,11 +35,9 @@ public sealed class ManagersService(
     /// <summary>The dispatcher, which knows the silent nodes.</summary>
     public NodeDispatcher? Dispatcher { private get; init; }
 
-    /// <inheritdoc/>
     public override Task<MarkSilentNodesDownResponse> MarkSilentNodesDown(MarkSilentNodesDownRequest request, ServerCallContext context) =>
         Task.FromResult(new MarkSilentNodesDownResponse { Nodes = (uint)(Dispatcher?.ReleaseHeld() ?? 0) });
 
-    /// <inheritdoc/>
     public override Task<ManagersStatus> Status(ManagersStatusRequest request, ServerCallContext context)
     {
         ManagersStatus status = members.Status();
@@ -69,14 +66,12 @@ public sealed class ManagersService(
         return Task.FromResult(ManagersQuorum.Conclude(status));
     }
 
-    /// <inheritdoc/>
     public override Task<CannotManageResponse> CannotManage(CannotManageRequest request, ServerCallContext context)
     {
         awaited.Note(context.Caller().NodeId, request.Why);
         return Task.FromResult(new CannotManageResponse());
     }
 
-    /// <inheritdoc/>
     public override async Task Backup(BackupRequest request, IServerStreamWriter<BackupPiece> responseStream, ServerCallContext context)
     {
         Cluster cluster = store.Read(ClusterObject.Find) ?? throw Refusal.Precondition("there is no cluster object yet; try again");
@@ -93,7 +88,7 @@ public sealed class ManagersService(
                 secret,
                 piece => responseStream.WriteAsync(
                     new BackupPiece { Data = UnsafeByteOperations.UnsafeWrap(piece) }, context.CancellationToken),
-                context.CancellationToken).ConfigureAwait(false);
+                context.CancellationToken);
         }
         catch (TimeoutException e)
         {

@@ -11,7 +11,6 @@ namespace Skep.Manager.Membership;
 /// <summary>Reaches a member that wants to join, as the leader would; throws when it cannot.</summary>
 /// <param name="memberId">The member.</param>
 /// <param name="address">Where it says it is reached, host:port.</param>
-/// <param name="ct">Gives up.</param>
 public delegate Task ReachMember(ulong memberId, string address, CancellationToken ct);
 
 /// <summary>
@@ -33,13 +32,12 @@ public sealed partial class RaftMembershipService(
 
     private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(5);
 
-    /// <inheritdoc/>
     public override async Task<JoinResponse> Join(JoinRequest request, ServerCallContext context)
     {
         CallerIdentity caller = context.Caller();
         try
         {
-            return await JoinAsync(request, context, caller).ConfigureAwait(false);
+            return await JoinAsync(request, context, caller);
         }
         catch (RpcException e)
         {
@@ -48,7 +46,6 @@ public sealed partial class RaftMembershipService(
         }
     }
 
-    /// <inheritdoc/>
     public override Task<LeaveResponse> Leave(LeaveRequest request, ServerCallContext context) =>
         throw Refusal.Precondition("a manager leaves when it is demoted: swarmctl node demote NODE");
 
@@ -61,8 +58,8 @@ public sealed partial class RaftMembershipService(
         {
             throw Refusal.Precondition($"node {node.Id} is not to be a manager: promote it first");
         }
-        await ReachAsync(joiner, context.CancellationToken).ConfigureAwait(false);
-        await AddAsync(node.Id, joiner, context.CancellationToken).ConfigureAwait(false);
+        await ReachAsync(joiner, context.CancellationToken);
+        await AddAsync(node.Id, joiner, context.CancellationToken);
         return new JoinResponse
         {
             RaftId = joiner.Id,
@@ -89,7 +86,7 @@ public sealed partial class RaftMembershipService(
         patience.CancelAfter(ReachTimeout);
         try
         {
-            await reach(joiner.Id, joiner.Address, patience.Token).ConfigureAwait(false);
+            await reach(joiner.Id, joiner.Address, patience.Token);
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
@@ -122,8 +119,8 @@ public sealed partial class RaftMembershipService(
         ClusterMember added = known?.Id == joiner.Id ? joiner with { Kind = known.Kind } : joiner;
         try
         {
-            await members.ChangeAsync([.. others, added], ct).ConfigureAwait(false);
-            await members.WaitForAsync(v => !v.IsLeading || v.Find(joiner.Id)?.Address == joiner.Address, ct).ConfigureAwait(false);
+            await members.ChangeAsync([.. others, added], ct);
+            await members.WaitForAsync(v => !v.IsLeading || v.Find(joiner.Id)?.Address == joiner.Address, ct);
         }
         catch (InvalidOperationException e)
         {

@@ -27,7 +27,7 @@ internal sealed class UsageKeeper(ClusterStore store, TimeProvider time, ILogger
             {
                 // Aims at the middle of the next step, so that a timer that is early or late skips none.
                 long untilNextStep = PeriodMs - (Time.GetUtcNow().ToUnixTimeMilliseconds() % PeriodMs);
-                await Task.Delay(TimeSpan.FromMilliseconds(untilNextStep + (PeriodMs / 2)), Time, ct).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(untilNextStep + (PeriodMs / 2)), Time, ct);
                 kept.Sample();
             }
         }

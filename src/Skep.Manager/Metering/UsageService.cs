@@ -24,7 +24,6 @@ public sealed class UsageService : Usage.UsageBase
     /// <summary>All rows of a kind, for metrics; none while this manager does not lead.</summary>
     public IReadOnlyList<UsageRow> Rows(UsageTopRequest.Types.By by) => _kept()?.Rows(by) ?? [];
 
-    /// <inheritdoc/>
     public override Task<UsageReportResponse> Report(UsageReport request, ServerCallContext context)
     {
         if (request.Tasks.Count > UsageLimits.MaxTasks)
@@ -39,15 +38,12 @@ public sealed class UsageService : Usage.UsageBase
         return Task.FromResult(new UsageReportResponse());
     }
 
-    /// <inheritdoc/>
     public override Task<UsageTopResponse> Top(UsageTopRequest request, ServerCallContext context) =>
         Task.FromResult(Kept.Ranking.Top(request));
 
-    /// <inheritdoc/>
     public override Task<UsageSeries> Series(UsageSeriesRequest request, ServerCallContext context) =>
         Task.FromResult(Kept.History.Series(request));
 
-    /// <inheritdoc/>
     public override Task<ListDataPlanesResponse> DataPlanes(ListDataPlanesRequest request, ServerCallContext context)
     {
         var paging = new Paging(request.Search, request.Offset, request.Limit);

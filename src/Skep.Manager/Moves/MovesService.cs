@@ -18,7 +18,6 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
 {
     private static readonly TimeSpan MaxDeadline = TimeSpan.FromDays(30);
 
-    /// <inheritdoc/>
     public override async Task<DrainNodeResponse> DrainNode(DrainNodeRequest request, ServerCallContext context)
     {
         TimeSpan? timeLeft = request.Deadline switch
@@ -28,12 +27,11 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
             _ => throw Refusal.Invalid($"the deadline of a drain is out of range: expected 0 to {MaxDeadline.TotalHours}h"),
         };
         var response = new DrainNodeResponse();
-        await WriteAsync(tx => response = Drain(tx, request.NodeId, timeLeft, time.GetUtcNow())).ConfigureAwait(false);
+        await WriteAsync(tx => response = Drain(tx, request.NodeId, timeLeft, time.GetUtcNow()));
         LogDrain(logger, request.NodeId, response.Deadline, response.TiedTasks.Count);
         return response;
     }
 
-    /// <inheritdoc/>
     public override async Task<RebalanceServiceResponse> RebalanceService(RebalanceServiceRequest request, ServerCallContext context)
     {
         ServiceSnapshot snapshot = store.Read(view => ServiceSnapshot.Of(request.ServiceId, view, null));
@@ -52,7 +50,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
             StartedAt = time.GetUtcNow().ToTimestamp(),
             Targets = { moves.ToDictionary(static m => m.TaskId, static m => m.ToNodeId) },
         };
-        await WriteAsync(tx => StoredMoves.Rebalances.Put(tx, service.Id, rebalance)).ConfigureAwait(false);
+        await WriteAsync(tx => StoredMoves.Rebalances.Put(tx, service.Id, rebalance));
         LogRebalance(logger, service.Spec.Annotations.Name, moves.Count);
         return new() { Moves = { moves }, StartedAt = rebalance.StartedAt };
     }
@@ -114,7 +112,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
     {
         try
         {
-            await store.UpdateAsync(change).ConfigureAwait(false);
+            await store.UpdateAsync(change);
         }
         catch (StoreException e)
         {

@@ -16,7 +16,6 @@ internal static class RebalancePlanner
     public const int MaxMoves = 1_000;
 
     /// <summary>Plans the moves.</summary>
-    /// <param name="spec">The service's spec.</param>
     /// <param name="running">Its running tasks.</param>
     /// <param name="nodes">All nodes, with what their tasks use.</param>
     public static List<PlannedMove> Plan(ServiceSpec spec, IReadOnlyList<SwarmTask> running, IEnumerable<NodeState> nodes)

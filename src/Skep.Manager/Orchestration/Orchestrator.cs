@@ -21,13 +21,11 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
     private readonly HashSet<string> _dirtyNodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _globalServices = new(StringComparer.Ordinal);
 
-    /// <inheritdoc/>
     public override DateTimeOffset? NextWake =>
         _dirtyServices.Count > 0 || _dirtyNodes.Count > 0 ? DateTimeOffset.MinValue
         : _wakes.Count > 0 ? _wakes.Values.Min()
         : null;
 
-    /// <inheritdoc/>
     public override void Load(IStoreLists view)
     {
         _memories.Clear();
@@ -50,7 +48,6 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         }
     }
 
-    /// <inheritdoc/>
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)
@@ -89,7 +86,6 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         }
     }
 
-    /// <inheritdoc/>
     public override async Task StepAsync(CancellationToken ct)
     {
         DateTimeOffset now = time.GetUtcNow();
@@ -117,7 +113,7 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
             }
         }
         _dirtyServices.Clear();
-        await store.BatchAsync(steps, (tx, step) => PlanWriter.Write(tx, step, time.GetUtcNow()), ct).ConfigureAwait(false);
+        await store.BatchAsync(steps, (tx, step) => PlanWriter.Write(tx, step, time.GetUtcNow()), ct);
     }
 
     // Not every change of a task needs a decision: only updates and handovers wait for a task to be placed, ready or running.

@@ -30,10 +30,6 @@ public static class LostManagers
     public static async Task<IReadOnlyList<Node>> DropAsync(
         ClusterStore store, MembersView view, string ownNodeId, IReadOnlyCollection<ulong> givenUp, TimeProvider time, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(store);
-        ArgumentNullException.ThrowIfNull(view);
-        ArgumentNullException.ThrowIfNull(givenUp);
-        ArgumentNullException.ThrowIfNull(time);
         if (givenUp.Any(id => view.Find(id) is not null))
         {
             return [];
@@ -44,7 +40,7 @@ public static class LostManagers
         foreach (Node node in lost)
         {
             // Tasks first: once the node is gone nothing would lead back to those that a stop in between left over.
-            await OrphanTasksAsync(store, node.Id, time, ct).ConfigureAwait(false);
+            await OrphanTasksAsync(store, node.Id, time, ct);
             await store.UpdateAsync(
                 tx =>
                 {
@@ -55,7 +51,7 @@ public static class LostManagers
                         tx.Remove<Node>(stored.Id);
                     }
                 },
-                ct).ConfigureAwait(false);
+                ct);
         }
         return lost;
     }

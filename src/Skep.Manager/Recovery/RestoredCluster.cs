@@ -64,7 +64,6 @@ public sealed record RestoredCluster(
     /// <param name="time">Now, and from when the CA counts.</param>
     public static RestoredCluster AsNew(Snapshot content, ulong index, string nodeId, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(time);
         Cluster cluster = Find(content);
         var root = RootCa.Create(time);
         StoreSnapshot store = content.Store;
@@ -95,7 +94,6 @@ public sealed record RestoredCluster(
 
     private static Cluster Find(Snapshot content)
     {
-        ArgumentNullException.ThrowIfNull(content);
         return content.Store?.Clusters.FirstOrDefault(static c => c.Spec?.Annotations?.Name == ClusterObject.Name)
             ?? throw new InvalidDataException("the backup holds no cluster object; take another backup");
     }

@@ -14,15 +14,9 @@ public static class RestoredManager
 {
     /// <summary>Signs the new manager's certificate with the cluster's CA and saves it, its key, and new keys for its log.</summary>
     /// <param name="state">A state directory without an identity.</param>
-    /// <param name="cluster">The cluster.</param>
-    /// <param name="time">The clock.</param>
     /// <returns>The log's data key, and what the key file is locked with; null where managers are not locked.</returns>
     public static (byte[] DataKey, byte[]? UnlockKey) Write(StateDirectory state, RestoredCluster cluster, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(cluster);
-        ArgumentNullException.ThrowIfNull(time);
-
         // Locked from the first byte on, where managers are.
         byte[]? unlockKey = ManagerLock.KeyOf(cluster.Cluster).Key;
         var keys = new NodeKeyFile(state, time, unlockKey);

@@ -13,15 +13,13 @@ public static class LeadershipTransfer
     /// <exception cref="InvalidOperationException">The other does not lead the managers; the message says why.</exception>
     public static async Task RunAsync(GroupMembers managers, IEnumerable<ServiceGroup> services, ulong to, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(managers);
-        ArgumentNullException.ThrowIfNull(services);
         foreach (GroupMembers service in services.Select(static s => s.Members))
         {
             try
             {
                 if (service.View is { IsLeading: true } view && view.Find(to)?.Kind == MemberKind.Voter)
                 {
-                    await service.TransferAsync(to, ct).ConfigureAwait(false);
+                    await service.TransferAsync(to, ct);
                 }
             }
             catch (InvalidOperationException)
@@ -29,6 +27,6 @@ public static class LeadershipTransfer
                 // The next one may go.
             }
         }
-        await managers.TransferAsync(to, ct).ConfigureAwait(false);
+        await managers.TransferAsync(to, ct);
     }
 }

@@ -43,14 +43,13 @@ public sealed partial class ManagerRoles(
     private string _lastRefusal = "";
     private int _quietLooks;
 
-    /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         using StoreSubscription subscription = store.Subscribe();
         Task? commits = null;
         while (true)
         {
-            await StepsAsync(ct).ConfigureAwait(false);
+            await StepsAsync(ct);
 
             // No commit tells how members fare, so the loop also looks at intervals. The only manager waits for another to come.
             commits ??= UntilManagerChangesAsync(subscription, ct);
@@ -59,13 +58,12 @@ public sealed partial class ManagerRoles(
             await Task.WhenAny(
                 commits,
                 Task.Delay(isAlone ? LonePace : _quietLooks < QuietLooks ? Pace : RestPace, Time, pace.Token),
-                isAlone ? members.WaitForAsync(static v => v.Members.Count != 1, pace.Token) : Task.Delay(Timeout.Infinite, pace.Token))
-                    .ConfigureAwait(false);
-            await pace.CancelAsync().ConfigureAwait(false);
+                isAlone ? members.WaitForAsync(static v => v.Members.Count != 1, pace.Token) : Task.Delay(Timeout.Infinite, pace.Token));
+            await pace.CancelAsync();
             ct.ThrowIfCancellationRequested();
             if (commits.IsCompleted)
             {
-                await commits.ConfigureAwait(false);
+                await commits;
                 commits = null;
             }
         }
@@ -74,7 +72,7 @@ public sealed partial class ManagerRoles(
     // A look walks all nodes, so commits about tasks and workers cause none. They only keep the interval short.
     private async Task UntilManagerChangesAsync(StoreSubscription subscription, CancellationToken ct)
     {
-        await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(ct).ConfigureAwait(false))
+        await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(ct))
         {
             _quietLooks = 0;
             if (commit.Changes.Any(static c => (c.Object is Node node && IsConcerned(node)) || (c.Old is Node old && IsConcerned(old))))
@@ -86,7 +84,7 @@ public sealed partial class ManagerRoles(
 
     private async Task StepsAsync(CancellationToken ct)
     {
-        await roster.RefreshAsync(ct).ConfigureAwait(false);
+        await roster.RefreshAsync(ct);
         List<Node> nodes = store.Read(static view => view.List<Node>().Where(IsConcerned).ToList());
         List<ServiceGroupView> groups = [.. services.Open.Select(Look)];
         if (RoleStep.Next(members.View, roster.Progress, nodes, roster.IsReachable, groups, members.IsDiskFull) is not { } step)
@@ -96,7 +94,7 @@ public sealed partial class ManagerRoles(
         else
         {
             _quietLooks = 0;
-            await DoAsync(step, groups, ct).ConfigureAwait(false);
+            await DoAsync(step, groups, ct);
         }
     }
 
@@ -121,7 +119,7 @@ public sealed partial class ManagerRoles(
             switch (step)
             {
                 case RoleStep.ChangeMembers change:
-                    await members.ChangeAsync(change.Members, ct).ConfigureAwait(false);
+                    await members.ChangeAsync(change.Members, ct);
                     LogStep(Logger, change.Why);
                     if (groups.Find(static g => !g.IsWaitedFor) is { } leaderless && members.View.Members.Count > change.Members.Count)
                     {
@@ -140,15 +138,14 @@ public sealed partial class ManagerRoles(
                 case RoleStep.Transfer transfer:
                     NoteTransfer(transfer);
                     LogStep(Logger, transfer.Why);
-                    await LeadershipTransfer.RunAsync(members, services.Open, transfer.To, ct).ConfigureAwait(false);
+                    await LeadershipTransfer.RunAsync(members, services.Open, transfer.To, ct);
                     break;
                 case RoleStep.SetRole role:
-                    await store.UpdateAsync(tx => Update(tx, role.NodeId, node => node.Role = role.Role), ct).ConfigureAwait(false);
+                    await store.UpdateAsync(tx => Update(tx, role.NodeId, node => node.Role = role.Role), ct);
                     LogStep(Logger, role.Why);
                     break;
                 case RoleStep.NoteManager note:
-                    await store.UpdateAsync(tx => Update(tx, note.NodeId, node => node.ManagerStatus = note.Status?.Clone()), ct)
-                        .ConfigureAwait(false);
+                    await store.UpdateAsync(tx => Update(tx, note.NodeId, node => node.ManagerStatus = note.Status?.Clone()), ct);
                     break;
                 default:
                     throw new InvalidOperationException($"no such step: {step}");

@@ -35,7 +35,6 @@ public sealed partial class ServiceGroupMembers(
 
     private bool IsElecting => Time.GetElapsedTime(_managersLeader.Since) < ElectionTime;
 
-    /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         while (true)
@@ -50,11 +49,11 @@ public sealed partial class ServiceGroupMembers(
             // The only manager has nothing to do until another comes.
             if (IsAlone(seen) && groups.All(static g => IsAlone(g.View)))
             {
-                await managers.WaitForAsync(static v => !IsAlone(v), ct).ConfigureAwait(false);
+                await managers.WaitForAsync(static v => !IsAlone(v), ct);
                 continue;
             }
-            await Task.WhenAll(groups.Select(g => StepAsync(g.Service, ct))).ConfigureAwait(false);
-            await WaitAsync(seen, groups, ct).ConfigureAwait(false);
+            await Task.WhenAll(groups.Select(g => StepAsync(g.Service, ct)));
+            await WaitAsync(seen, groups, ct);
         }
     }
 
@@ -73,10 +72,10 @@ public sealed partial class ServiceGroupMembers(
             Change(managers, seen),
             .. IsElecting ? groups.Select(g => Change(g.Service.Members, g.View)) : [],
         ];
-        Task first = await Task.WhenAny(waits).ConfigureAwait(false);
-        await woken.CancelAsync().ConfigureAwait(false);
+        Task first = await Task.WhenAny(waits);
+        await woken.CancelAsync();
         await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first.ConfigureAwait(false);
+        await first;
     }
 
     private static bool IsAlone(MembersView view) => view is { IsLeading: true, Members: [{ Kind: MemberKind.Voter }] };
@@ -106,14 +105,14 @@ public sealed partial class ServiceGroupMembers(
             (its.LastLeads, its.SettlesSince, its.TransferPause) = ((of.LeaderId, view.Term), Time.GetTimestamp(), SettlingTime);
             its.MayTransferAtOnce = IsElecting && its.FormerLeader != of.LeaderId;
         }
-        var progress = (await service.Members.ReadProgressAsync(ct).ConfigureAwait(false)).ToDictionary(static s => s.Id);
+        var progress = (await service.Members.ReadProgressAsync(ct)).ToDictionary(static s => s.Id);
         List<Node> nodes = store.Read(static v => v.List<Node>().Where(static n => n.Spec?.DesiredRole == NodeRole.Manager).ToList());
         var step = ServiceGroupStep.Next(service.Name, of, view, progress, nodes);
         its.QuietLooks = step is null ? its.QuietLooks + 1 : 0;
         bool isUrgent = step is ServiceGroupStep.Transfer && its.MayTransferAtOnce;
         if (step is not null && (of.IsLeading || isUrgent || Time.GetElapsedTime(its.SettlesSince) >= its.TransferPause))
         {
-            await DoAsync(service, its, step, ct).ConfigureAwait(false);
+            await DoAsync(service, its, step, ct);
         }
     }
 
@@ -124,7 +123,7 @@ public sealed partial class ServiceGroupMembers(
             switch (step)
             {
                 case ServiceGroupStep.ChangeMembers change:
-                    await service.Members.ChangeAsync(change.Members, ct).ConfigureAwait(false);
+                    await service.Members.ChangeAsync(change.Members, ct);
                     LogStep(Logger, change.Why);
                     break;
                 case ServiceGroupStep.Transfer transfer:
@@ -132,7 +131,7 @@ public sealed partial class ServiceGroupMembers(
                     (its.SettlesSince, its.TransferPause) = (Time.GetTimestamp(), its.TransferPause * 2 < LongestTransferPause
                         ? its.TransferPause * 2
                         : LongestTransferPause);
-                    await service.Members.TransferAsync(transfer.To, ct).ConfigureAwait(false);
+                    await service.Members.TransferAsync(transfer.To, ct);
                     LogStep(Logger, transfer.Why);
                     break;
                 default:

@@ -16,7 +16,6 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
 {
     private TimeSpan Now => Time.GetElapsedTime(0);
 
-    /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         shared.BeginLoading();
@@ -35,10 +34,10 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
             try
             {
                 var debounce = new Debounce(Time);
-                await RoundAsync(core, adopter, debounce, ct).ConfigureAwait(false);
-                while (await NextRoundAsync(core, adopter, returning, subscription.Commits, debounce, ct).ConfigureAwait(false))
+                await RoundAsync(core, adopter, debounce, ct);
+                while (await NextRoundAsync(core, adopter, returning, subscription.Commits, debounce, ct))
                 {
-                    await RoundAsync(core, adopter, debounce, ct).ConfigureAwait(false);
+                    await RoundAsync(core, adopter, debounce, ct);
                 }
             }
             finally
@@ -88,7 +87,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
             using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
             try
             {
-                if (!await commits.WaitToReadAsync(either.Token).ConfigureAwait(false))
+                if (!await commits.WaitToReadAsync(either.Token))
                 {
                     return false;
                 }
@@ -124,7 +123,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
     private async Task RoundAsync(SchedulerCore core, VolumeAdopter adopter, Debounce debounce, CancellationToken ct)
     {
         debounce.Clear();
-        foreach (StoredVolume volume in await adopter.RunAsync(Time.GetUtcNow().ToTimestamp(), ct).ConfigureAwait(false))
+        foreach (StoredVolume volume in await adopter.RunAsync(Time.GetUtcNow().ToTimestamp(), ct))
         {
             core.Volumes.PutRecord(volume);
         }
@@ -166,7 +165,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
                     forVolumes.Add(decision);
                 }
             },
-            ct).ConfigureAwait(false);
+            ct);
         if (stale.Count > 0)
         {
             lock (shared.Gate)

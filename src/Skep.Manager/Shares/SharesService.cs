@@ -11,7 +11,6 @@ namespace Skep.Manager.Shares;
 /// <param name="ledger">Copies what the roles hold from the scheduler.</param>
 public sealed class SharesService(ClusterStore store, Func<RoleLedger> ledger) : V1.Shares.SharesBase
 {
-    /// <inheritdoc/>
     public override Task<ListSharesResponse> List(ListSharesRequest request, ServerCallContext context)
     {
         RoleLedger roles = ledger();
@@ -30,7 +29,6 @@ public sealed class SharesService(ClusterStore store, Func<RoleLedger> ledger) :
         return Task.FromResult(new ListSharesResponse { Roles = { shares } });
     }
 
-    /// <inheritdoc/>
     public override async Task<RoleSetting> Set(SetShareRequest request, ServerCallContext context)
     {
         RoleSetting setting = null!;
@@ -44,11 +42,10 @@ public sealed class SharesService(ClusterStore store, Func<RoleLedger> ledger) :
             setting.KeepMemoryBytes = request.KeepMemoryBytes ?? setting.KeepMemoryBytes;
             int count = StoredShares.Roles.All(tx).Count(r => r.Value.Name != request.Name) + 1;
             StoredShares.Put(tx, StoredShares.Fault(setting, count) is { } fault ? throw Refusal.Invalid(fault) : setting);
-        }).ConfigureAwait(false);
+        });
         return setting;
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveShareResponse> Remove(RemoveShareRequest request, ServerCallContext context)
     {
         RoleSetting usual = StoredShares.Usual(request.Name);
@@ -56,7 +53,7 @@ public sealed class SharesService(ClusterStore store, Func<RoleLedger> ledger) :
             tx,
             StoredShares.Find(tx, request.Name).Equals(usual)
                 ? throw Refusal.NotFound($"the role '{UserText.Short(request.Name)}' has no settings")
-                : usual)).ConfigureAwait(false);
+                : usual));
         return new RemoveShareResponse();
     }
 
@@ -64,7 +61,7 @@ public sealed class SharesService(ClusterStore store, Func<RoleLedger> ledger) :
     {
         try
         {
-            await store.UpdateAsync(change).ConfigureAwait(false);
+            await store.UpdateAsync(change);
         }
         catch (StoreException e)
         {

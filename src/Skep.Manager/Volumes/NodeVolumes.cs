@@ -38,8 +38,8 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
         }
         try
         {
-            await connection.Agent.WaitAsync(ConnectTimeout, time, ct).ConfigureAwait(false);
-            await connection.Ended.WaitAsync(DeleteTimeout, time, ct).ConfigureAwait(false);
+            await connection.Agent.WaitAsync(ConnectTimeout, time, ct);
+            await connection.Ended.WaitAsync(DeleteTimeout, time, ct);
             return response.Reader.TryRead(out ReadResult read) ? ErrorIn(read.Buffer) : "the node sent no response";
         }
         catch (TimeoutException)

@@ -63,7 +63,7 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
                     written.Add((finding, before, after));
                 }
             },
-            ct).ConfigureAwait(false);
+            ct);
         written.ForEach(change => Log(change.Finding.Service.Spec.Annotations?.Name ?? "", change.Before, change.After));
         return [.. written.Select(static change => change.After)];
     }

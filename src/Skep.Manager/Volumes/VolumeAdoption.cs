@@ -10,7 +10,6 @@ namespace Skep.Manager.Volumes;
 /// Makes a volume's record agree with tasks that were placed without it: before an upgrade, by a leader of an earlier release, or while
 /// the service had several replicas or the label <c>per-node</c>. The service keeps the data that it has used last. Pure.
 /// </summary>
-/// <param name="service">The service.</param>
 /// <param name="tasks">Its tasks that the volume ties, ended ones included.</param>
 /// <param name="nodeOf">Finds a node by its id.</param>
 internal sealed class VolumeAdoption(Service service, IReadOnlyCollection<SwarmTask> tasks, Func<string, Node?> nodeOf)

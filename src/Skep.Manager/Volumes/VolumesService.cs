@@ -13,7 +13,6 @@ namespace Skep.Manager.Volumes;
 /// <summary>Lists, releases and removes local volumes.</summary>
 /// <param name="store">Holds the records.</param>
 /// <param name="deleteOnNode">Has a node delete a volume. Returns why it did not, or null.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Notes each release and deletion.</param>
 public sealed partial class VolumesService(
     ClusterStore store,
@@ -24,7 +23,6 @@ public sealed partial class VolumesService(
     private const int PageSize = 5_000;
     private const int MaxNamesShown = 5;
 
-    /// <inheritdoc/>
     public override Task<ListLocalVolumesResponse> List(ListLocalVolumesRequest request, ServerCallContext context)
     {
         IStoreLists all = store.CaptureLists();
@@ -42,11 +40,9 @@ public sealed partial class VolumesService(
         });
     }
 
-    /// <inheritdoc/>
     public override Task<LocalVolume> Inspect(InspectLocalVolumeRequest request, ServerCallContext context) =>
         Task.FromResult(Show(store.Read(view => Find(view, request.Name)), new(store.CaptureLists())));
 
-    /// <inheritdoc/>
     public override async Task<LocalVolume> Release(ReleaseLocalVolumeRequest request, ServerCallContext context)
     {
         var now = Timestamp.FromDateTimeOffset(time.GetUtcNow());
@@ -69,20 +65,18 @@ public sealed partial class VolumesService(
                 volume = services.DefaultIfEmpty("").Aggregate(volume, (record, service) => record.Tie(service, target, now));
             }
             StoredVolumes.Put(tx, volume);
-        }).ConfigureAwait(false);
+        });
         LogReleased(logger, volume.Name, request.To.Length > 0 ? $"node {volume.CopyOn(request.To)?.NodeName}" : "any other node");
         return Show(volume, new(store.CaptureLists()));
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveLocalVolumeResponse> Remove(RemoveLocalVolumeRequest request, ServerCallContext context)
     {
         StoredVolume volume = store.Read(view => Find(view, request.Name));
         StoredVolumeCopy[] copies = request.Node.Length == 0 ? [.. volume.Copies]
             : [store.Read(view => FindCopy(view, volume, request.Node))];
         CheckUnused(volume, copies, isWhole: request.Node.Length == 0);
-        string?[] failures = await Task.WhenAll(copies.Select(c => DeleteAsync(volume.Name, c, context.CancellationToken)))
-            .ConfigureAwait(false);
+        string?[] failures = await Task.WhenAll(copies.Select(c => DeleteAsync(volume.Name, c, context.CancellationToken)));
         await WriteAsync(tx =>
         {
             // A task that was assigned in the meantime has created the volume again.
@@ -92,7 +86,7 @@ public sealed partial class VolumesService(
                     .Where((copy, i) => (failures[i] is null || request.Force) && !HasTask(tx, volume.Name, copy.NodeId))
                     .Aggregate(current, static (record, copy) => record.Without(copy.NodeId)));
             }
-        }).ConfigureAwait(false);
+        });
         List<string> left = [.. failures.OfType<string>()];
         return left.Count == 0 || request.Force
             ? new() { Warnings = { left.Select(why => $"{why}. Delete it there with: docker volume rm {volume.Name}") } }
@@ -167,7 +161,7 @@ public sealed partial class VolumesService(
         (Node? node, string name) = store.Read(view => (view.Get<Node>(copy.NodeId), NameOf(view, copy)));
         string? why = node is null ? "the node was removed from the cluster"
             : TaskFacts.IsUnreachable(node) ? "the node is down"
-            : await deleteOnNode(node, volume, ct).ConfigureAwait(false);
+            : await deleteOnNode(node, volume, ct);
         if (why is not null)
         {
             return $"volume {volume} was not deleted on node {name}: {why}";
@@ -203,7 +197,7 @@ public sealed partial class VolumesService(
     {
         try
         {
-            await store.UpdateAsync(change).ConfigureAwait(false);
+            await store.UpdateAsync(change);
         }
         catch (StoreException e)
         {

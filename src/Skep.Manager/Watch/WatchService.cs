@@ -9,11 +9,9 @@ namespace Skep.Manager.Watch;
 /// Sends changes of the store to clients. A client that reads too slowly is disconnected when it is <c>backlog</c> commits behind; it may
 /// continue from the last version that it has seen.
 /// </summary>
-/// <param name="store">The store.</param>
 /// <param name="backlog">How many commits a client may be behind.</param>
 public sealed class WatchService(ClusterStore store, int backlog = 1_000) : Docker.Swarmkit.V1.Watch.WatchBase
 {
-    /// <inheritdoc/>
     public override async Task Watch(WatchRequest request, IServerStreamWriter<WatchMessage> responseStream, ServerCallContext context)
     {
         CancellationToken ct = context.CancellationToken;
@@ -23,13 +21,13 @@ public sealed class WatchService(ClusterStore store, int backlog = 1_000) : Dock
         try
         {
             // The first message is empty. It tells the client that it will see all changes from here on.
-            await responseStream.WriteAsync(new(), ct).ConfigureAwait(false);
-            await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(ct).ConfigureAwait(false))
+            await responseStream.WriteAsync(new(), ct);
+            await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(ct))
             {
                 WatchMessage message = Show(commit, selector, request.IncludeOldObject);
                 if (message.Events.Count > 0)
                 {
-                    await responseStream.WriteAsync(message, ct).ConfigureAwait(false);
+                    await responseStream.WriteAsync(message, ct);
                 }
                 seen = commit.Version;
             }

@@ -20,10 +20,8 @@ internal sealed partial class FailureRecorder(ClusterStore store, TimeProvider t
     // No later than the earliest of _seriesEnds.
     private DateTimeOffset? _nextEnd;
 
-    /// <inheritdoc/>
     public override DateTimeOffset? NextWake => _unwritten.Count > 0 || _nextEnd < _nextWrite ? _nextWrite : _nextEnd;
 
-    /// <inheritdoc/>
     public override void Load(IStoreLists view)
     {
         _unwritten.Clear();
@@ -45,7 +43,6 @@ internal sealed partial class FailureRecorder(ClusterStore store, TimeProvider t
         }
     }
 
-    /// <inheritdoc/>
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)
@@ -67,7 +64,6 @@ internal sealed partial class FailureRecorder(ClusterStore store, TimeProvider t
         }
     }
 
-    /// <inheritdoc/>
     public override async Task StepAsync(CancellationToken ct)
     {
         DateTimeOffset now = time.GetUtcNow();
@@ -82,7 +78,7 @@ internal sealed partial class FailureRecorder(ClusterStore store, TimeProvider t
         }
         _nextEnd = _seriesEnds.Count > 0 ? _seriesEnds.Values.Min() : null;
         _nextWrite = now + WriteInterval;
-        await store.BatchAsync(_unwritten, (tx, u) => Write(tx, u.Key, u.Value, now), ct).ConfigureAwait(false);
+        await store.BatchAsync(_unwritten, (tx, u) => Write(tx, u.Key, u.Value, now), ct);
         _unwritten.Clear();
     }
 

@@ -15,7 +15,6 @@ namespace Skep.Manager.Why;
 /// <param name="service">The service with the spec to try. Its id is that of the stored service if there is one.</param>
 /// <param name="present">The service's tasks and their nodes.</param>
 /// <param name="task">What each new task asks.</param>
-/// <param name="now">The current time.</param>
 internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskRequirements task, DateTimeOffset now)
 {
     // Stands for the id that a new service will get.

@@ -8,7 +8,6 @@ namespace Skep.Manager.Why;
 /// its place among those that are updated at the same time, so the update can stop before its end.
 /// </summary>
 /// <param name="trial">The places for new tasks.</param>
-/// <param name="settings">The update's settings.</param>
 /// <param name="hasPlace">Whether an old task runs or will run.</param>
 internal sealed class UpdateTrial(Trial trial, UpdateSettings settings, Func<PlannedTask, bool> hasPlace)
 {

@@ -13,10 +13,8 @@ using Contract = Skep.V1.Why;
 namespace Skep.Manager.Why;
 
 /// <summary>Explains what the cluster's tasks and services are waiting for, and how to fix it.</summary>
-/// <param name="store">The store.</param>
 /// <param name="waiting">The tasks that wait for their restart delay.</param>
 /// <param name="fleet">What the scheduler knows about the nodes.</param>
-/// <param name="time">The clock.</param>
 public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, SharedFleet fleet, TimeProvider time) : Contract.WhyBase
 {
     /// <summary>The sums that are kept between calls. The lists share them.</summary>
@@ -36,7 +34,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         TaskExplanation explanation = new TaskExplainer(Digest.Snapshot()).Explain(task);
         if (request.WithOutput && Outputs is not null)
         {
-            await Outputs.AddToAsync(explanation.Reasons).ConfigureAwait(false);
+            await Outputs.AddToAsync(explanation.Reasons);
         }
         return new() { Task = explanation };
     }
@@ -54,7 +52,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         ServiceExplanation explanation = new ServiceExplainer(Digest.Snapshot()).Explain(service);
         if (request.WithOutput && Outputs is not null)
         {
-            await Outputs.AddToAsync(explanation.Reasons).ConfigureAwait(false);
+            await Outputs.AddToAsync(explanation.Reasons);
         }
         return new() { Service = explanation };
     }

@@ -151,11 +151,11 @@ internal sealed partial class AgentHost : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _upgrade.DisposeAsync().ConfigureAwait(false);
+        await _stopping.CancelAsync();
+        await _upgrade.DisposeAsync();
         try
         {
-            await _running.ConfigureAwait(false);
+            await _running;
         }
         catch (OperationCanceledException)
         {
@@ -166,7 +166,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
             // Whoever waits for Failure has its reason; stopping goes on.
             LogEnded(_logger, e.Message);
         }
-        await _executor.DisposeAsync().ConfigureAwait(false);
+        await _executor.DisposeAsync();
         _meter.Dispose();
         _stopping.Dispose();
     }
@@ -220,7 +220,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
     {
         while (true)
         {
-            await _source.NextAsync(_source.Current, ct).ConfigureAwait(false);
+            await _source.NextAsync(_source.Current, ct);
             _agent.RefreshDescription();
         }
     }

@@ -5,7 +5,6 @@ namespace Skep.Node.Agents;
 /// which the leader may fence the broker, so such a manager is tried last. The agent has its own choice, which this one does not affect.
 /// </summary>
 /// <param name="random">Spreads brokers over the managers.</param>
-/// <param name="time">The clock.</param>
 internal sealed class ManagerChoice(Random random, TimeProvider time)
 {
     // An attempt that fails after this time has timed out; a faster one was refused.

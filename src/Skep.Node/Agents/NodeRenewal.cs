@@ -14,7 +14,6 @@ namespace Skep.Node.Agents;
 /// <param name="addressOf">The address at which this node reaches a manager.</param>
 /// <param name="newClient">Creates a client that tries the addresses that a function returns.</param>
 /// <param name="signOwn">Has this node's manager renew the expired certificate; false if it cannot, or the node runs none.</param>
-/// <param name="time">The clock.</param>
 internal sealed class NodeRenewal(
     NodeOptions options,
     NodeIdentitySource source,

@@ -15,7 +15,6 @@ public static class NodeTasks
     /// <exception cref="NodeStartException">The node's daemon still runs, or a task does not end.</exception>
     public static async Task RemoveAllAsync(NodeOptions options, ILoggerFactory logs, TimeProvider time, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(options);
         using var held = StateLock.Take(options.StateDirectory);
         await using IExecutor executor = NodeExecutors.Create(NodeExecutors.Containers(options, logs, time), options, logs);
         var agent = new NodeAgent(
@@ -34,7 +33,7 @@ public static class NodeTasks
         patience.CancelAfter(Patience);
         try
         {
-            await agent.RunAsync(patience.Token).ConfigureAwait(false);
+            await agent.RunAsync(patience.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

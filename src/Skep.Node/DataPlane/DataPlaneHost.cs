@@ -16,7 +16,6 @@ namespace Skep.Node.DataPlane;
 /// </summary>
 /// <param name="options">What to run.</param>
 /// <param name="logs">Where it says what it does.</param>
-/// <param name="time">The clock.</param>
 public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerFactory logs, TimeProvider time)
 {
     private readonly ILogger _logger = logs.CreateLogger<DataPlaneHost>();
@@ -29,17 +28,17 @@ public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerF
         using var kept = new KeptTable(options.StateFolder, _logger);
         (DataPlaneTable Table, string Digest)? given = options.TableFile is { } file ? Read(file) : null;
         using var service = new DataPlaneService(engine, time, () => kept.Save(() => engine.Table));
-        await using DataPlaneServer server = await DataPlaneServer.StartAsync(options.Socket, service, logs).ConfigureAwait(false);
+        await using DataPlaneServer server = await DataPlaneServer.StartAsync(options.Socket, service, logs);
         using Meter meter = DataPlaneMetrics.Of(engine, time);
         await using MetricsServer? metrics = options.MetricsAddress is { } address
-            ? await MetricsServer.StartAsync(address, logs).ConfigureAwait(false)
+            ? await MetricsServer.StartAsync(address, logs)
             : null;
         string user = options.User is { } wanted ? Privileges.GiveUp(wanted) : Environment.UserName;
 
         // Only now: what it names is connected to.
         Begin(engine, kept, given);
         LogListening(_logger, options.Socket, user);
-        await Task.WhenAny(engine.Ended, Task.Delay(Timeout.Infinite, ct)).ConfigureAwait(false);
+        await Task.WhenAny(engine.Ended, Task.Delay(Timeout.Infinite, ct));
         if (engine.Ended.Exception is { } failure)
         {
             throw new NodeStartException(

@@ -41,11 +41,11 @@ internal sealed class DataPlaneServer : IAsyncDisposable
         try
         {
             using IDisposable mask = ControlSocketFile.OwnerOnly();
-            await app.StartAsync().ConfigureAwait(false);
+            await app.StartAsync();
         }
         catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException or AddressInUseException)
         {
-            await app.DisposeAsync().ConfigureAwait(false);
+            await app.DisposeAsync();
             throw new NodeStartException($"cannot listen on --socket {socket}: {e.Message}", e);
         }
         ControlSocketFile.Restrict(socket);
@@ -56,7 +56,7 @@ internal sealed class DataPlaneServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-        await _app.StopAsync(patience.Token).ConfigureAwait(false);
-        await _app.DisposeAsync().ConfigureAwait(false);
+        await _app.StopAsync(patience.Token);
+        await _app.DisposeAsync();
     }
 }

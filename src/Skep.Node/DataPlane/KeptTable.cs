@@ -26,7 +26,6 @@ internal sealed partial class KeptTable : IDisposable
     private long _written;
 
     /// <summary>Opens the folder, and makes it where it is missing.</summary>
-    /// <param name="folder">The folder.</param>
     /// <param name="logger">Told what goes wrong: a table that cannot be kept is in force all the same.</param>
     public KeptTable(string folder, ILogger logger)
     {
@@ -86,7 +85,6 @@ internal sealed partial class KeptTable : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         foreach (FileStream? file in _files)

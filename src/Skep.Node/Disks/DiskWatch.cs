@@ -43,9 +43,9 @@ internal sealed partial class DiskWatch(
         do
         {
             // A file system that hangs must not keep the node from stopping.
-            await Task.Run(() => CheckAsync(ct), ct).WaitAsync(ct).ConfigureAwait(false);
+            await Task.Run(() => CheckAsync(ct), ct).WaitAsync(ct);
         }
-        while (await timer.WaitForNextTickAsync(ct).ConfigureAwait(false));
+        while (await timer.WaitForNextTickAsync(ct));
     }
 
     private async Task CheckAsync(CancellationToken ct)
@@ -57,8 +57,7 @@ internal sealed partial class DiskWatch(
         }
         try
         {
-            int removed = await engine.RemoveUnusedImagesAsync(() => DiskSpace.Of(full.Directory)?.HasMargin != false, ct)
-                .ConfigureAwait(false);
+            int removed = await engine.RemoveUnusedImagesAsync(() => DiskSpace.Of(full.Directory)?.HasMargin != false, ct);
             Interlocked.Add(ref _removedImages, removed);
         }
         catch (Exception e) when (!ct.IsCancellationRequested)

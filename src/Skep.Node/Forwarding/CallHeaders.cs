@@ -28,7 +28,7 @@ internal sealed class CallHeaders(CallerIdentity? caller, string via) : HttpTran
     public override async ValueTask TransformRequestAsync(
         HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
     {
-        await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken).ConfigureAwait(false);
+        await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
 
         // The authority is the destination's, which TLS asks for.
         proxyRequest.Headers.Host = null;

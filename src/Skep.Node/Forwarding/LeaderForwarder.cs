@@ -74,14 +74,14 @@ internal sealed class LeaderForwarder : IDisposable
         }
         if (rule.Answerer == Answerer.Asked)
         {
-            await AnswerAsync(http, next).ConfigureAwait(false);
+            await AnswerAsync(http, next);
             return;
         }
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         patience.CancelAfter(Patience);
         try
         {
-            if (await RouteAsync(http, rule, next, patience.Token).ConfigureAwait(false))
+            if (await RouteAsync(http, rule, next, patience.Token))
             {
                 return;
             }
@@ -106,7 +106,7 @@ internal sealed class LeaderForwarder : IDisposable
             return;
         }
         http.Response.Headers[CallRule.StaleHeader] = _watch.WhyStale();
-        await AnswerAsync(http, next).ConfigureAwait(false);
+        await AnswerAsync(http, next);
     }
 
     public void Dispose()
@@ -131,7 +131,7 @@ internal sealed class LeaderForwarder : IDisposable
         }
         using (open)
         {
-            await next(http).ConfigureAwait(false);
+            await next(http);
         }
     }
 
@@ -143,19 +143,19 @@ internal sealed class LeaderForwarder : IDisposable
             MembersView view = _store.Members.View;
             if (view.IsLeading)
             {
-                await FoundedAsync(patience).ConfigureAwait(false);
-                if (rule.Answerer == Answerer.LeaderForReads && !await IsCurrentAsync(patience).ConfigureAwait(false))
+                await FoundedAsync(patience);
+                if (rule.Answerer == Answerer.LeaderForReads && !await IsCurrentAsync(patience))
                 {
-                    await WaitForAsync(v => v != view, patience).ConfigureAwait(false);
+                    await WaitForAsync(v => v != view, patience);
                     continue;
                 }
-                await AnswerAsync(http, next).ConfigureAwait(false);
+                await AnswerAsync(http, next);
                 return true;
             }
             if (view.LeaderId != view.SelfId && view.Find(view.LeaderId) is { } leader)
             {
                 Task replaced = _watch.UntilReplaced(leader.Id);
-                if (await ForwardAsync(http, rule, _store.Members.AddressOf(leader), replaced, patience).ConfigureAwait(false))
+                if (await ForwardAsync(http, rule, _store.Members.AddressOf(leader), replaced, patience))
                 {
                     return true;
                 }
@@ -165,8 +165,7 @@ internal sealed class LeaderForwarder : IDisposable
                 patience.ThrowIfCancellationRequested();
                 continue;
             }
-            await WaitForAsync(v => v.IsLeading || (v.LeaderId != 0 && v.LeaderId != v.SelfId && v.Find(v.LeaderId) is not null), patience)
-                .ConfigureAwait(false);
+            await WaitForAsync(v => v.IsLeading || (v.LeaderId != 0 && v.LeaderId != v.SelfId && v.Find(v.LeaderId) is not null), patience);
         }
         return false;
     }
@@ -179,7 +178,7 @@ internal sealed class LeaderForwarder : IDisposable
     {
         while (!IsFounded())
         {
-            await Task.Delay(RetryPause, _time, ct).ConfigureAwait(false);
+            await Task.Delay(RetryPause, _time, ct);
         }
     }
 
@@ -191,7 +190,7 @@ internal sealed class LeaderForwarder : IDisposable
         look.CancelAfter(LookAgain);
         try
         {
-            await _store.Members.WaitForAsync(wanted, look.Token).ConfigureAwait(false);
+            await _store.Members.WaitForAsync(wanted, look.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -211,7 +210,7 @@ internal sealed class LeaderForwarder : IDisposable
     {
         try
         {
-            await _store.ReadBarrierAsync(ct).ConfigureAwait(false);
+            await _store.ReadBarrierAsync(ct);
             return true;
         }
         catch (StoreException)
@@ -236,7 +235,7 @@ internal sealed class LeaderForwarder : IDisposable
         }
         using (open)
         {
-            return await ForwardAsync(http, rule, address, caller, replaced, patience).ConfigureAwait(false);
+            return await ForwardAsync(http, rule, address, caller, replaced, patience);
         }
     }
 
@@ -249,7 +248,7 @@ internal sealed class LeaderForwarder : IDisposable
             http.Response.Headers[CallHeaders.NotLeading] = address;
             return true;
         }
-        if (!rule.StreamsRequest && !await BufferAsync(http, patience).ConfigureAwait(false))
+        if (!rule.StreamsRequest && !await BufferAsync(http, patience))
         {
             GrpcRefusal.Write(http, StatusCode.ResourceExhausted, $"a request of more than {MaxRequestSizeBytes} bytes is not taken");
             return true;
@@ -261,7 +260,7 @@ internal sealed class LeaderForwarder : IDisposable
         HttpMessageInvoker invoker = own
             ?? _leaders.GetOrAdd((address, !rule.EndsWithLeader), to => ManagerChannel.InvokerAs(_identity, to.Address, to.Pings));
         var headers = new CallHeaders(caller, _advertised());
-        ForwarderError error = await SendAsync(http, rule, invoker, headers, replaced).ConfigureAwait(false);
+        ForwarderError error = await SendAsync(http, rule, invoker, headers, replaced);
         if (http.RequestAborted.IsCancellationRequested || ((error == ForwarderError.None || HasStatus(http)) && !headers.MetNoLeader))
         {
             return true;
@@ -302,12 +301,12 @@ internal sealed class LeaderForwarder : IDisposable
         Task<ForwarderError> sending =
             _forwarder.SendAsync(http, $"https://{RoleNames.Manager}", invoker, Config, headers, ending.Token).AsTask();
         if ((rule.EndsWithLeader || rule.Answerer == Answerer.LeaderForReads)
-            && await Task.WhenAny(sending, replaced).ConfigureAwait(false) != sending
+            && await Task.WhenAny(sending, replaced) != sending
             && (rule.EndsWithLeader || !http.Response.HasStarted))
         {
-            await ending.CancelAsync().ConfigureAwait(false);
+            await ending.CancelAsync();
         }
-        return await sending.ConfigureAwait(false);
+        return await sending;
     }
 
     // The leader may end a call while the caller's side is open, as when a shell exits. The forwarder reports that as an error of the
@@ -333,7 +332,7 @@ internal sealed class LeaderForwarder : IDisposable
         var body = new MemoryStream();
         using IMemoryOwner<byte> chunk = MemoryPool<byte>.Shared.Rent();
         int read;
-        while ((read = await http.Request.Body.ReadAsync(chunk.Memory, ct).ConfigureAwait(false)) > 0)
+        while ((read = await http.Request.Body.ReadAsync(chunk.Memory, ct)) > 0)
         {
             if (body.Length + read > MaxRequestSizeBytes)
             {

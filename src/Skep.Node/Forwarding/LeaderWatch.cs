@@ -7,7 +7,6 @@ namespace Skep.Node.Forwarding;
 /// <param name="members">The members of the managers' group, as this manager knows them.</param>
 /// <param name="isConnected">Whether a member is reached.</param>
 /// <param name="nameOf">What people call a member.</param>
-/// <param name="time">The clock.</param>
 internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> isConnected, Func<ulong, string> nameOf, TimeProvider time)
 {
     // Followers do not speak with each other before one of them asks for votes: connecting and voting take less than this.

@@ -56,9 +56,9 @@ internal sealed partial class GossipConnections : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _listener.Dispose();
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _accepting.ConfigureAwait(false);
-        await Task.WhenAll(_connections.Keys).ConfigureAwait(false);
+        await _stopping.CancelAsync();
+        await _accepting;
+        await Task.WhenAll(_connections.Keys);
         _stopping.Dispose();
     }
 
@@ -69,7 +69,7 @@ internal sealed partial class GossipConnections : IAsyncDisposable
             Socket socket;
             try
             {
-                socket = await _listener.AcceptAsync(_stopping.Token).ConfigureAwait(false);
+                socket = await _listener.AcceptAsync(_stopping.Token);
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException || _stopping.IsCancellationRequested)
             {
@@ -123,10 +123,10 @@ internal sealed partial class GossipConnections : IAsyncDisposable
         using var end = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, timeout.Token);
         try
         {
-            using Socket? to = await ReachAsync(caller, end.Token).ConfigureAwait(false);
+            using Socket? to = await ReachAsync(caller, end.Token);
             if (to is not null)
             {
-                await Task.WhenAll(CopyAsync(from, to, end), CopyAsync(to, from, end)).ConfigureAwait(false);
+                await Task.WhenAll(CopyAsync(from, to, end), CopyAsync(to, from, end));
             }
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
@@ -144,7 +144,7 @@ internal sealed partial class GossipConnections : IAsyncDisposable
             using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
             try
             {
-                await socket.ConnectAsync(new IPEndPoint(engine, _port), either.Token).ConfigureAwait(false);
+                await socket.ConnectAsync(new IPEndPoint(engine, _port), either.Token);
                 LogHandedOn(_logger, caller, engine);
                 return socket;
             }
@@ -165,7 +165,7 @@ internal sealed partial class GossipConnections : IAsyncDisposable
         {
             for (long copied = 0; ;)
             {
-                int read = await from.ReceiveAsync(buffer.AsMemory(), SocketFlags.None, end.Token).ConfigureAwait(false);
+                int read = await from.ReceiveAsync(buffer.AsMemory(), SocketFlags.None, end.Token);
                 copied += read;
                 if (read == 0)
                 {
@@ -174,18 +174,18 @@ internal sealed partial class GossipConnections : IAsyncDisposable
                 }
                 if (copied > MaxBytes)
                 {
-                    await end.CancelAsync().ConfigureAwait(false);
+                    await end.CancelAsync();
                     return;
                 }
                 for (int sent = 0; sent < read;)
                 {
-                    sent += await to.SendAsync(buffer.AsMemory(sent, read - sent), SocketFlags.None, end.Token).ConfigureAwait(false);
+                    sent += await to.SendAsync(buffer.AsMemory(sent, read - sent), SocketFlags.None, end.Token);
                 }
             }
         }
         catch (SocketException)
         {
-            await end.CancelAsync().ConfigureAwait(false);
+            await end.CancelAsync();
             throw;
         }
         finally

@@ -27,7 +27,6 @@ internal sealed partial class GossipRelay(
     /// <summary>Tells the addresses of this machine.</summary>
     public Func<IReadOnlySet<IPAddress>> OwnAddresses { get; init; } = AddressesOfThisMachine;
 
-    /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         (EngineAddresses engines, StoreSubscription subscription) = store.ReadAndSubscribe(EngineAddresses.From);
@@ -42,7 +41,7 @@ internal sealed partial class GossipRelay(
                     bool wanted = engines.AreAllElsewhere(OwnAddresses());
                     if (!wanted && open is not null)
                     {
-                        await open.DisposeAsync().ConfigureAwait(false);
+                        await open.DisposeAsync();
                         open = null;
                         LogClosed(Logger, listener);
                     }
@@ -50,14 +49,14 @@ internal sealed partial class GossipRelay(
                     {
                         open = Open(engines, ref said);
                     }
-                    await ChangeAsync(engines, subscription, retry: wanted && open is null, ct).ConfigureAwait(false);
+                    await ChangeAsync(engines, subscription, retry: wanted && open is null, ct);
                 }
             }
             finally
             {
                 if (open is not null)
                 {
-                    await open.DisposeAsync().ConfigureAwait(false);
+                    await open.DisposeAsync();
                 }
             }
         }
@@ -73,7 +72,7 @@ internal sealed partial class GossipRelay(
         {
             for (bool changed = false; !changed;)
             {
-                StoreCommit commit = await subscription.Commits.ReadAsync(patience.Token).ConfigureAwait(false);
+                StoreCommit commit = await subscription.Commits.ReadAsync(patience.Token);
                 foreach (StoreChange change in commit.Changes)
                 {
                     changed |= engines.Note(change);

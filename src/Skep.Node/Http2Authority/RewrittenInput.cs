@@ -17,15 +17,15 @@ internal static class RewrittenInput
         connection.Transport = new DuplexPipe(pipe.Reader, original.Output);
         try
         {
-            await next(connection).ConfigureAwait(false);
+            await next(connection);
         }
         finally
         {
             connection.Transport = original;
-            await ended.CancelAsync().ConfigureAwait(false);
+            await ended.CancelAsync();
             original.Input.CancelPendingRead();
-            await pipe.Reader.CompleteAsync().ConfigureAwait(false);
-            await pump.ConfigureAwait(false);
+            await pipe.Reader.CompleteAsync();
+            await pump;
         }
     }
 
@@ -37,14 +37,14 @@ internal static class RewrittenInput
         {
             while (!ended.IsCancellationRequested)
             {
-                ReadResult read = await from.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+                ReadResult read = await from.ReadAsync(CancellationToken.None);
                 if (read.IsCanceled)
                 {
                     break;
                 }
                 long used = rewriter.Rewrite(read.Buffer, to);
                 from.AdvanceTo(read.Buffer.GetPosition(used), read.Buffer.End);
-                FlushResult flushed = await to.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+                FlushResult flushed = await to.FlushAsync(CancellationToken.None);
                 if (read.IsCompleted || flushed.IsCompleted)
                 {
                     break;
@@ -60,6 +60,6 @@ internal static class RewrittenInput
         {
             failure = e;
         }
-        await to.CompleteAsync(failure).ConfigureAwait(false);
+        await to.CompleteAsync(failure);
     }
 }

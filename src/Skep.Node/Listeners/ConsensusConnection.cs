@@ -64,14 +64,14 @@ internal sealed class ConsensusConnection(
             using (var opening = CancellationTokenSource.CreateLinkedTokenSource(ending.Token))
             {
                 opening.CancelAfter(OpeningTimeout);
-                from = await ConsensusStream.ReadOpeningAsync(stream, opening.Token).ConfigureAwait(false);
+                from = await ConsensusStream.ReadOpeningAsync(stream, opening.Token);
             }
             if (!MemberIds.IsOf(from, facts.CommonName))
             {
                 Abort(connection, $"node {facts.CommonName} is not member {from:x}");
                 return;
             }
-            await serve(stream, from, ending.Token).ConfigureAwait(false);
+            await serve(stream, from, ending.Token);
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or SocketException or ObjectDisposedException)
         {

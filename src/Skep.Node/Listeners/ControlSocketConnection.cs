@@ -30,14 +30,14 @@ internal static class ControlSocketConnection
         using var opening = new CancellationTokenSource(OpeningTimeout, time);
         try
         {
-            byte? first = await PeekAsync(connection.Transport.Input, opening.Token).ConfigureAwait(false);
+            byte? first = await PeekAsync(connection.Transport.Input, opening.Token);
             if (first == TlsHandshake)
             {
-                await RunTlsAsync(connection, next, tls, opening.Token).ConfigureAwait(false);
+                await RunTlsAsync(connection, next, tls, opening.Token);
             }
             else if (first is not null)
             {
-                await RewrittenInput.RunAsync(connection, next).ConfigureAwait(false);
+                await RewrittenInput.RunAsync(connection, next);
             }
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or System.Security.Authentication.AuthenticationException)
@@ -50,7 +50,7 @@ internal static class ControlSocketConnection
     {
         while (true)
         {
-            ReadResult read = await input.ReadAsync(ct).ConfigureAwait(false);
+            ReadResult read = await input.ReadAsync(ct);
             if (!read.Buffer.IsEmpty)
             {
                 byte first = read.Buffer.FirstSpan[0];
@@ -71,19 +71,19 @@ internal static class ControlSocketConnection
         IDuplexPipe original = connection.Transport;
         var raw = new DuplexPipeStream(original);
         await using var secured = new SslStream(raw, leaveInnerStreamOpen: true);
-        await secured.AuthenticateAsServerAsync(tls(), ct).ConfigureAwait(false);
+        await secured.AuthenticateAsServerAsync(tls(), ct);
         var input = PipeReader.Create(secured, new StreamPipeReaderOptions(leaveOpen: true));
         var output = PipeWriter.Create(secured, new StreamPipeWriterOptions(leaveOpen: true));
         connection.Transport = new DuplexPipe(input, output);
         try
         {
-            await RewrittenInput.RunAsync(connection, next).ConfigureAwait(false);
+            await RewrittenInput.RunAsync(connection, next);
         }
         finally
         {
             connection.Transport = original;
-            await input.CompleteAsync().ConfigureAwait(false);
-            await output.CompleteAsync().ConfigureAwait(false);
+            await input.CompleteAsync();
+            await output.CompleteAsync();
         }
     }
 }

@@ -44,16 +44,16 @@ internal static class LockedNode
     {
         var attempts = new UnlockAttempts(open, time);
         using X509Certificate2 certificate = MakeCertificate(time);
-        await using WebApplication app = await StartAsync(controlSocket, group, attempts, certificate, logs, time).ConfigureAwait(false);
+        await using WebApplication app = await StartAsync(controlSocket, group, attempts, certificate, logs, time);
         try
         {
-            return await attempts.Unlocked.WaitAsync(ct).ConfigureAwait(false);
+            return await attempts.Unlocked.WaitAsync(ct);
         }
         finally
         {
             // The one who gave the key hears that it was right before the socket goes.
             using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-            await app.StopAsync(patience.Token).ConfigureAwait(false);
+            await app.StopAsync(patience.Token);
         }
     }
 
@@ -88,11 +88,11 @@ internal static class LockedNode
         try
         {
             using IDisposable mask = ControlSocketFile.OwnerOnly();
-            await app.StartAsync().ConfigureAwait(false);
+            await app.StartAsync();
         }
         catch (Exception e) when (e is IOException or SocketException or AddressInUseException)
         {
-            await app.DisposeAsync().ConfigureAwait(false);
+            await app.DisposeAsync();
             throw new NodeStartException($"cannot listen on --listen-control-api {controlSocket}: {e.Message}", e);
         }
         ControlSocketFile.Restrict(controlSocket, group);

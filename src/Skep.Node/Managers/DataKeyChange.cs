@@ -25,17 +25,17 @@ internal sealed partial class DataKeyChange(
             {
                 if (keys.ChangeDataKeys(static k => k.BeginChange()).Pending is not { } next)
                 {
-                    await rewrapped.WaitAsync(ct).ConfigureAwait(false);
+                    await rewrapped.WaitAsync(ct);
                     continue;
                 }
-                await rotate(next, ct).ConfigureAwait(false);
+                await rotate(next, ct);
                 keys.ChangeDataKeys(static k => k.EndChange());
                 LogChanged(logger);
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
                 LogNotYet(logger, e.Message, Pause.TotalSeconds);
-                await Task.Delay(Pause, time, ct).ConfigureAwait(false);
+                await Task.Delay(Pause, time, ct);
             }
         }
     }

@@ -36,8 +36,8 @@ internal sealed partial class GroupJoining(
     {
         while (true)
         {
-            await UntilAmissAsync(ct).ConfigureAwait(false);
-            await AskUntilInAsync(ct).ConfigureAwait(false);
+            await UntilAmissAsync(ct);
+            await AskUntilInAsync(ct);
         }
     }
 
@@ -56,12 +56,12 @@ internal sealed partial class GroupJoining(
     {
         while (IsIn(members.View))
         {
-            await UntilMovedAsync(token => members.WaitForAsync(v => !IsIn(v) || v.LeaderId == 0, token), ct).ConfigureAwait(false);
+            await UntilMovedAsync(token => members.WaitForAsync(v => !IsIn(v) || v.LeaderId == 0, token), ct);
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
             patience.CancelAfter(LongestSilence);
             try
             {
-                await members.WaitForAsync(v => !IsIn(v) || v.LeaderId != 0, patience.Token).ConfigureAwait(false);
+                await members.WaitForAsync(v => !IsIn(v) || v.LeaderId != 0, patience.Token);
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
@@ -76,7 +76,7 @@ internal sealed partial class GroupJoining(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, own.Moved);
         try
         {
-            await wait(either.Token).ConfigureAwait(false);
+            await wait(either.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -92,8 +92,8 @@ internal sealed partial class GroupJoining(
         {
             try
             {
-                await AskAsync(ct).ConfigureAwait(false);
-                await UntilHeardAsync(ct).ConfigureAwait(false);
+                await AskAsync(ct);
+                await UntilHeardAsync(ct);
                 return;
             }
             catch (Exception e) when (!ct.IsCancellationRequested && e is not ObjectDisposedException)
@@ -105,7 +105,7 @@ internal sealed partial class GroupJoining(
                     LogNotYet(logger, reason);
                 }
             }
-            await Task.Delay(pause, time, ct).ConfigureAwait(false);
+            await Task.Delay(pause, time, ct);
             pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
         }
     }
@@ -123,7 +123,7 @@ internal sealed partial class GroupJoining(
         patience.CancelAfter(CallTimeout);
         try
         {
-            await members.WaitForAsync(IsHeard, patience.Token).ConfigureAwait(false);
+            await members.WaitForAsync(IsHeard, patience.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

@@ -27,7 +27,7 @@ internal sealed partial class Leadership(
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopping.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopping.Dispose();
     }
@@ -42,26 +42,26 @@ internal sealed partial class Leadership(
             {
                 MembersView view = await members.WaitForAsync(
                     v => seen is null || v.IsLeading != seen.IsLeading || v.Term != seen.Term || v.LeaderId != seen.LeaderId,
-                    ct).ConfigureAwait(false);
+                    ct);
                 seen = view;
                 watch.Observe(view);
                 if (leadingTerm != 0 && (!view.IsLeading || view.Term != leadingTerm))
                 {
                     LogLost(logger, leadingTerm);
-                    await parts.StopLeadingAsync().ConfigureAwait(false);
+                    await parts.StopLeadingAsync();
                     leadingTerm = 0;
                 }
                 if (view.IsLeading && leadingTerm == 0)
                 {
                     try
                     {
-                        await beforeFirst(ct).ConfigureAwait(false);
+                        await beforeFirst(ct);
                     }
                     catch (StoreException e)
                         when (e.Kind is StoreErrorKind.NotLeader or StoreErrorKind.OutcomeUnknown or StoreErrorKind.Full)
                     {
                         LogNotYet(logger, e.Message);
-                        await Task.Delay(RetryPause, time, ct).ConfigureAwait(false);
+                        await Task.Delay(RetryPause, time, ct);
                         seen = null;
                         continue;
                     }

@@ -18,19 +18,19 @@ internal sealed partial class LeadershipTransferAtStop(
         using var patience = new CancellationTokenSource(Patience);
         try
         {
-            if (await NextAsync(managers, [.. services.Open.Select(static s => s.Members.View)], patience.Token).ConfigureAwait(false)
+            if (await NextAsync(managers, [.. services.Open.Select(static s => s.Members.View)], patience.Token)
                 is { } next)
             {
-                await LeadershipTransfer.RunAsync(managers, services.Open, next, patience.Token).ConfigureAwait(false);
+                await LeadershipTransfer.RunAsync(managers, services.Open, next, patience.Token);
                 LogTransferred(logger, next);
             }
 
             // Groups that the managers' next leader could not take, or of which this manager led nothing else.
             foreach (GroupMembers service in services.Open.Select(static s => s.Members))
             {
-                if (await NextAsync(service, [managers.View], patience.Token).ConfigureAwait(false) is { } other)
+                if (await NextAsync(service, [managers.View], patience.Token) is { } other)
                 {
-                    await service.TransferAsync(other, patience.Token).ConfigureAwait(false);
+                    await service.TransferAsync(other, patience.Token);
                 }
             }
         }
@@ -48,7 +48,7 @@ internal sealed partial class LeadershipTransferAtStop(
         {
             return null;
         }
-        return (await group.ReadProgressAsync(ct).ConfigureAwait(false))
+        return (await group.ReadProgressAsync(ct))
             .Where(s => s.Id != view.SelfId && view.Voters.Any(v => v.Id == s.Id))
             .OrderBy(static s => s.Silence > LongestSilence)
             .ThenByDescending(s => others.Count(o => o.LeaderId == s.Id))

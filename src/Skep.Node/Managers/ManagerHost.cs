@@ -102,12 +102,12 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         var own = new OwnAddress(
             options.AdvertisedRemoteApi is { } named ? () => named : LocalAddress.Follow(remote), logs.CreateLogger<OwnAddress>());
         (ManagerLog log, ManagerServices services) = await ManagerLog.OpenAsync(
-            options, state, keys, identity, own.Current, addresses, logs, time, ct).ConfigureAwait(false);
+            options, state, keys, identity, own.Current, addresses, logs, time, ct);
         DurableStore store = log.Store;
         try
         {
             _ = RenewExpired(log, keys, identity, time, logs);
-            await services.StartAsync(ct).ConfigureAwait(false);
+            await services.StartAsync(ct);
             var streams = new ActiveStreams();
             var parts = new ManagerParts(
                 store.Store,
@@ -156,17 +156,15 @@ internal sealed partial class ManagerHost : IAsyncDisposable
                     services.MapRoutes(routes);
                 },
                 logs,
-                time).ConfigureAwait(false);
+                time);
             var leadership = new Leadership(
                 store.Members,
                 parts,
                 watch,
                 async token =>
                 {
-                    await ClusterFounding.CompleteAsync(store.Store, state, identity.Current, Settings(options), token)
-                        .ConfigureAwait(false);
-                    await new ForcedCluster(state, logs.CreateLogger<ForcedCluster>()).CompleteAsync(store, nodeId, time, token)
-                        .ConfigureAwait(false);
+                    await ClusterFounding.CompleteAsync(store.Store, state, identity.Current, Settings(options), token);
+                    await new ForcedCluster(state, logs.CreateLogger<ForcedCluster>()).CompleteAsync(store, nodeId, time, token);
                 },
                 time,
                 logs.CreateLogger<Leadership>());
@@ -187,8 +185,8 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         }
         catch
         {
-            await services.DisposeAsync().ConfigureAwait(false);
-            await log.DisposeAsync().ConfigureAwait(false);
+            await services.DisposeAsync();
+            await log.DisposeAsync();
             throw;
         }
     }
@@ -196,22 +194,22 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // The leaderships go first, so that the others need not wait for an election. Then end the callers, the loops, and the log.
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopping.CancelAsync();
         _own.Dispose();
         await _joining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _changingKeys.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _transfer.RunAsync().ConfigureAwait(false);
+        await _transfer.RunAsync();
         _meter.Dispose();
         _usageMetrics.Dispose();
         _serviceMetrics.Dispose();
-        await _services.DisposeAsync().ConfigureAwait(false);
+        await _services.DisposeAsync();
         _log.Host.Leave();
-        await _server.DisposeAsync().ConfigureAwait(false);
-        await _gossip.DisposeAsync().ConfigureAwait(false);
-        await _leadership.DisposeAsync().ConfigureAwait(false);
-        await _parts.DisposeAsync().ConfigureAwait(false);
-        await _log.DisposeAsync().ConfigureAwait(false);
-        await _addresses.Saved.ConfigureAwait(false);
+        await _server.DisposeAsync();
+        await _gossip.DisposeAsync();
+        await _leadership.DisposeAsync();
+        await _parts.DisposeAsync();
+        await _log.DisposeAsync();
+        await _addresses.Saved;
         _stopping.Dispose();
     }
 
@@ -247,7 +245,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     private static partial void LogRenewed(ILogger logger, DateTimeOffset expiry);
 
     private static async Task ReachAsync(NodeIdentitySource identity, ulong self, ulong member, string address, CancellationToken ct) =>
-        await (await ManagerLog.DialAsync(identity, self, member, address, ct).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+        await (await ManagerLog.DialAsync(identity, self, member, address, ct)).DisposeAsync();
 
     private static List<string> OtherManagers(StateDirectory state, NodeOptions options, string nodeId) =>
         [.. KnownManagers.Load(state).Where(m => m.NodeId != nodeId).Select(static m => m.Address), .. options.JoinAddress is { } join

@@ -71,7 +71,7 @@ internal sealed partial class ManagerLog : IAsyncDisposable
             {
                 try
                 {
-                    return await OpenAsync(raft, founds, options, identity, logs, time, ct).ConfigureAwait(false);
+                    return await OpenAsync(raft, founds, options, identity, logs, time, ct);
                 }
                 catch (LogFullException e)
                 {
@@ -80,7 +80,7 @@ internal sealed partial class ManagerLog : IAsyncDisposable
                         LogNoRoom(logs.CreateLogger<ManagerLog>(), options.StateDirectory, e.InnerException?.Message ?? e.Message);
                     }
                 }
-                await Task.Delay(RoomPause, time, ct).ConfigureAwait(false);
+                await Task.Delay(RoomPause, time, ct);
             }
         }
         catch (Exception e) when (e is RaftLogException or InvalidOperationException)
@@ -94,12 +94,12 @@ internal sealed partial class ManagerLog : IAsyncDisposable
     public static async Task<Stream> DialAsync(
         NodeIdentitySource identity, ulong self, ulong member, string address, CancellationToken ct)
     {
-        (Stream stream, string nodeId) = await ConsensusStream.DialAsync(identity, self, address, ct).ConfigureAwait(false);
+        (Stream stream, string nodeId) = await ConsensusStream.DialAsync(identity, self, address, ct);
         if (MemberIds.IsOf(member, nodeId))
         {
             return stream;
         }
-        await stream.DisposeAsync().ConfigureAwait(false);
+        await stream.DisposeAsync();
         throw new OtherMemberException($"node {nodeId} answers there, and not the manager {member:x}");
     }
 
@@ -124,18 +124,18 @@ internal sealed partial class ManagerLog : IAsyncDisposable
         TimeProvider time,
         CancellationToken ct)
     {
-        RaftHost host = await RaftHost.OpenAsync(raft, ct).ConfigureAwait(false);
+        RaftHost host = await RaftHost.OpenAsync(raft, ct);
         try
         {
             var how = new DurableStoreOptions { Founds = founds, Time = time };
-            var log = new ManagerLog(host, await DurableStore.OpenAsync(host, how, ct).ConfigureAwait(false), time);
+            var log = new ManagerLog(host, await DurableStore.OpenAsync(host, how, ct), time);
             var context = new ServiceContext(options, identity, log.Store, time, logs);
             IReadOnlyList<INodeService> services = NodeServices.Create(context);
-            return (log, await ManagerServices.OpenAsync(context, log.Groups, services, ct).ConfigureAwait(false));
+            return (log, await ManagerServices.OpenAsync(context, log.Groups, services, ct));
         }
         catch
         {
-            await host.DisposeAsync().ConfigureAwait(false);
+            await host.DisposeAsync();
             throw;
         }
     }

@@ -45,7 +45,7 @@ internal sealed partial class ManagerRole(
         NodeIdentity identity = source.Current;
         if (identity.Role == NodeRole.Manager)
         {
-            await TakeAsync().ConfigureAwait(false);
+            await TakeAsync();
         }
         else
         {
@@ -56,9 +56,9 @@ internal sealed partial class ManagerRole(
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopping.CancelAsync();
         await _following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await StopAsync().ConfigureAwait(false);
+        await StopAsync();
         _stopping.Dispose();
     }
 
@@ -68,16 +68,16 @@ internal sealed partial class ManagerRole(
         {
             while (true)
             {
-                identity = await source.NextAsync(identity, ct).ConfigureAwait(false);
+                identity = await source.NextAsync(identity, ct);
                 if (identity.Role == NodeRole.Manager && _manager is null)
                 {
                     LogPromoted(logger);
-                    await TakeUntilItWorksAsync(ct).ConfigureAwait(false);
+                    await TakeUntilItWorksAsync(ct);
                 }
                 else if (identity.Role == NodeRole.Worker && _manager is not null)
                 {
                     LogDemoted(logger);
-                    await StopAsync().ConfigureAwait(false);
+                    await StopAsync();
                     ForgetManagerOrSay();
                 }
             }
@@ -95,22 +95,22 @@ internal sealed partial class ManagerRole(
         {
             try
             {
-                await TakeAsync().ConfigureAwait(false);
+                await TakeAsync();
                 return;
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
                 LogNotStarted(logger, e.Message, pause.TotalSeconds);
-                await _report.SendAsync(e.Message, ct).ConfigureAwait(false);
+                await _report.SendAsync(e.Message, ct);
             }
-            await Task.Delay(pause, time, ct).ConfigureAwait(false);
+            await Task.Delay(pause, time, ct);
             pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
         }
     }
 
     private async Task TakeAsync()
     {
-        ManagerHost started = await start().ConfigureAwait(false);
+        ManagerHost started = await start();
         _manager = started;
         _ = started.Failure.ContinueWith(
             ended => _failure.TrySetException(ended.Exception!.InnerException!),
@@ -143,7 +143,7 @@ internal sealed partial class ManagerRole(
         if (_manager is { } running)
         {
             _manager = null;
-            await running.DisposeAsync().ConfigureAwait(false);
+            await running.DisposeAsync();
         }
     }
 

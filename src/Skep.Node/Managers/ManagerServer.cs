@@ -80,11 +80,11 @@ internal sealed class ManagerServer : IAsyncDisposable
         try
         {
             using IDisposable mask = ControlSocketFile.OwnerOnly();
-            await app.StartAsync().ConfigureAwait(false);
+            await app.StartAsync();
         }
         catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException or AddressInUseException)
         {
-            await app.DisposeAsync().ConfigureAwait(false);
+            await app.DisposeAsync();
             throw new NodeStartException(
                 $"cannot listen on --listen-remote-api {options.RemoteApi} and --listen-control-api {options.ControlSocket}: {e.Message}",
                 e);
@@ -97,8 +97,8 @@ internal sealed class ManagerServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-        await _app.StopAsync(patience.Token).ConfigureAwait(false);
-        await _app.DisposeAsync().ConfigureAwait(false);
+        await _app.StopAsync(patience.Token);
+        await _app.DisposeAsync();
         _forwarder.Dispose();
     }
 

@@ -44,11 +44,11 @@ internal sealed class MetricsServer : IAsyncDisposable
         app.MapPrometheusScrapingEndpoint("/metrics");
         try
         {
-            await app.StartAsync().ConfigureAwait(false);
+            await app.StartAsync();
         }
         catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
         {
-            await app.DisposeAsync().ConfigureAwait(false);
+            await app.DisposeAsync();
             throw new NodeStartException($"--listen-metrics {address}: {e.Message}", e);
         }
         return new MetricsServer(app);

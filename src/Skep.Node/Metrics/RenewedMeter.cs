@@ -25,7 +25,6 @@ internal sealed class RenewedMeter : IDisposable
     private int _isRenewing;
 
     /// <param name="addInstruments">Fills each new meter. The instruments take their rows through <see cref="Limit"/>.</param>
-    /// <param name="time">The clock.</param>
     public RenewedMeter(Action<RenewedMeter, Meter> addInstruments, TimeProvider time)
     {
         _addInstruments = addInstruments;

@@ -28,7 +28,7 @@ internal static class OwnPrograms
         await using var archive = new TarWriter(packed, TarEntryFormat.Ustar, leaveOpen: true);
         foreach (string name in (string[])["skep/", "skep/bin/"])
         {
-            await archive.WriteEntryAsync(Entry(TarEntryType.Directory, name), ct).ConfigureAwait(false);
+            await archive.WriteEntryAsync(Entry(TarEntryType.Directory, name), ct);
         }
 
         foreach (string name in Names)
@@ -36,7 +36,7 @@ internal static class OwnPrograms
             UstarTarEntry entry = Entry(TarEntryType.RegularFile, "skep/bin/" + name);
             await using FileStream program = File.OpenRead(Path.Combine(folder, name));
             entry.DataStream = program;
-            await archive.WriteEntryAsync(entry, ct).ConfigureAwait(false);
+            await archive.WriteEntryAsync(entry, ct);
         }
     }
 

@@ -23,11 +23,11 @@ internal static class PackageContent
     public static async Task<string> CheckAsync(FileStream file, CancellationToken ct)
     {
         byte[] start = new byte[Deb.Length];
-        int read = await file.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, ct).ConfigureAwait(false);
+        int read = await file.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, ct);
         file.Position = 0;
         if (start.AsSpan(0, read).StartsWith(Gzip))
         {
-            return await CheckArchiveAsync(file, ct).ConfigureAwait(false);
+            return await CheckArchiveAsync(file, ct);
         }
 
         if (!start.AsSpan().SequenceEqual(Deb))
@@ -50,7 +50,7 @@ internal static class PackageContent
         {
             await using var plain = new GZipStream(file, CompressionMode.Decompress, leaveOpen: true);
             await using var archive = new TarReader(plain, leaveOpen: true);
-            while (await archive.GetNextEntryAsync(copyData: false, ct).ConfigureAwait(false) is { } entry)
+            while (await archive.GetNextEntryAsync(copyData: false, ct) is { } entry)
             {
                 if ((unpacked += entry.Length) > MaxUnpackedBytes)
                 {
@@ -60,12 +60,12 @@ internal static class PackageContent
                 string[] path = entry.Name.Split('/');
                 if (entry.DataStream is { } data && path is [.., "bin", var name] && missing.Remove(name) && name == "swarmd")
                 {
-                    architecture = await ArchitectureAsync(data, ct).ConfigureAwait(false);
+                    architecture = await ArchitectureAsync(data, ct);
                 }
             }
 
             // What follows the archive's end belongs to the file, whose checksum comes last.
-            await plain.CopyToAsync(Stream.Null, ct).ConfigureAwait(false);
+            await plain.CopyToAsync(Stream.Null, ct);
         }
         catch (Exception e) when (e is InvalidDataException or EndOfStreamException or FormatException)
         {
@@ -80,7 +80,7 @@ internal static class PackageContent
     private static async Task<string> ArchitectureAsync(Stream program, CancellationToken ct)
     {
         byte[] header = new byte[ElfHeaderBytes];
-        int read = await program.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, ct).ConfigureAwait(false);
+        int read = await program.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, ct);
         if (read < header.Length || !header.AsSpan().StartsWith("\u007fELF"u8))
         {
             throw Refused("its swarmd is no program of Linux");

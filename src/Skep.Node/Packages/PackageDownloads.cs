@@ -28,8 +28,7 @@ internal sealed class PackageDownloads(PackageStore store, TimeProvider time)
         if (!onlyHead && !HttpMethods.IsGet(http.Request.Method))
         {
             http.Response.Headers.Allow = "GET, HEAD";
-            await RefuseAsync(http, StatusCodes.Status405MethodNotAllowed, "a package can only be fetched: GET or HEAD")
-                .ConfigureAwait(false);
+            await RefuseAsync(http, StatusCodes.Status405MethodNotAllowed, "a package can only be fetched: GET or HEAD");
             return;
         }
 
@@ -40,8 +39,7 @@ internal sealed class PackageDownloads(PackageStore store, TimeProvider time)
             await RefuseAsync(
                 http,
                 StatusCodes.Status503ServiceUnavailable,
-                $"{MostAtATime} machines fetch packages from this manager; ask again in some seconds, or ask another manager")
-                .ConfigureAwait(false);
+                $"{MostAtATime} machines fetch packages from this manager; ask again in some seconds, or ask another manager");
             return;
         }
 
@@ -49,13 +47,12 @@ internal sealed class PackageDownloads(PackageStore store, TimeProvider time)
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ending.Token, http.RequestAborted);
         try
         {
-            if (await store.FindAsync(digest, either.Token).ConfigureAwait(false) is not { } package)
+            if (await store.FindAsync(digest, either.Token) is not { } package)
             {
                 await RefuseAsync(
                     http,
                     StatusCodes.Status404NotFound,
-                    "this manager has no package with this SHA-256; swarmctl node add --cloud-init tells that of its own programs")
-                    .ConfigureAwait(false);
+                    "this manager has no package with this SHA-256; swarmctl node add --cloud-init tells that of its own programs");
                 return;
             }
 
@@ -64,7 +61,7 @@ internal sealed class PackageDownloads(PackageStore store, TimeProvider time)
             http.Response.ContentLength = file.Length;
             if (!onlyHead)
             {
-                await file.CopyToAsync(http.Response.Body, either.Token).ConfigureAwait(false);
+                await file.CopyToAsync(http.Response.Body, either.Token);
             }
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)

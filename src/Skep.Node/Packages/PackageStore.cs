@@ -48,7 +48,7 @@ internal sealed class PackageStore(string folder, string programs)
 
         try
         {
-            KeptPackage own = await OwnAsync(ct).ConfigureAwait(false);
+            KeptPackage own = await OwnAsync(ct);
             return own.Description.Digest == digest ? own : null;
         }
         catch (PackageException)
@@ -83,7 +83,6 @@ internal sealed class PackageStore(string folder, string programs)
     /// <summary>Keeps a package that comes from elsewhere.</summary>
     /// <param name="write">Writes the file, from its beginning to its end.</param>
     /// <param name="said">What is known of it. A digest, a size or an architecture must be right; the others are taken over.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="PackageException">It is no package, not the one that was described, or there is no room for it.</exception>
     public async Task<KeptPackage> WriteAsync(Func<Stream, Task> write, PackageDescription said, CancellationToken ct)
     {
@@ -107,7 +106,7 @@ internal sealed class PackageStore(string folder, string programs)
             }))
             {
                 await using var written = new PackageFile(file, folder);
-                await write(written).ConfigureAwait(false);
+                await write(written);
                 description = new PackageDescription
                 {
                     Digest = written.Digest,
@@ -116,7 +115,7 @@ internal sealed class PackageStore(string folder, string programs)
                 };
                 CheckSame(said, description);
                 file.Position = 0;
-                string architecture = await PackageContent.CheckAsync(file, ct).ConfigureAwait(false);
+                string architecture = await PackageContent.CheckAsync(file, ct);
                 description.Architecture = architecture.Length == 0 || said.Architecture.Length == 0 || architecture == said.Architecture
                     ? said.Architecture.Length > 0 ? said.Architecture : architecture
                     : throw new PackageException(

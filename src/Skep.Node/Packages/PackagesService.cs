@@ -9,38 +9,34 @@ internal sealed class PackagesService(PackageStore store) : Skep.V1.Packages.Pac
 {
     private const int PieceBytes = 256 * 1024;
 
-    /// <inheritdoc/>
     public override async Task<PackageDescription> Describe(DescribePackageRequest request, ServerCallContext context) =>
-        (await FindAsync(request.Digest, context.CancellationToken).ConfigureAwait(false)).Description;
+        (await FindAsync(request.Digest, context.CancellationToken)).Description;
 
-    /// <inheritdoc/>
     public override async Task Fetch(
         FetchPackageRequest request, IServerStreamWriter<PackagePiece> responseStream, ServerCallContext context)
     {
         CancellationToken ct = context.CancellationToken;
-        KeptPackage package = await FindAsync(request.Digest, ct).ConfigureAwait(false);
+        KeptPackage package = await FindAsync(request.Digest, ct);
         await using FileStream file = File.OpenRead(package.Path);
         byte[] buffer = new byte[PieceBytes];
-        while (await file.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, ct).ConfigureAwait(false) is var read and > 0)
+        while (await file.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, ct) is var read and > 0)
         {
             // A piece is on its way when the call returns, so that the buffer can be used again.
-            await responseStream.WriteAsync(new PackagePiece { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read)) }, ct)
-                .ConfigureAwait(false);
+            await responseStream.WriteAsync(new PackagePiece { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read)) }, ct);
         }
     }
 
-    /// <inheritdoc/>
     public override async Task<PackageDescription> Keep(IAsyncStreamReader<PackagePiece> requestStream, ServerCallContext context)
     {
         CancellationToken ct = context.CancellationToken;
-        if (!await requestStream.MoveNext(ct).ConfigureAwait(false))
+        if (!await requestStream.MoveNext(ct))
         {
             throw new RpcException(new Status(StatusCode.InvalidArgument, "no package was sent"));
         }
 
         try
         {
-            return (await store.WriteAsync(WriteAsync, requestStream.Current.Description ?? new(), ct).ConfigureAwait(false)).Description;
+            return (await store.WriteAsync(WriteAsync, requestStream.Current.Description ?? new(), ct)).Description;
         }
         catch (PackageException e)
         {
@@ -51,9 +47,9 @@ internal sealed class PackagesService(PackageStore store) : Skep.V1.Packages.Pac
         {
             do
             {
-                await file.WriteAsync(requestStream.Current.Data.Memory, ct).ConfigureAwait(false);
+                await file.WriteAsync(requestStream.Current.Data.Memory, ct);
             }
-            while (await requestStream.MoveNext(ct).ConfigureAwait(false));
+            while (await requestStream.MoveNext(ct));
         }
     }
 
@@ -62,8 +58,8 @@ internal sealed class PackagesService(PackageStore store) : Skep.V1.Packages.Pac
         try
         {
             return (digest.Length == 0
-                ? await store.OwnAsync(ct).ConfigureAwait(false)
-                : await store.FindAsync(digest, ct).ConfigureAwait(false))
+                ? await store.OwnAsync(ct)
+                : await store.FindAsync(digest, ct))
                 ?? throw new PackageException(
                     StatusCode.NotFound, $"the leading manager has no package with the SHA-256 {digest}; give it the package again");
         }

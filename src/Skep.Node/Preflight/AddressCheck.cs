@@ -128,7 +128,6 @@ internal sealed record AddressFacts
 
 /// <summary>An address of the machine.</summary>
 /// <param name="Interface">The device that has it.</param>
-/// <param name="Address">The address.</param>
 /// <param name="PrefixLength">The size of its network.</param>
 /// <param name="IsLeased">Whether it ends unless it is renewed.</param>
 internal sealed record DeviceAddress(string Interface, IPAddress Address, int PrefixLength, bool IsLeased)

@@ -34,7 +34,7 @@ internal sealed partial class HealthWatch : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopping.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopping.Dispose();
     }
@@ -50,7 +50,7 @@ internal sealed partial class HealthWatch : IAsyncDisposable
         {
             try
             {
-                Take(await PreflightRun.RunAsync(_options, ignored, withRare: run++ % RarePeriods == 0, ct).ConfigureAwait(false));
+                Take(await PreflightRun.RunAsync(_options, ignored, withRare: run++ % RarePeriods == 0, ct));
             }
             catch (NodeStartException e)
             {
@@ -58,7 +58,7 @@ internal sealed partial class HealthWatch : IAsyncDisposable
                 LogFailed(_logger, e.Message);
             }
         }
-        while (await timer.WaitForNextTickAsync(ct).ConfigureAwait(false));
+        while (await timer.WaitForNextTickAsync(ct));
     }
 
     private void Take(IReadOnlyList<CheckResult> results)

@@ -92,7 +92,7 @@ internal sealed class PreflightFacts
         try
         {
             return ManagerToAsk() is { } address
-                ? await ManagerProbe.AskAsync(address, TimeProvider.System, ct).ConfigureAwait(false)
+                ? await ManagerProbe.AskAsync(address, TimeProvider.System, ct)
                 : new ManagerAnswer(ManagerAnswerKind.NotAsked);
         }
         catch (FormatException e)

@@ -24,7 +24,7 @@ public static class PreflightRun
         new(AddressCheck.Name, IsRare: false, static (run, _) => Task.FromResult(Address(run))),
         new(PortCheck.Name, IsRare: true, static (run, _) => Task.FromResult(PortCheck.Decide(run.Ports(), run.Part))),
         new(JoinChecks.JoinName, IsRare: true, JoinAsync),
-        new(JoinChecks.ClockName, IsRare: true, static async (run, _) => JoinChecks.Clock(await run.Manager.ConfigureAwait(false))),
+        new(JoinChecks.ClockName, IsRare: true, static async (run, _) => JoinChecks.Clock(await run.Manager)),
         new(RightsCheck.Name, IsRare: false, static (run, _) => Task.FromResult(Rights(run))),
         new(EngineCheck.Name, IsRare: false, EngineAsync),
         new(RoomChecks.ResourcesName, IsRare: false, static (_, _) => Task.FromResult(RoomChecks.Resources(
@@ -45,7 +45,6 @@ public static class PreflightRun
     /// <summary>Runs all checks and returns their results, in the same order each time.</summary>
     /// <param name="options">How the node is to run.</param>
     /// <param name="ignored">Names of checks that are left out; their results say so.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="NodeStartException">There is no check of an ignored name, or an option is wrong.</exception>
     public static Task<IReadOnlyList<CheckResult>> RunAsync(
         NodeOptions options, IReadOnlyCollection<string> ignored, CancellationToken ct)
@@ -57,7 +56,6 @@ public static class PreflightRun
     /// <summary>The id of the cluster that the machine is in, if the join token belongs to another one; otherwise null.</summary>
     public static string? ClusterInTheWay(NodeOptions options)
     {
-        ArgumentNullException.ThrowIfNull(options);
         StateFacts state = StateFolder.Read(options.StateDirectory);
         return JoinsAnother(state, options) ? state.Member?.ClusterId : null;
     }
@@ -66,7 +64,6 @@ public static class PreflightRun
     internal static async Task<IReadOnlyList<CheckResult>> RunAsync(
         NodeOptions options, IReadOnlyCollection<string> ignored, bool withRare, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(options);
         CheckNames(ignored);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var run = new PreflightFacts(options, ending.Token);
@@ -74,12 +71,12 @@ public static class PreflightRun
         {
             return await Task.WhenAll(All.Where(check => withRare || !check.IsRare).Select(check => ignored.Contains(check.Name)
                 ? Task.FromResult(new CheckResult(check.Name, CheckLevel.Ok, "not checked, as --ignore-check asks"))
-                : RunAsync(check, run, ct, ending.Token))).ConfigureAwait(false);
+                : RunAsync(check, run, ct, ending.Token)));
         }
         finally
         {
             // What hangs is not waited for.
-            await ending.CancelAsync().ConfigureAwait(false);
+            await ending.CancelAsync();
         }
     }
 
@@ -98,7 +95,7 @@ public static class PreflightRun
         try
         {
             // Some calls cannot be cancelled, such as those to a disk that hangs: the wait for them can.
-            return await Task.Run(() => check.Run(run, ending), ending).WaitAsync(Patience, ct).ConfigureAwait(false);
+            return await Task.Run(() => check.Run(run, ending), ending).WaitAsync(Patience, ct);
         }
         catch (Exception e) when (!ct.IsCancellationRequested && e is not NodeStartException)
         {
@@ -134,7 +131,7 @@ public static class PreflightRun
 
     private static async Task<CheckResult> JoinAsync(PreflightFacts run, CancellationToken ct) => JoinChecks.Join(
         run.Options.JoinAddress,
-        await run.Manager.ConfigureAwait(false),
+        await run.Manager,
         JoinToken.TryParse(run.Options.JoinToken, out JoinToken? token) ? token : null,
         isMember: run.State.Member is not null);
 
@@ -148,7 +145,7 @@ public static class PreflightRun
     {
         string socket = NodeExecutors.EngineSocket(run.Options.EngineAddress);
         return EngineCheck.Decide(
-            socket, await EngineProbe.AskAsync(socket, ct).ConfigureAwait(false), EngineProbe.IsInstalled, Environment.UserName);
+            socket, await EngineProbe.AskAsync(socket, ct), EngineProbe.IsInstalled, Environment.UserName);
     }
 
     private static CheckResult Disk(PreflightFacts run, CancellationToken ct)
@@ -169,7 +166,7 @@ public static class PreflightRun
         bool hasNames = ((string?[])[run.Options.JoinAddress, run.Options.AdvertisedRemoteApi]).OfType<string>().Select(HostOf)
             .Any(static host => host != "localhost" && !IPAddress.TryParse(host, out _));
         return hasNames
-            ? SystemChecks.Names(NameProbe.Nobody, await NameProbe.ResolveAsync(ct).ConfigureAwait(false))
+            ? SystemChecks.Names(NameProbe.Nobody, await NameProbe.ResolveAsync(ct))
             : SystemChecks.Names(null, []);
     }
 
@@ -177,7 +174,6 @@ public static class PreflightRun
         address.LastIndexOf(':') is > 0 and int colon ? address[..colon].TrimStart('[').TrimEnd(']') : address;
 
     /// <summary>One check.</summary>
-    /// <param name="Name">Its name.</param>
     /// <param name="IsRare">Whether it costs something, or asks others, so that a running node repeats it rarely.</param>
     /// <param name="Run">Gathers the facts and decides.</param>
     private sealed record Check(string Name, bool IsRare, Func<PreflightFacts, CancellationToken, Task<CheckResult>> Run);

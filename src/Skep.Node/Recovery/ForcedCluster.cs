@@ -65,7 +65,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, ILogger<Forced
                     Member = new RaftMember(member, address),
                 },
                 given => GivenUpFile.Add(state, given.GivenUp.Select(static m => m.Id)),
-                ct).ConfigureAwait(false);
+                ct);
         }
         catch (Exception e) when (e is RaftLogException or InvalidOperationException or InvalidDataException)
         {
@@ -101,7 +101,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, ILogger<Forced
             return;
         }
         IReadOnlyList<Docker.Swarmkit.V1.Node> lost =
-            await LostManagers.DropAsync(store.Store, store.Members.View, nodeId, givenUp, time, ct).ConfigureAwait(false);
+            await LostManagers.DropAsync(store.Store, store.Members.View, nodeId, givenUp, time, ct);
         foreach (Docker.Swarmkit.V1.Node node in lost)
         {
             LogDropped(logger, node.Id, node.Description?.Hostname ?? "");

@@ -93,13 +93,13 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         {
             // Read to its end, and so checked to its end, before anything is made of it.
             (BackupHeader header, Snapshot content, BackupContent services, RestoredCoordination znodes) =
-                await Task.Run(Read, ct).ConfigureAwait(false);
+                await Task.Run(Read, ct);
             string nodeId = Ids.New();
             RestoredCluster restored = options.RestoreAsNew
                 ? RestoredCluster.AsNew(content, header.Index, nodeId, time)
                 : RestoredCluster.Same(content, header.Index, nodeId, time.GetUtcNow());
             SeededGroup[] groups = [znodes.Group, .. services.Streams is { } streams ? RestoredStreams.Groups(streams) : []];
-            byte[]? unlockKey = await WriteAsync(header, restored, groups, ct).ConfigureAwait(false);
+            byte[]? unlockKey = await WriteAsync(header, restored, groups, ct);
             Tell(header, restored);
             Tell(header, znodes);
             return unlockKey;
@@ -174,7 +174,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
                 return Task.CompletedTask;
             },
             groups,
-            ct).ConfigureAwait(false);
+            ct);
         WholeFile.SyncFolder(state.Root);
         System.IO.File.Delete(MarkPath);
         WholeFile.SyncFolder(state.Root);

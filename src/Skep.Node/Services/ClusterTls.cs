@@ -17,8 +17,6 @@ namespace Skep.Node.Services;
 /// <param name="store">The cluster, which has the key to sign with.</param>
 /// <param name="identity">Who this manager is.</param>
 /// <param name="hosts">Names and addresses that clients may know it by, whatever they connect to.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logger">Where messages go.</param>
 internal sealed partial class ClusterTls(
     ClusterStore store, NodeIdentitySource identity, IReadOnlyCollection<string> hosts, TimeProvider time, ILogger<ClusterTls> logger)
 {

@@ -53,13 +53,10 @@ internal sealed class ConsoleOnManager : INodeService
     /// <summary>Checks the users' passwords for other services, under the same limits.</summary>
     public BasicLogins BasicLogins { get; }
 
-    /// <inheritdoc/>
     public IReadOnlyList<ServiceGroupPlan> Groups => [];
 
-    /// <inheritdoc/>
     public Task Failure => Task.CompletedTask;
 
-    /// <inheritdoc/>
     public void AddRouteServices(IServiceCollection services)
     {
         ClusterStore store = _node.Store.Store;
@@ -78,7 +75,6 @@ internal sealed class ConsoleOnManager : INodeService
         static void Audited(Grpc.AspNetCore.Server.GrpcServiceOptions service) => service.Interceptors.Add<ControlSocketAudit>();
     }
 
-    /// <inheritdoc/>
     public void MapRoutes(IEndpointRouteBuilder routes)
     {
         routes.MapGrpcService<ClusterUsers>();
@@ -88,12 +84,11 @@ internal sealed class ConsoleOnManager : INodeService
         routes.MapGrpcService<ConsoleService>();
     }
 
-    /// <inheritdoc/>
     public async Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
     {
         try
         {
-            await _console.StartAsync().ConfigureAwait(false);
+            await _console.StartAsync();
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
@@ -101,10 +96,9 @@ internal sealed class ConsoleOnManager : INodeService
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _console.DisposeAsync().ConfigureAwait(false);
+        await _console.DisposeAsync();
         _passwords.Dispose();
     }
 }

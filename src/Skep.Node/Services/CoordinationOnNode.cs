@@ -52,25 +52,20 @@ internal sealed partial class CoordinationOnNode : INodeService
         Groups = [new ServiceGroupPlan("coordination", _service.GroupOptions, _service.Machine)];
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<ServiceGroupPlan> Groups { get; }
 
-    /// <inheritdoc/>
     public Task Failure { get; private set; } = Task.CompletedTask;
 
-    /// <inheritdoc/>
     public void AddRouteServices(IServiceCollection services) => services.AddSingleton(new CoordinationOverviewService(_service.Inspector));
 
-    /// <inheritdoc/>
     public void MapRoutes(IEndpointRouteBuilder routes) => routes.MapGrpcService<CoordinationOverviewService>();
 
-    /// <inheritdoc/>
     public async Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
     {
         Failure = groups[0].Group.Completion;
         try
         {
-            await _service.StartAsync(groups[0].Group, ct).ConfigureAwait(false);
+            await _service.StartAsync(groups[0].Group, ct);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -89,11 +84,9 @@ internal sealed partial class CoordinationOnNode : INodeService
         }
     }
 
-    /// <inheritdoc/>
     public async Task BackUpAsync(ServicesBackup backup, CancellationToken ct) =>
-        backup.WriteCoordination = await _service.CaptureBackupAsync(ct).ConfigureAwait(false);
+        backup.WriteCoordination = await _service.CaptureBackupAsync(ct);
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _service.DisposeAsync();
 
     [LoggerMessage(

@@ -34,7 +34,6 @@ internal interface INodeService : IAsyncDisposable
 
     /// <summary>Begins to serve clients, where the flags say so.</summary>
     /// <param name="groups">The opened <see cref="Groups"/>, in the same order. The node closes them after the service.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="NodeStartException">It cannot serve, for a reason that the user can mend.</exception>
     Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct);
 
@@ -49,8 +48,6 @@ internal interface INodeService : IAsyncDisposable
 /// <param name="Options">How the node runs.</param>
 /// <param name="Identity">Who the node is.</param>
 /// <param name="Store">The cluster's objects, and the managers.</param>
-/// <param name="Time">The clock.</param>
-/// <param name="Logs">Where messages go.</param>
 internal sealed record ServiceContext(
     NodeOptions Options, NodeIdentitySource Identity, DurableStore Store, TimeProvider Time, ILoggerFactory Logs)
 {

@@ -46,7 +46,6 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     /// <param name="node">What the services find on this manager.</param>
     /// <param name="groups">Opens their groups.</param>
     /// <param name="services">The services, which this object ends from here on.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="NodeStartException">The log's part of a service cannot be read.</exception>
     /// <exception cref="LogFullException">There is no room to begin.</exception>
     public static async Task<ManagerServices> OpenAsync(
@@ -65,7 +64,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
                 var opened = new List<ServiceGroup>();
                 foreach (ServiceGroupPlan plan in service.Groups)
                 {
-                    opened.Add(await all.OpenGroupAsync(plan, ct).ConfigureAwait(false));
+                    opened.Add(await all.OpenGroupAsync(plan, ct));
                 }
                 all._open.Add((service, opened));
             }
@@ -73,7 +72,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         }
         catch
         {
-            await all.DisposeAsync().ConfigureAwait(false);
+            await all.DisposeAsync();
             throw;
         }
     }
@@ -102,7 +101,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         var backup = new ServicesBackup();
         foreach (INodeService service in _services)
         {
-            await service.BackUpAsync(backup, ct).ConfigureAwait(false);
+            await service.BackUpAsync(backup, ct);
         }
         return backup;
     }
@@ -113,7 +112,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     {
         foreach ((INodeService service, IReadOnlyList<ServiceGroup> groups) in _open)
         {
-            await StartAsync(service, groups, ct).ConfigureAwait(false);
+            await StartAsync(service, groups, ct);
             _running.Add(service.Failure);
         }
         foreach (INodeService service in _later)
@@ -127,7 +126,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     /// <summary>Ends the services; their groups go on until the log is closed.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopping.CancelAsync();
         await Task.WhenAll(_running.Skip(_open.Count)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (Meter meter in _meters)
         {
@@ -135,7 +134,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         }
         foreach (INodeService service in _services)
         {
-            await service.DisposeAsync().ConfigureAwait(false);
+            await service.DisposeAsync();
         }
         _stopping.Dispose();
     }
@@ -147,15 +146,15 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         {
             try
             {
-                groups.Add(await OpenGroupAsync(service.Groups[groups.Count], ct).ConfigureAwait(false));
+                groups.Add(await OpenGroupAsync(service.Groups[groups.Count], ct));
             }
             catch (LogFullException)
             {
-                await Task.Delay(RoomPause, _node.Time, ct).ConfigureAwait(false);
+                await Task.Delay(RoomPause, _node.Time, ct);
             }
         }
-        await StartAsync(service, groups, ct).ConfigureAwait(false);
-        await service.Failure.WaitAsync(ct).ConfigureAwait(false);
+        await StartAsync(service, groups, ct);
+        await service.Failure.WaitAsync(ct);
     }
 
     private Task StartAsync(INodeService service, IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
@@ -171,7 +170,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     {
         try
         {
-            return await _groups.OpenAsync(plan, ct).ConfigureAwait(false);
+            return await _groups.OpenAsync(plan, ct);
         }
         catch (Exception e) when (e is not (OperationCanceledException or LogFullException))
         {

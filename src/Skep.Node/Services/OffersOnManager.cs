@@ -63,27 +63,21 @@ internal sealed class OffersOnManager : INodeService
         _offers = new OffersService(node.Store.Store, node.Fleet, options, node.Time, node.Logs);
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<ServiceGroupPlan> Groups => [];
 
-    /// <inheritdoc/>
     public IReadOnlyList<ManagerLoop> LeaderLoops => _offers.Loops;
 
-    /// <inheritdoc/>
     public Task Failure => Task.CompletedTask;
 
-    /// <inheritdoc/>
     public void AddRouteServices(IServiceCollection services) => services.AddSingleton(_offers.Frameworks);
 
-    /// <inheritdoc/>
     public void MapRoutes(IEndpointRouteBuilder routes) => routes.MapGrpcService<FrameworksService>();
 
-    /// <inheritdoc/>
     public async Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
     {
         try
         {
-            await _offers.StartAsync().ConfigureAwait(false);
+            await _offers.StartAsync();
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
@@ -91,10 +85,9 @@ internal sealed class OffersOnManager : INodeService
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _offers.DisposeAsync().ConfigureAwait(false);
+        await _offers.DisposeAsync();
         _restrictedUsers.Dispose();
     }
 

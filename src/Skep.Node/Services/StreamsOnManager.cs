@@ -55,17 +55,13 @@ internal sealed class StreamsOnManager : INodeService
     /// <summary>The streams' part of the calls about users.</summary>
     public UsersService Users => new(_service);
 
-    /// <inheritdoc/>
     public IReadOnlyList<ServiceGroupPlan> Groups { get; }
 
-    /// <inheritdoc/>
     public Task Failure { get; private set; } = Task.CompletedTask;
 
-    /// <inheritdoc/>
     public void AddRouteServices(IServiceCollection services) =>
         services.AddSingleton(_service).AddSingleton(_overview).AddSingleton(new StreamsRightsService(_service));
 
-    /// <inheritdoc/>
     public void MapRoutes(IEndpointRouteBuilder routes)
     {
         routes.MapGrpcService<StreamsService>();
@@ -73,7 +69,6 @@ internal sealed class StreamsOnManager : INodeService
         routes.MapGrpcService<StreamsOverviewService>();
     }
 
-    /// <inheritdoc/>
     public Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
     {
         _service.Start(groups[0].Group, groups[1].Group);
@@ -81,7 +76,6 @@ internal sealed class StreamsOnManager : INodeService
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
     public Task BackUpAsync(ServicesBackup backup, CancellationToken ct)
     {
         backup.Content.Streams = _service.BackUp();
@@ -102,7 +96,6 @@ internal sealed class StreamsOnManager : INodeService
         : members.View.OfNode(nodeId) is { } member ? members.IsConnected(member.Id)
         : null;
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         _metrics.Dispose();

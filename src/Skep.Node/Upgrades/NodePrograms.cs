@@ -32,8 +32,7 @@ internal sealed class NodePrograms(string folder)
     /// <exception cref="IOException">It does not.</exception>
     public static async Task TryAsync(string program, CancellationToken ct)
     {
-        (int exitCode, string said) = await SystemCommand.TryAsync(program, [.. Environment.GetCommandLineArgs()[1..], "--version"], ct)
-            .ConfigureAwait(false);
+        (int exitCode, string said) = await SystemCommand.TryAsync(program, [.. Environment.GetCommandLineArgs()[1..], "--version"], ct);
         if (exitCode != 0)
         {
             throw new IOException($"its swarmd does not run here: {said}");
@@ -52,11 +51,10 @@ internal sealed class NodePrograms(string folder)
     /// <summary>Puts those of a package in their place: with dpkg, if they came by dpkg.</summary>
     /// <param name="package">The file of the package.</param>
     /// <param name="unpacked">The folder with its programs.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="IOException">dpkg refuses, or the package is none of dpkg's.</exception>
     public async Task InstallAsync(string package, string unpacked, CancellationToken ct)
     {
-        if (!await AreDpkgsAsync(ct).ConfigureAwait(false))
+        if (!await AreDpkgsAsync(ct))
         {
             Replace(unpacked);
             return;
@@ -70,7 +68,7 @@ internal sealed class NodePrograms(string folder)
 
         // The package's script must not restart the daemon that waits for it (packaging/debian/postinst).
         string[] command = ["SKEP_UPGRADES_ITSELF=1", "DEBIAN_FRONTEND=noninteractive", "dpkg", "--force-confold", "--install", package];
-        (int exitCode, string said) = await SystemCommand.TryAsync("env", command, ct).ConfigureAwait(false);
+        (int exitCode, string said) = await SystemCommand.TryAsync("env", command, ct);
         if (exitCode != 0)
         {
             throw new IOException($"dpkg --install failed: {said}");
@@ -79,7 +77,7 @@ internal sealed class NodePrograms(string folder)
 
     private async Task<bool> AreDpkgsAsync(CancellationToken ct) =>
         File.Exists("/usr/bin/dpkg-query")
-        && (await SystemCommand.TryAsync("/usr/bin/dpkg-query", ["--search", Daemon], ct).ConfigureAwait(false)).ExitCode == 0;
+        && (await SystemCommand.TryAsync("/usr/bin/dpkg-query", ["--search", Daemon], ct)).ExitCode == 0;
 
     private static string MarkOf(string program)
     {

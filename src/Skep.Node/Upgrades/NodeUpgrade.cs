@@ -87,7 +87,7 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopping.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopping.Dispose();
         _changed.Dispose();
@@ -108,7 +108,7 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
                 return;
             }
 
-            await serving.WaitAsync(ct).ConfigureAwait(false);
+            await serving.WaitAsync(ct);
             if (_folder.Trial == trial)
             {
                 _folder.Succeed(trial, _programs.Mark);
@@ -122,12 +122,12 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
             return;
         }
 
-        await AdoptBinariesAsync(ct).ConfigureAwait(false);
+        await AdoptBinariesAsync(ct);
         do
         {
-            await _changed.WaitAsync(ct).ConfigureAwait(false);
+            await _changed.WaitAsync(ct);
         }
-        while (!await HandleAsync(_request, mayPredateBinaries: false, ct).ConfigureAwait(false));
+        while (!await HandleAsync(_request, mayPredateBinaries: false, ct));
         _restart.TrySetResult();
     }
 
@@ -140,10 +140,10 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
             return;
         }
 
-        string? waiting = await _firstRequest.Task.WaitAsync(ct).ConfigureAwait(false);
+        string? waiting = await _firstRequest.Task.WaitAsync(ct);
         if (_folder.Installed(mark) is null && waiting is not null)
         {
-            _ = await HandleAsync(waiting, mayPredateBinaries: true, ct).ConfigureAwait(false);
+            _ = await HandleAsync(waiting, mayPredateBinaries: true, ct);
             if (waiting == _folder.Fulfilled)
             {
                 string digest = PackageLabels.DigestOf(waiting);
@@ -175,7 +175,7 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
             switch (history.StepFor(request, mayPredateBinaries))
             {
                 case UpgradeStep.Install:
-                    await ExchangeAsync(request, ct).ConfigureAwait(false);
+                    await ExchangeAsync(request, ct);
                     return true;
                 case UpgradeStep.Confirm:
                     _folder.Succeed(request, _programs.Mark);
@@ -201,15 +201,15 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
     {
         string digest = PackageLabels.DigestOf(request);
         LogBegins(_logger, digest);
-        KeptPackage package = await _packages.FindAsync(digest, ct).ConfigureAwait(false)
-            ?? await FetchAsync(digest, ct).ConfigureAwait(false);
+        KeptPackage package = await _packages.FindAsync(digest, ct)
+            ?? await FetchAsync(digest, ct);
         _folder.Prepare();
-        await PackagePrograms.UnpackAsync(package.Path, _folder.Next, ct).ConfigureAwait(false);
-        await NodePrograms.TryAsync(Path.Combine(_folder.Next, "swarmd"), ct).ConfigureAwait(false);
+        await PackagePrograms.UnpackAsync(package.Path, _folder.Next, ct);
+        await NodePrograms.TryAsync(Path.Combine(_folder.Next, "swarmd"), ct);
         _programs.CopyTo(_folder.Before);
         // First the note, so that a start after a power cut knows of the exchange.
         _folder.Try(request);
-        await _programs.InstallAsync(package.Path, _folder.Next, ct).ConfigureAwait(false);
+        await _programs.InstallAsync(package.Path, _folder.Next, ct);
         UpgradeWatch.Start(_stateDirectory, _programs.Daemon);
     }
 
@@ -250,18 +250,18 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
                 return await _packages.WriteAsync(
                     async file =>
                     {
-                        while (await call.ResponseStream.MoveNext(ct).ConfigureAwait(false))
+                        while (await call.ResponseStream.MoveNext(ct))
                         {
-                            await file.WriteAsync(call.ResponseStream.Current.Data.Memory, ct).ConfigureAwait(false);
+                            await file.WriteAsync(call.ResponseStream.Current.Data.Memory, ct);
                         }
                     },
                     new PackageDescription { Digest = digest },
-                    ct).ConfigureAwait(false);
+                    ct);
             }
             catch (Exception e) when (!ct.IsCancellationRequested && _time.GetElapsedTime(began) < FetchWithin
                 && e is IOException or RpcException { StatusCode: StatusCode.Unavailable or StatusCode.NotFound or StatusCode.Cancelled })
             {
-                await Task.Delay(FetchPause, _time, ct).ConfigureAwait(false);
+                await Task.Delay(FetchPause, _time, ct);
             }
         }
     }

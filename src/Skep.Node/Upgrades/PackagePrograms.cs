@@ -30,13 +30,13 @@ internal static class PackagePrograms
         await using var plain = new GZipStream(file, CompressionMode.Decompress);
         await using var archive = new TarReader(plain);
         var missing = OwnPrograms.Names.ToHashSet(StringComparer.Ordinal);
-        while (missing.Count > 0 && await archive.GetNextEntryAsync(copyData: false, ct).ConfigureAwait(false) is { } entry)
+        while (missing.Count > 0 && await archive.GetNextEntryAsync(copyData: false, ct) is { } entry)
         {
             if (entry.EntryType is TarEntryType.RegularFile or TarEntryType.V7RegularFile && entry.Name.Split('/') is [.., "bin", var name]
                 && missing.Remove(name))
             {
                 string path = Path.Combine(folder, name);
-                await entry.ExtractToFileAsync(path, overwrite: true, ct).ConfigureAwait(false);
+                await entry.ExtractToFileAsync(path, overwrite: true, ct);
                 File.SetUnixFileMode(path, Executable);
             }
         }

@@ -57,7 +57,7 @@ public static class UpgradeWatch
                 return;
             }
 
-            await Task.Delay(Pause, time, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, time, ct);
         }
     }
 
@@ -73,7 +73,7 @@ public static class UpgradeWatch
         var folder = new UpgradeFolder(stateDirectory);
         using FileStream? watching = TakeLock(folder);
         if (watching is null || folder.Trial is not { } request
-            || await WhyNotAsync(folder, stateDirectory).ConfigureAwait(false) is not { } why)
+            || await WhyNotAsync(folder, stateDirectory) is not { } why)
         {
             return 0;
         }
@@ -81,8 +81,8 @@ public static class UpgradeWatch
         NoteWhy(folder, why);
         new NodePrograms(Path.GetDirectoryName(program)!).Replace(folder.Before);
         folder.Fail(request, why);
-        await Console.Error.WriteLineAsync($"The new programs do not serve, and the former ones are back: {why}").ConfigureAwait(false);
-        await EndAsync(stateDirectory).ConfigureAwait(false);
+        await Console.Error.WriteLineAsync($"The new programs do not serve, and the former ones are back: {why}");
+        await EndAsync(stateDirectory);
         return Environment.GetEnvironmentVariable(ServiceVariable) is null ? Fail(OwnProcess.GoOnAs(program, flags)) : 0;
     }
 
@@ -129,7 +129,7 @@ public static class UpgradeWatch
                 return $"no manager has accepted the node within {ServeWithin.TotalMinutes:0} minutes after its start";
             }
 
-            await Task.Delay(Pause).ConfigureAwait(false);
+            await Task.Delay(Pause);
         }
 
         return null;
@@ -146,7 +146,7 @@ public static class UpgradeWatch
                 _ = Libc.Kill(daemon, Kill);
             }
 
-            await Task.Delay(Pause).ConfigureAwait(false);
+            await Task.Delay(Pause);
         }
     }
 

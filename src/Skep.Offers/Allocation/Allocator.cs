@@ -66,12 +66,9 @@ internal sealed class Allocator(string idPrefix, Random random)
     }
 
     /// <summary>Notes how a client has answered offers of an agent.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="agent">The agent.</param>
     /// <param name="left">What it did not use.</param>
     /// <param name="refuseMs">For how long it does not want that.</param>
     /// <param name="hasLaunched">Whether it launched a task.</param>
-    /// <param name="nowMs">The time.</param>
     public static void NoteAnswer(Client client, Agent agent, Bundle left, long refuseMs, bool hasLaunched, long nowMs)
     {
         if (hasLaunched)
@@ -84,7 +81,6 @@ internal sealed class Allocator(string idPrefix, Random random)
 
     /// <summary>Takes back the offers that cannot stand, and then offers what is free.</summary>
     /// <param name="roles">What the roles hold and may hold, without offers. The round changes it.</param>
-    /// <param name="nowMs">The time.</param>
     public (List<OpenOffer> Rescinded, List<OpenOffer> Made) Allocate(RoleLedger roles, long nowMs)
     {
         List<OpenOffer> rescinded = TakeBack(roles, nowMs), made = [];

@@ -52,7 +52,7 @@ internal sealed class EventStream(string id, Action wake)
     }
 
     /// <summary>Waits for an event; false once the stream has ended and none is left.</summary>
-    public async Task<bool> WaitAsync(CancellationToken ct) => await _events.Reader.WaitToReadAsync(ct).ConfigureAwait(false) && !_isCutOff;
+    public async Task<bool> WaitAsync(CancellationToken ct) => await _events.Reader.WaitToReadAsync(ct) && !_isCutOff;
 
     /// <summary>The next event; null if none waits.</summary>
     public IMessage? Take()

@@ -122,7 +122,7 @@ internal sealed class Master
     /// <exception cref="StoreException">The store has refused.</exception>
     public async Task WriteAsync(ClusterStore store, CancellationToken ct)
     {
-        await Books.Writes.WriteAsync(store, ct).ConfigureAwait(false);
+        await Books.Writes.WriteAsync(store, ct);
         Books.Fleet.ConfirmClaims();
     }
 

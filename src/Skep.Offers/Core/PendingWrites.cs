@@ -32,7 +32,7 @@ internal sealed class PendingWrites
         for (int first = 0, end; first < _changes.Count; first = end)
         {
             end = EndOfTransaction(first);
-            await store.UpdateAsync(tx => _changes[first..end].ForEach(c => c.Change(tx)), ct).ConfigureAwait(false);
+            await store.UpdateAsync(tx => _changes[first..end].ForEach(c => c.Change(tx)), ct);
         }
         _changes.Clear();
         _groupEnds.Clear();

@@ -26,7 +26,7 @@ internal static class Bodies
             ?? throw new CallRefusedException(415, "expected the Content-Type application/json or application/x-protobuf");
         try
         {
-            return codec.Read<T>(await ReadBytesAsync(http).ConfigureAwait(false));
+            return codec.Read<T>(await ReadBytesAsync(http));
         }
         catch (FormatException e)
         {
@@ -49,7 +49,7 @@ internal static class Bodies
         try
         {
             using var body = new MemoryStream();
-            await http.Request.Body.CopyToAsync(body, http.RequestAborted).ConfigureAwait(false);
+            await http.Request.Body.CopyToAsync(body, http.RequestAborted);
             return body.ToArray();
         }
         catch (BadHttpRequestException e)
@@ -79,7 +79,6 @@ internal static class Bodies
     /// <param name="stream">The events.</param>
     /// <param name="first">An event before those, if any.</param>
     /// <param name="heartbeat">Makes a heartbeat. It throws a <see cref="CallRefusedException"/> to end the stream.</param>
-    /// <param name="time">The clock.</param>
     public static async Task StreamAsync(
         HttpContext http, MesosCodec codec, EventStream stream, IMessage? first, Func<Task<IMessage>> heartbeat, TimeProvider time)
     {
@@ -92,17 +91,17 @@ internal static class Bodies
             for (next ??= stream.Take(); next is not null; next = stream.Take())
             {
                 stall.Change(WritePatience, Timeout.InfiniteTimeSpan);
-                await http.Response.Body.WriteAsync(RecordIO.Frame(codec.Write(next)), http.RequestAborted).ConfigureAwait(false);
+                await http.Response.Body.WriteAsync(RecordIO.Frame(codec.Write(next)), http.RequestAborted);
             }
             stall.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             beat ??= beats.WaitForNextTickAsync().AsTask();
             more ??= stream.WaitAsync(http.RequestAborted);
-            if (await Task.WhenAny(beat, more).ConfigureAwait(false) == beat)
+            if (await Task.WhenAny(beat, more) == beat)
             {
-                stream.Send(await heartbeat().ConfigureAwait(false));
+                stream.Send(await heartbeat());
                 beat = null;
             }
-            else if (await more.ConfigureAwait(false))
+            else if (await more)
             {
                 more = null;
             }

@@ -36,7 +36,7 @@ internal sealed class Logins(OffersOptions options, TimeProvider time, ILogger l
     /// <summary>The caller of a call that changes something, who must log in on any port.</summary>
     /// <exception cref="CallRefusedException">The login is missing or wrong, or is no operator's.</exception>
     public async Task<Caller> OperatorAsync(HttpContext http) =>
-        await LogInAsync(http).ConfigureAwait(false) is var caller && caller.IsOperator
+        await LogInAsync(http) is var caller && caller.IsOperator
             ? caller
             : throw new CallRefusedException(403, $"this call needs an operator of the cluster: swarmctl user role {caller.Name} operator");
 
@@ -72,7 +72,7 @@ internal sealed class Logins(OffersOptions options, TimeProvider time, ILogger l
         }
         try
         {
-            return new(await options.LogIn(name, password, Plain(http.Connection.RemoteIpAddress!).ToString()).ConfigureAwait(false));
+            return new(await options.LogIn(name, password, Plain(http.Connection.RemoteIpAddress!).ToString()));
         }
         catch (RpcException e)
         {

@@ -23,14 +23,14 @@ internal sealed class MasterSite
         try
         {
             RefuseBrowsers(http.Request);
-            await RouteAsync(http).ConfigureAwait(false);
+            await RouteAsync(http);
         }
         catch (CallRefusedException e) when (!http.Response.HasStarted)
         {
             (http.Response.StatusCode, http.Response.ContentType) = (e.Status, "text/plain; charset=utf-8");
             http.Response.Headers.XContentTypeOptions = "nosniff";
             http.Response.Headers.WWWAuthenticate = e.Status == 401 ? "Basic realm=\"skep\"" : default;
-            await http.Response.WriteAsync(e.Message.ReplaceLineEndings(" ") + "\n").ConfigureAwait(false);
+            await http.Response.WriteAsync(e.Message.ReplaceLineEndings(" ") + "\n");
         }
         catch (Exception e) when (e is CallRefusedException or OperationCanceledException or IOException)
         {

@@ -43,8 +43,8 @@ internal sealed class OffersServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         using var patience = new CancellationTokenSource(StopPatience);
-        await _app.StopAsync(patience.Token).ConfigureAwait(false);
-        await _app.DisposeAsync().ConfigureAwait(false);
+        await _app.StopAsync(patience.Token);
+        await _app.DisposeAsync();
     }
 
     private static void Listen(ListenOptions listen, Func<IPAddress, SslServerAuthenticationOptions>? tls)

@@ -25,8 +25,8 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
 
     public async Task AnswerAsync(HttpContext http)
     {
-        Caller caller = await ReaderAsync(http).ConfigureAwait(false);
-        OperatorCall call = await Bodies.ReadAsync<OperatorCall>(http).ConfigureAwait(false);
+        Caller caller = await ReaderAsync(http);
+        OperatorCall call = await Bodies.ReadAsync<OperatorCall>(http);
         if (!call.HasType || !Enum.IsDefined(call.Type))
         {
             throw new CallRefusedException(400, "`type` is missing or unknown");
@@ -34,37 +34,37 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
         MesosCodec codec = Bodies.Accepted(http);
         if (OperatorChanges.Has(call.Type))
         {
-            await ChangeAsync(http, call, await logins.OperatorAsync(http).ConfigureAwait(false)).ConfigureAwait(false);
+            await ChangeAsync(http, call, await logins.OperatorAsync(http));
         }
         else if (call.Type == Kind.Subscribe)
         {
-            await SubscribeAsync(http, codec).ConfigureAwait(false);
+            await SubscribeAsync(http, codec);
         }
         else
         {
-            await AnswerAsync(http, codec, caller, state => codec.Write(OperatorAnswers.Of(call.Type, state))).ConfigureAwait(false);
+            await AnswerAsync(http, codec, caller, state => codec.Write(OperatorAnswers.Of(call.Type, state)));
         }
     }
 
     public async Task TeardownAsync(HttpContext http)
     {
         Bodies.RequirePost(http);
-        Caller caller = await logins.OperatorAsync(http).ConfigureAwait(false);
-        string form = Encoding.UTF8.GetString(await Bodies.ReadBytesAsync(http).ConfigureAwait(false));
+        Caller caller = await logins.OperatorAsync(http);
+        string form = Encoding.UTF8.GetString(await Bodies.ReadBytesAsync(http));
         string? id = QueryHelpers.ParseQuery(form.Trim()).GetValueOrDefault("frameworkId");
         var call = new OperatorCall
         {
             Type = Kind.Teardown,
             Teardown = new() { FrameworkId = MesosId.Of(id ?? throw new CallRefusedException(400, "expected the body frameworkId=ID")) },
         };
-        await ChangeAsync(http, call, caller).ConfigureAwait(false);
+        await ChangeAsync(http, call, caller);
     }
 
     public async Task AnswerOldAsync(HttpContext http, string name)
     {
         Action<OldAnswers> write = OldAnswers.Find(name)
             ?? throw new CallRefusedException(404, "there is no such endpoint: frameworks post to /api/v1/scheduler, operators to /api/v1");
-        Caller caller = await ReaderAsync(http).ConfigureAwait(false);
+        Caller caller = await ReaderAsync(http);
 
         // In Mesos these also take changes. A caller must not get 200 for one that was not made.
         if (name is "quota" or "weights" or "roles" ? !HttpMethods.IsGet(http.Request.Method)
@@ -81,30 +81,30 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
                 write(new OldAnswers(json, state, key => query[key]));
             }
             return buffer.WrittenMemory;
-        }).ConfigureAwait(false);
+        });
     }
 
     private async Task<Caller> ReaderAsync(HttpContext http) =>
-        await logins.CallerAsync(http).ConfigureAwait(false) is var caller && caller.SeesSome
+        await logins.CallerAsync(http) is var caller && caller.SeesSome
             ? caller
             : throw new CallRefusedException(403, $"{caller.Name} has no role: swarmctl user role {caller.Name} viewer");
 
     private async Task AnswerAsync(HttpContext http, MesosCodec codec, Caller caller, Func<MasterSnapshot, ReadOnlyMemory<byte>> write)
     {
-        MasterSnapshot state = await loop.SnapshotAsync().ConfigureAwait(false);
-        ReadOnlyMemory<byte> body = await OneAtATime.StartNew(() => write(state.For(caller)), http.RequestAborted).ConfigureAwait(false);
-        await Bodies.WriteAsync(http, codec, body).ConfigureAwait(false);
+        MasterSnapshot state = await loop.SnapshotAsync();
+        ReadOnlyMemory<byte> body = await OneAtATime.StartNew(() => write(state.For(caller)), http.RequestAborted);
+        await Bodies.WriteAsync(http, codec, body);
     }
 
     private async Task ChangeAsync(HttpContext http, OperatorCall call, Caller caller)
     {
-        http.Response.StatusCode = await loop.AskAsync(master => master.Handle(call, caller)).ConfigureAwait(false);
+        http.Response.StatusCode = await loop.AskAsync(master => master.Handle(call, caller));
         loop.ForgetSnapshot();
     }
 
     private async Task SubscribeAsync(HttpContext http, MesosCodec codec)
     {
-        await BeatAsync().ConfigureAwait(false);
+        await BeatAsync();
         var stream = new EventStream("", static () => { });
         try
         {
@@ -113,24 +113,24 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
                 stream.Send(Heartbeat);
                 master.Books.Watchers.Add(stream);
                 return master.TakeSnapshot();
-            }).ConfigureAwait(false);
+            });
             var first = new OperatorEvent
             {
                 Type = OperatorEvent.Types.Type.Subscribed,
                 Subscribed = new()
                 {
-                    GetState = await OneAtATime.StartNew(() => OperatorAnswers.StateOf(state), http.RequestAborted).ConfigureAwait(false),
+                    GetState = await OneAtATime.StartNew(() => OperatorAnswers.StateOf(state), http.RequestAborted),
                     HeartbeatIntervalSeconds = Messages.HeartbeatInterval.TotalSeconds,
                 },
             };
-            await Bodies.StreamAsync(http, codec, stream, first, BeatAsync, time).ConfigureAwait(false);
+            await Bodies.StreamAsync(http, codec, stream, first, BeatAsync, time);
         }
         finally
         {
             stream.CutOff();
         }
 
-        async Task<IMessage> BeatAsync() => (await logins.CallerAsync(http).ConfigureAwait(false)).SeesAll
+        async Task<IMessage> BeatAsync() => (await logins.CallerAsync(http)).SeesAll
             ? Heartbeat
             : throw new CallRefusedException(403, "SUBSCRIBE needs a viewer of the whole cluster");
     }

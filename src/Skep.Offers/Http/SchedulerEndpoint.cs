@@ -19,8 +19,8 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
 
     public async Task AnswerAsync(HttpContext http)
     {
-        Caller caller = await logins.CallerAsync(http).ConfigureAwait(false);
-        Call call = await Bodies.ReadAsync<Call>(http).ConfigureAwait(false);
+        Caller caller = await logins.CallerAsync(http);
+        Call call = await Bodies.ReadAsync<Call>(http);
         if (Fault(call, caller) is { } fault)
         {
             throw new CallRefusedException(400, fault);
@@ -28,11 +28,11 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
         string? streamId = http.Request.Headers[StreamIdHeader];
         if (call.Type == Kind.Subscribe)
         {
-            await SubscribeAsync(http, call.Subscribe, caller, streamId).ConfigureAwait(false);
+            await SubscribeAsync(http, call.Subscribe, caller, streamId);
         }
         else
         {
-            http.Response.StatusCode = await loop.AskAsync(master => master.Handle(call, caller, streamId)).ConfigureAwait(false);
+            http.Response.StatusCode = await loop.AskAsync(master => master.Handle(call, caller, streamId));
         }
     }
 
@@ -91,14 +91,14 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
         var stream = new EventStream(Guid.NewGuid().ToString(), loop.Wake);
         try
         {
-            Framework? framework = await loop.AskAsync(master => master.Subscribe(call, caller, stream)).ConfigureAwait(false);
+            Framework? framework = await loop.AskAsync(master => master.Subscribe(call, caller, stream));
             http.Response.Headers[StreamIdHeader] = stream.Id;
-            await Bodies.StreamAsync(http, codec, stream, first: null, BeatAsync, time).ConfigureAwait(false);
+            await Bodies.StreamAsync(http, codec, stream, first: null, BeatAsync, time);
 
             // A user who has lost the password or a role loses the stream with it.
             async Task<Google.Protobuf.IMessage> BeatAsync()
             {
-                Caller current = await logins.CallerAsync(http).ConfigureAwait(false);
+                Caller current = await logins.CallerAsync(http);
                 current.RequireRoles(Framework.RolesOf(framework?.Info ?? call.FrameworkInfo));
                 return framework is null || Subscriptions.IsOwner(current, framework)
                     ? Heartbeat

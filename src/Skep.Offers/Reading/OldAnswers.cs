@@ -12,7 +12,6 @@ namespace Skep.Offers.Reading;
 
 /// <summary>Writes the answers of Mesos's older endpoints. There agents are slaves, ids are strings, and resources one object.</summary>
 /// <param name="json">Takes the answer.</param>
-/// <param name="state">The master's state.</param>
 /// <param name="query">A parameter of the request, or null.</param>
 internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func<string, string?> query)
 {

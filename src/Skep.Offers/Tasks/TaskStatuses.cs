@@ -54,7 +54,6 @@ internal static class TaskStatuses
         || (task.Status.State == TaskState.Failed && task.Status.Message.StartsWith("started", StringComparison.Ordinal));
 
     /// <summary>An update without a uuid.</summary>
-    /// <param name="task">The task.</param>
     /// <param name="state">Its state, or one that it has passed.</param>
     /// <param name="address">Its node's address; may be empty.</param>
     public static StatusUpdate Describe(TaskRecord task, RunState state, string address)

@@ -22,12 +22,10 @@ public sealed class PartitionCounter
 
     /// <summary>Goes on where the partition was left.</summary>
     /// <param name="rules">What to count.</param>
-    /// <param name="partition">The partition.</param>
     /// <param name="place">Where it was left.</param>
     /// <param name="unpack">Unpacks compressed batches.</param>
     public PartitionCounter(CountingRules rules, int partition, Place place, BatchUnpacker unpack)
     {
-        ArgumentNullException.ThrowIfNull(rules);
         (_rules, _unpack, Partition) = (rules, unpack, partition);
         (_windowMs, _graceMs) = ((long)rules.Window.TotalMilliseconds, (long)rules.Grace.TotalMilliseconds);
         Begin(place);

@@ -70,7 +70,6 @@ public sealed class RecordTally
     /// <summary>Adds the counts of another one.</summary>
     public void Add(RecordTally other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         for (int i = 0; i < _counts.Length; i++)
         {
             _counts[i] += other._counts[i];
@@ -80,7 +79,6 @@ public sealed class RecordTally
     /// <summary>Writes the counts as fields of the JSON object that is open.</summary>
     public void Write(Utf8JsonWriter writer)
     {
-        ArgumentNullException.ThrowIfNull(writer);
         writer.WriteNumber("records", Records);
         writer.WriteNumber("counted", this[RecordFate.Counted]);
         writer.WriteNumber("filtered", this[RecordFate.Filtered]);

@@ -4,7 +4,6 @@ using System.Text;
 namespace Skep.Pipelines.Counting;
 
 /// <summary>What one partition adds to a window.</summary>
-/// <param name="Partition">The partition.</param>
 /// <param name="Start">The window's start, in milliseconds since 1970.</param>
 /// <param name="First">The offset of the first record.</param>
 /// <param name="End">The offset behind the last one.</param>

@@ -15,13 +15,10 @@ public sealed class CountMeasure : Measure
         ? new CountMeasure { Count = BinaryPrimitives.ReadInt64LittleEndian(bytes) }
         : throw new InvalidDataException($"a saved count has {sizeof(long)} bytes, not {bytes.Length}");
 
-    /// <inheritdoc/>
     public override void Add(ReadOnlySpan<byte> key) => Count++;
 
-    /// <inheritdoc/>
     public override void Merge(Measure other) => Count += ((CountMeasure)other).Count;
 
-    /// <inheritdoc/>
     public override byte[] ToBytes()
     {
         byte[] bytes = new byte[sizeof(long)];
@@ -29,6 +26,5 @@ public sealed class CountMeasure : Measure
         return bytes;
     }
 
-    /// <inheritdoc/>
     public override void WriteAnswer(Utf8JsonWriter writer) => writer.WriteNumber("count", Count);
 }

@@ -10,15 +10,11 @@ public sealed class DistinctMeasure(HyperLogLog sketch) : Measure
     /// <summary>What has been counted.</summary>
     public HyperLogLog Sketch => sketch;
 
-    /// <inheritdoc/>
     public override void Add(ReadOnlySpan<byte> key) => sketch.Add(key);
 
-    /// <inheritdoc/>
     public override void Merge(Measure other) => sketch.Merge(((DistinctMeasure)other).Sketch);
 
-    /// <inheritdoc/>
     public override byte[] ToBytes() => sketch.ToBytes();
 
-    /// <inheritdoc/>
     public override void WriteAnswer(Utf8JsonWriter writer) => SketchJson.Write(writer, sketch.Estimate(), "distinct");
 }

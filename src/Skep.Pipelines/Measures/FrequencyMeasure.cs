@@ -4,7 +4,6 @@ using Skep.Sketches;
 namespace Skep.Pipelines.Measures;
 
 /// <summary>Counts how often given keys occur.</summary>
-/// <param name="keys">The keys.</param>
 public sealed class FrequencyMeasure(IReadOnlyList<string> keys) : Measure
 {
     private const double Epsilon = 5e-5;
@@ -12,15 +11,11 @@ public sealed class FrequencyMeasure(IReadOnlyList<string> keys) : Measure
     /// <summary>What has been counted.</summary>
     public CountMinSketch Sketch { get; } = new(Epsilon);
 
-    /// <inheritdoc/>
     public override void Add(ReadOnlySpan<byte> key) => Sketch.Add(key);
 
-    /// <inheritdoc/>
     public override void Merge(Measure other) => Sketch.Merge(((FrequencyMeasure)other).Sketch);
 
-    /// <inheritdoc/>
     public override byte[] ToBytes() => Sketch.ToBytes();
 
-    /// <inheritdoc/>
     public override void WriteAnswer(Utf8JsonWriter writer) => SketchJson.Write(writer, Sketch, keys);
 }

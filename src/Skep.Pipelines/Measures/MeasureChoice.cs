@@ -24,7 +24,6 @@ public sealed class MeasureChoice
     /// <exception cref="FormatException">It is none; the message says what was expected.</exception>
     public static MeasureChoice Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         return text.ToLowerInvariant().Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
         {
             [Distinct] => new MeasureChoice(Distinct),
@@ -64,6 +63,5 @@ public sealed class MeasureChoice
         }
     }
 
-    /// <inheritdoc/>
     public override string ToString() => _kind == Top ? $"{Top} {_keys}" : _kind;
 }

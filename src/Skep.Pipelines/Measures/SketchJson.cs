@@ -43,7 +43,6 @@ public static class SketchJson
     /// <summary>Writes how often keys occur.</summary>
     /// <param name="writer">Receives the fields.</param>
     /// <param name="sketch">What has been counted.</param>
-    /// <param name="keys">The keys.</param>
     public static void Write(Utf8JsonWriter writer, CountMinSketch sketch, IReadOnlyList<string> keys)
     {
         writer.WriteStartArray("keys");

@@ -27,23 +27,18 @@ public sealed class TopMeasure(HeavyHitters sketch, int count) : Measure
     /// <summary>What has been counted.</summary>
     public HeavyHitters Sketch => sketch;
 
-    /// <inheritdoc/>
     public override int MostKeyBytes => LongestKey;
 
     /// <summary>The most memory that it needs, in bytes.</summary>
     public static long BytesFor(int count) =>
         ((long)CapacityFor(count) * (LongestKey + EntryBytes)) + new CountMinSketch(EpsilonFor(count)).SizeBytes;
 
-    /// <inheritdoc/>
     public override void Add(ReadOnlySpan<byte> key) => sketch.Add(key);
 
-    /// <inheritdoc/>
     public override void Merge(Measure other) => sketch.Merge(((TopMeasure)other).Sketch);
 
-    /// <inheritdoc/>
     public override byte[] ToBytes() => sketch.ToBytes();
 
-    /// <inheritdoc/>
     public override void WriteAnswer(Utf8JsonWriter writer) => SketchJson.Write(writer, sketch, count);
 
     // About ten times as many keys as the answer has.

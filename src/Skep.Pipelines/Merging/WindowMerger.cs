@@ -22,11 +22,9 @@ public sealed class WindowMerger(PipelineDefinition definition, long written)
 
     /// <summary>Adds a part. A repeated one changes nothing.</summary>
     /// <param name="offset">Its offset in the topic for parts.</param>
-    /// <param name="part">The part.</param>
     /// <exception cref="InvalidDataException">What it counted cannot be read.</exception>
     public void Take(long offset, WindowPart part)
     {
-        ArgumentNullException.ThrowIfNull(part);
         if (part.Start < Written)
         {
             return;

@@ -16,14 +16,12 @@ public sealed record WindowResult(long Start, Measure Measure, RecordTally Tally
     /// <summary>The key of its record: a repeated result has the same.</summary>
     public byte[] KeyFor(PipelineDefinition definition)
     {
-        ArgumentNullException.ThrowIfNull(definition);
         return Encoding.UTF8.GetBytes(definition.KeyOf(Start));
     }
 
     /// <summary>The value of its record: a JSON object.</summary>
     public byte[] ToJson(PipelineDefinition definition)
     {
-        ArgumentNullException.ThrowIfNull(definition);
         using var bytes = new MemoryStream();
         using (var writer = new Utf8JsonWriter(bytes))
         {

@@ -43,7 +43,6 @@ public readonly struct JsonPath
     /// <exception cref="FormatException">It is none.</exception>
     public JsonPath(string path)
     {
-        ArgumentNullException.ThrowIfNull(path);
         // As jq writes it.
         string[] names = (path.StartsWith('.') ? path[1..] : path).Split('.');
         if (names.Length > MostNames)
@@ -74,7 +73,6 @@ public readonly struct JsonPath
     internal bool IsNewSyntax => _steps is not null;
 
     /// <summary>Finds the field in a record.</summary>
-    /// <param name="record">The record.</param>
     /// <param name="value">Its value, until this thread searches again.</param>
     public JsonSearch Find(ReadOnlySpan<byte> record, out ReadOnlySpan<byte> value) => Find(record, out value, out _);
 

@@ -15,7 +15,6 @@ internal sealed class PathSteps
     private PathSteps(IEnumerable<string> names) => _steps = [.. names.Select(static n => (Encoding.UTF8.GetBytes(n), IndexOf(n)))];
 
     /// <summary>Parses a path.</summary>
-    /// <param name="path">The path.</param>
     /// <param name="problem">Why it selects no single value; null if it does.</param>
     /// <returns>null if it has a problem, or is only names with dots between them.</returns>
     public static PathSteps? Parse(string path, out string? problem)

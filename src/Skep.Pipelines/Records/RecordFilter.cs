@@ -28,7 +28,6 @@ public sealed class RecordFilter
     /// <exception cref="FormatException">It is none; the message says what was expected.</exception>
     public static RecordFilter Parse(string text)
     {
-        ArgumentNullException.ThrowIfNull(text);
         var conditions = new List<FilterCondition>();
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
         do
@@ -42,7 +41,6 @@ public sealed class RecordFilter
     }
 
     /// <summary>Whether a record is to be counted.</summary>
-    /// <param name="record">The record.</param>
     /// <param name="isTaken">Whether all conditions hold.</param>
     /// <returns>Whether the record has the fields that decide.</returns>
     public JsonSearch Check(ReadOnlySpan<byte> record, out bool isTaken)

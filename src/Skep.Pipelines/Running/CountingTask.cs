@@ -11,7 +11,6 @@ namespace Skep.Pipelines.Running;
 /// <param name="slot">The slot of the service, from 1 on.</param>
 /// <param name="streams">The brokers.</param>
 /// <param name="unpack">Unpacks compressed batches.</param>
-/// <param name="time">The clock.</param>
 public sealed class CountingTask(
     PipelineDefinition definition, int slot, IPipelineStreams streams, BatchUnpacker unpack, TimeProvider time)
 {
@@ -33,21 +32,21 @@ public sealed class CountingTask(
     /// <exception cref="IOException">A broker is away. Call it again a moment later.</exception>
     public async Task StepAsync(CancellationToken ct)
     {
-        await FindPartitionsAsync(ct).ConfigureAwait(false);
-        await LookAtOthersAsync(ct).ConfigureAwait(false);
+        await FindPartitionsAsync(ct);
+        await LookAtOthersAsync(ct);
         var wanted = _partitions.Values.Where(p => !Waits(p)).ToDictionary(static p => p.Counter.Partition, static p => p.Counter.Next);
-        IReadOnlyList<FetchedRecords> fetched = await streams.FetchAsync(definition.Source, wanted, ct).ConfigureAwait(false);
+        IReadOnlyList<FetchedRecords> fetched = await streams.FetchAsync(definition.Source, wanted, ct);
         try
         {
             if (fetched.Any(r => r.First <= wanted[r.Partition]))
             {
-                _places = await PipelinePlaces.ReadAsync(definition, streams, ct).ConfigureAwait(false);
+                _places = await PipelinePlaces.ReadAsync(definition, streams, ct);
             }
 
-            await CommitAsync(await WithoutOvertakenAsync(Take(fetched), ct).ConfigureAwait(false), ct).ConfigureAwait(false);
+            await CommitAsync(await WithoutOvertakenAsync(Take(fetched), ct), ct);
             while (_partitions.Values.Where(static p => p.Counter.HasEnded).ToList() is { Count: > 0 } ended)
             {
-                await EndAsync(await WithoutOvertakenAsync(ended, ct).ConfigureAwait(false), ct).ConfigureAwait(false);
+                await EndAsync(await WithoutOvertakenAsync(ended, ct), ct);
 
                 // The rest of what was fetched, unless the partition waits, or goes on at an earlier place.
                 foreach (FetchedRecords records in fetched)
@@ -76,9 +75,9 @@ public sealed class CountingTask(
             return;
         }
 
-        int count = await streams.PartitionsAsync(definition.Source, ct).ConfigureAwait(false);
+        int count = await streams.PartitionsAsync(definition.Source, ct);
         _aheadMs = definition.WindowsAhead(count) * (long)definition.Window.TotalMilliseconds;
-        _places = await PipelinePlaces.ReadAsync(definition, streams, ct).ConfigureAwait(false);
+        _places = await PipelinePlaces.ReadAsync(definition, streams, ct);
         for (int partition = slot - 1; partition < count; partition += definition.Tasks)
         {
             if (!_partitions.ContainsKey(partition))
@@ -98,7 +97,7 @@ public sealed class CountingTask(
     {
         if (time.GetUtcNow() - _placesAt >= LookAtOthers && _partitions.Values.Any(p => !p.Counter.IsOpen || Waits(p)))
         {
-            _places = await PipelinePlaces.ReadAsync(definition, streams, ct).ConfigureAwait(false);
+            _places = await PipelinePlaces.ReadAsync(definition, streams, ct);
             _placesAt = time.GetUtcNow();
         }
     }
@@ -165,7 +164,7 @@ public sealed class CountingTask(
             return partitions;
         }
 
-        _places = await PipelinePlaces.ReadAsync(definition, streams, ct).ConfigureAwait(false);
+        _places = await PipelinePlaces.ReadAsync(definition, streams, ct);
         _placesAt = time.GetUtcNow();
         foreach (Counted overtaken in partitions.Where(p => _places.Of(p.Counter.Partition)?.IsBehind(p.Committed) == true))
         {
@@ -177,13 +176,13 @@ public sealed class CountingTask(
 
     private async Task EndAsync(List<Counted> ended, CancellationToken ct)
     {
-        await CommitAsync(ended, ct).ConfigureAwait(false);
+        await CommitAsync(ended, ct);
         WindowPart[] parts = [.. ended.Select(static p => p.Counter.Part)];
         await streams.WriteAsync(
-            definition.PartsTopic, [.. parts.Select(static p => KeyValuePair.Create(p.Key, p.ToBytes()))], ct).ConfigureAwait(false);
+            definition.PartsTopic, [.. parts.Select(static p => KeyValuePair.Create(p.Key, p.ToBytes()))], ct);
         ended.ForEach(static p => p.Counter.Begin());
 
-        await CommitAsync(ended, ct).ConfigureAwait(false);
+        await CommitAsync(ended, ct);
     }
 
     private async Task CommitAsync(List<Counted> partitions, CancellationToken ct)
@@ -196,7 +195,7 @@ public sealed class CountingTask(
         await streams.CommitAsync(
             [.. partitions.Select(p => new CommittedText(
                 definition.Source, p.Counter.Partition, p.Counter.Place.Offset, p.Counter.Place.Text))],
-            ct).ConfigureAwait(false);
+            ct);
         foreach (Counted partition in partitions)
         {
             (partition.Committed, partition.CommittedAt) = (partition.Counter.Place, time.GetUtcNow());

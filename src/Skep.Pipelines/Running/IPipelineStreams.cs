@@ -7,9 +7,7 @@ public interface IPipelineStreams
     Task<int> PartitionsAsync(string topic, CancellationToken ct);
 
     /// <summary>Reads records. Waits a moment where there are none yet.</summary>
-    /// <param name="topic">The topic.</param>
     /// <param name="offsets">The partitions to read, and from which offset on.</param>
-    /// <param name="ct">Cancels the call.</param>
     Task<IReadOnlyList<FetchedRecords>> FetchAsync(string topic, IReadOnlyDictionary<int, long> offsets, CancellationToken ct);
 
     /// <summary>Writes records, and returns when they are committed. They may be written twice.</summary>
@@ -23,7 +21,6 @@ public interface IPipelineStreams
 }
 
 /// <summary>Records of a partition.</summary>
-/// <param name="Partition">The partition.</param>
 /// <param name="Batches">Whole batches, of which the first may begin before the offset that was asked for.</param>
 /// <param name="End">The offset behind the partition's last record.</param>
 /// <param name="First">The partition's first offset, if the one that was asked for is not there; otherwise null.</param>

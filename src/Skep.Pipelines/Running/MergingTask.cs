@@ -24,16 +24,16 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
         try
         {
             // The places come first: what they say has ended is in the topic for parts by then.
-            PipelinePlaces places = await PipelinePlaces.ReadAsync(definition, streams, ct).ConfigureAwait(false);
-            int partitions = await streams.PartitionsAsync(definition.Source, ct).ConfigureAwait(false);
+            PipelinePlaces places = await PipelinePlaces.ReadAsync(definition, streams, ct);
+            int partitions = await streams.PartitionsAsync(definition.Source, ct);
             if (_merger is null || _merger.Written < places.Written)
             {
                 // It begins, or another task has written results meanwhile.
                 (_merger, _next) = (new WindowMerger(definition, places.Written), places.NextPart);
             }
 
-            await ReadPartsAsync(_merger, ct).ConfigureAwait(false);
-            await WriteAsync(_merger, places.Earliest(partitions), ct).ConfigureAwait(false);
+            await ReadPartsAsync(_merger, ct);
+            await WriteAsync(_merger, places.Earliest(partitions), ct);
         }
         catch
         {
@@ -48,7 +48,7 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
         do
         {
             FetchedRecords fetched = (await streams.FetchAsync(
-                definition.PartsTopic, new Dictionary<int, long> { [0] = _next }, ct).ConfigureAwait(false)).Single();
+                definition.PartsTopic, new Dictionary<int, long> { [0] = _next }, ct)).Single();
             end = fetched.End;
             if (fetched.First is { } first)
             {
@@ -98,13 +98,13 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
 
             if (results.Count > 0)
             {
-                await streams.WriteAsync(definition.Target, results, ct).ConfigureAwait(false);
+                await streams.WriteAsync(definition.Target, results, ct);
             }
 
             // Partitions that wait for the results go on by this, also where no window had records.
             await streams.CommitAsync(
                 [new CommittedText(definition.PartsTopic, 0, merger.FirstNeeded(_next), new Place(0, merger.Written).Text)],
-                ct).ConfigureAwait(false);
+                ct);
         }
     }
 }

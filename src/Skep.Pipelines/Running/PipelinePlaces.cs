@@ -24,10 +24,8 @@ public sealed class PipelinePlaces
     /// <summary>Asks the brokers.</summary>
     public static async Task<PipelinePlaces> ReadAsync(PipelineDefinition definition, IPipelineStreams streams, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(definition);
-        ArgumentNullException.ThrowIfNull(streams);
         var places = new PipelinePlaces();
-        foreach (CommittedText committed in await streams.CommittedAsync(ct).ConfigureAwait(false))
+        foreach (CommittedText committed in await streams.CommittedAsync(ct))
         {
             var place = Place.Parse(committed.Offset, committed.Text);
             if (committed.Topic == definition.Source)

@@ -4,7 +4,6 @@ using Skep.Raft.Log;
 namespace Skep.Raft;
 
 /// <summary>Applies committed entries to the state machine, in the log's order. Belongs to the group's turns.</summary>
-/// <param name="group">The group.</param>
 /// <param name="core">Has the entries.</param>
 /// <param name="machine">Takes the commands.</param>
 /// <param name="proposals">Told of each entry that is applied.</param>

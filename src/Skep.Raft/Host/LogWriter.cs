@@ -61,12 +61,12 @@ internal sealed class LogWriter : IAsyncDisposable
         _writes.Writer.TryComplete();
         if (Full is not null)
         {
-            await _stop.CancelAsync().ConfigureAwait(false);
+            await _stop.CancelAsync();
         }
 
         // The caller closes the log next. It must not do that on the log's own thread, where this loop may have ended, since it would wait
         // for itself. So the loop is awaited first, and then the thread changed.
-        await _loop.ConfigureAwait(false);
+        await _loop;
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         _stop.Dispose();
     }
@@ -75,7 +75,7 @@ internal sealed class LogWriter : IAsyncDisposable
     {
         try
         {
-            while (await _writes.Reader.WaitToReadAsync().ConfigureAwait(false))
+            while (await _writes.Reader.WaitToReadAsync())
             {
                 int records = 0;
                 _taken.Clear();
@@ -87,7 +87,7 @@ internal sealed class LogWriter : IAsyncDisposable
 
                 foreach (IReadOnlyList<LogRecord> step in LogSteps.Of(_group, _taken))
                 {
-                    await AppendAsync(step).ConfigureAwait(false);
+                    await AppendAsync(step);
                 }
 
                 _stored(_taken[^1].Sequence, records);
@@ -109,7 +109,7 @@ internal sealed class LogWriter : IAsyncDisposable
         {
             try
             {
-                await _log.AppendAsync(new LogRequest(records, inline: true), CancellationToken.None).ConfigureAwait(false);
+                await _log.AppendAsync(new LogRequest(records, inline: true), CancellationToken.None);
                 if (Full is not null)
                 {
                     Full = null;
@@ -130,11 +130,11 @@ internal sealed class LogWriter : IAsyncDisposable
                 _untilFull.TrySetResult(e);
                 if (_closing)
                 {
-                    await _stop.CancelAsync().ConfigureAwait(false);
+                    await _stop.CancelAsync();
                 }
             }
 
-            await Task.Delay(FullPause, _time, _stop.Token).ConfigureAwait(false);
+            await Task.Delay(FullPause, _time, _stop.Token);
         }
     }
 }

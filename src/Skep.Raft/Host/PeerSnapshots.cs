@@ -6,7 +6,6 @@ using Skep.Raft.Transport;
 namespace Skep.Raft;
 
 /// <summary>Sends snapshots to members that need entries which this one has compacted, and receives them from the leader.</summary>
-/// <param name="group">The group.</param>
 /// <param name="log">Where snapshots are.</param>
 /// <param name="transport">Carries them.</param>
 /// <param name="gate">Held while a snapshot's file is written, since a group has one at a time.</param>
@@ -30,7 +29,7 @@ internal sealed class PeerSnapshots(ulong group, RaftLog log, RaftTransport tran
     /// <summary>Writes a snapshot that the leader sends. Returns whether it is on disk.</summary>
     public async Task<bool> ReceiveAsync(SnapshotMeta snapshot, Func<Stream, Task> copy)
     {
-        if (!await gate.WaitAsync(0).ConfigureAwait(false))
+        if (!await gate.WaitAsync(0))
         {
             return false;
         }
@@ -39,9 +38,9 @@ internal sealed class PeerSnapshots(ulong group, RaftLog log, RaftTransport tran
         {
             SnapshotWriter file = log.CreateSnapshot(
                 group, snapshot.Index, snapshot.Term, snapshot.ConfigurationIndex, snapshot.Configuration.Encode());
-            await using (file.ConfigureAwait(false))
+            await using (file)
             {
-                await copy(file).ConfigureAwait(false);
+                await copy(file);
                 file.Commit();
             }
 
@@ -59,9 +58,9 @@ internal sealed class PeerSnapshots(ulong group, RaftLog log, RaftTransport tran
         try
         {
             SnapshotReader file = log.OpenSnapshot(group, message.Snapshot!.Index);
-            await using (file.ConfigureAwait(false))
+            await using (file)
             {
-                arrived = await transport.SendSnapshotAsync(message.To, group, message, file, ct).ConfigureAwait(false);
+                arrived = await transport.SendSnapshotAsync(message.To, group, message, file, ct);
             }
         }
         catch (Exception)

@@ -105,7 +105,7 @@ public sealed class RaftHost : IAsyncDisposable
         };
         RaftLog log = await Task.Run(
             () => RaftLog.Open(options.Folder, engine, MaxQueuedWrites, static t => RaftMeter.SyncSeconds.Record(t.TotalSeconds)),
-            ct).ConfigureAwait(false);
+            ct);
         if (log.Engine.TornTailWasCut)
         {
             GroupMessages.TornTail(options.LoggerFactory.CreateLogger<RaftHost>(), log.Engine.Folder);
@@ -126,7 +126,7 @@ public sealed class RaftHost : IAsyncDisposable
                 nameof(options));
         }
 
-        ReplicaStart start = await ReplicaStart.RunAsync(options, _options.Member, _log, machine, ct).ConfigureAwait(false);
+        ReplicaStart start = await ReplicaStart.RunAsync(options, _options.Member, _log, machine, ct);
         var random = new Random(Mix((uint)_options.Seed, _options.Member.Id, options.GroupId));
         var group = new ReplicaGroup(
             options,
@@ -152,17 +152,17 @@ public sealed class RaftHost : IAsyncDisposable
     /// <exception cref="LogFailedException">The log has failed, and refuses every write.</exception>
     public async Task RotateDataKeyAsync(ReadOnlyMemory<byte> key, CancellationToken ct = default)
     {
-        while (!await TryUseKeyAsync(key, ct).ConfigureAwait(false))
+        while (!await TryUseKeyAsync(key, ct))
         {
-            await Task.Delay(FullPause, _options.Time, ct).ConfigureAwait(false);
+            await Task.Delay(FullPause, _options.Time, ct);
         }
 
         foreach (ReplicaGroup group in _groups)
         {
-            await group.LeaveOlderKeysAsync(ct).ConfigureAwait(false);
+            await group.LeaveOlderKeysAsync(ct);
         }
 
-        if (!await _log.BetweenWritesAsync(static log => log.TryForgetOlderKeys(), ct).ConfigureAwait(false))
+        if (!await _log.BetweenWritesAsync(static log => log.TryForgetOlderKeys(), ct))
         {
             throw new InvalidOperationException(
                 $"{_options.Folder} holds a raft group that is not open, under an older data key; open it and change the key again");
@@ -179,7 +179,7 @@ public sealed class RaftHost : IAsyncDisposable
                     log.UseKey(key);
                     return true;
                 },
-                ct).ConfigureAwait(false);
+                ct);
         }
         catch (LogFullException)
         {
@@ -232,11 +232,11 @@ public sealed class RaftHost : IAsyncDisposable
     {
         foreach (ReplicaGroup group in _groups)
         {
-            await group.DisposeAsync().ConfigureAwait(false);
+            await group.DisposeAsync();
         }
 
         _ticker.Dispose();
-        await _transport.DisposeAsync().ConfigureAwait(false);
+        await _transport.DisposeAsync();
         _log.Dispose();
     }
 }

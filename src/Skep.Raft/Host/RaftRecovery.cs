@@ -67,13 +67,12 @@ public static class RaftRecovery
     public static async Task<RaftRecovered> ForceSingleAsync(
         RaftRecoveryOptions options, Action<RaftRecovered>? before = null, CancellationToken ct = default)
     {
-        ArgumentNullException.ThrowIfNull(options);
         if (!HasLog(options.Folder))
         {
             throw new InvalidOperationException($"there is no log in {options.Folder}");
         }
 
-        using RaftLog log = await OpenAsync(options, ct).ConfigureAwait(false);
+        using RaftLog log = await OpenAsync(options, ct);
         (RaftRecovered found, IReadOnlyList<LogRecord> records) = Force(log, options.GroupId, options, follows: false);
         List<LogRecord> all = [.. records];
         List<ulong> changed = records.Count > 0 ? [options.GroupId] : [];
@@ -93,7 +92,7 @@ public static class RaftRecovery
         ct.ThrowIfCancellationRequested();
         if (all.Count > 0)
         {
-            await AppendAsync(log, [.. all]).ConfigureAwait(false);
+            await AppendAsync(log, [.. all]);
         }
 
         return found;
@@ -167,9 +166,6 @@ public static class RaftRecovery
         IReadOnlyList<SeededGroup> others,
         CancellationToken ct = default)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(write);
-        ArgumentNullException.ThrowIfNull(others);
         ArgumentOutOfRangeException.ThrowIfZero(index);
         ArgumentOutOfRangeException.ThrowIfZero(term);
         if (HasLog(options.Folder))
@@ -177,19 +173,19 @@ public static class RaftRecovery
             throw new InvalidOperationException($"there is a log in {options.Folder} already");
         }
 
-        using RaftLog log = await OpenAsync(options, ct).ConfigureAwait(false);
+        using RaftLog log = await OpenAsync(options, ct);
         foreach (SeededGroup group in (IEnumerable<SeededGroup>)[new(options.GroupId, index, write), .. others])
         {
             SnapshotWriter file = log.CreateSnapshot(
                 group.GroupId, group.Index, term, group.Index, RaftConfiguration.Single(options.Member).Encode());
-            await using (file.ConfigureAwait(false))
+            await using (file)
             {
-                await group.Write(file, ct).ConfigureAwait(false);
+                await group.Write(file, ct);
                 file.Commit();
             }
 
-            await AppendAsync(log, LogRecord.SnapshotMarker(group.GroupId, group.Index, term)).ConfigureAwait(false);
-            await AppendAsync(log, new HardState(term, options.Member.Id, group.Index).ToRecord(group.GroupId)).ConfigureAwait(false);
+            await AppendAsync(log, LogRecord.SnapshotMarker(group.GroupId, group.Index, term));
+            await AppendAsync(log, new HardState(term, options.Member.Id, group.Index).ToRecord(group.GroupId));
         }
     }
 

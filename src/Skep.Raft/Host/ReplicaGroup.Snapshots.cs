@@ -17,9 +17,9 @@ public sealed partial class ReplicaGroup
     public async Task<bool> TakeSnapshotAsync(CancellationToken ct = default)
     {
         var done = new TaskCompletionSource<Task<bool>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await AskAsync(new ReplicaInput.SnapshotAsked(done), ct).ConfigureAwait(false);
-        Task<bool> taking = await done.Task.WaitAsync(ct).ConfigureAwait(false);
-        return await taking.WaitAsync(ct).ConfigureAwait(false);
+        await AskAsync(new ReplicaInput.SnapshotAsked(done), ct);
+        Task<bool> taking = await done.Task.WaitAsync(ct);
+        return await taking.WaitAsync(ct);
     }
 
     /// <summary>
@@ -29,15 +29,15 @@ public sealed partial class ReplicaGroup
     internal async Task LeaveOlderKeysAsync(CancellationToken ct)
     {
         // A snapshot that was begun under an older key has its name after this, and is looked at below.
-        await _snapshotGate.WaitAsync(ct).ConfigureAwait(false);
+        await _snapshotGate.WaitAsync(ct);
         _snapshotGate.Release();
-        while (await _log.BetweenWritesAsync(log => log.NeededUnderOlderKey(_options.GroupId), ct).ConfigureAwait(false) is { } needed)
+        while (await _log.BetweenWritesAsync(log => log.NeededUnderOlderKey(_options.GroupId), ct) is { } needed)
         {
             ulong last = Status.LastIndex;
-            await WaitForAsync(s => s.AppliedIndex >= needed || s.LastIndex < last, ct).ConfigureAwait(false);
-            if (!await TakeSnapshotAsync(ct).ConfigureAwait(false))
+            await WaitForAsync(s => s.AppliedIndex >= needed || s.LastIndex < last, ct);
+            if (!await TakeSnapshotAsync(ct))
             {
-                await Task.Delay(SnapshotPause, _time, ct).ConfigureAwait(false);
+                await Task.Delay(SnapshotPause, _time, ct);
             }
         }
     }
@@ -63,11 +63,11 @@ public sealed partial class ReplicaGroup
         // Opened before the log names it: the log cannot be opened again if it names a snapshot whose file is missing.
         SnapshotReader reader = _log.OpenSnapshot(_options.GroupId, snapshot.Index);
         long sizeBytes;
-        await using (reader.ConfigureAwait(false))
+        await using (reader)
         {
             _writer.Add(write);
-            await _machine.RestoreSnapshotAsync(snapshot.Index, reader, _stop.Token).ConfigureAwait(false);
-            await reader.CopyToAsync(Stream.Null, _stop.Token).ConfigureAwait(false);
+            await _machine.RestoreSnapshotAsync(snapshot.Index, reader, _stop.Token);
+            await reader.CopyToAsync(Stream.Null, _stop.Token);
             sizeBytes = reader.SizeBytes;
         }
 

@@ -18,7 +18,7 @@ public sealed partial class ReplicaGroup
                 TakeInputs();
                 while (_core.TakeOutput() is { } output)
                 {
-                    await DoAsync(output).ConfigureAwait(false);
+                    await DoAsync(output);
                 }
 
                 TakeSnapshotIfDue();
@@ -141,10 +141,10 @@ public sealed partial class ReplicaGroup
 
         if (output.Write is { Snapshot: { } snapshot } install)
         {
-            await InstallSnapshotAsync(snapshot, install).ConfigureAwait(false);
+            await InstallSnapshotAsync(snapshot, install);
         }
 
-        await _applier.ApplyAsync(output.ApplyUpTo, _work).ConfigureAwait(false);
+        await _applier.ApplyAsync(output.ApplyUpTo, _work);
         _reads.Decided(output.Reads, NowMs());
         _reads.Applied(_applier.Applied, NowMs());
     }

@@ -223,7 +223,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     {
         try
         {
-            await _proposals.AddAsync(proposal, ct).ConfigureAwait(false);
+            await _proposals.AddAsync(proposal, ct);
         }
         catch (ChannelClosedException e)
         {
@@ -231,7 +231,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
         }
 
         _work.Request();
-        return await proposal.Task.WaitAsync(ct).ConfigureAwait(false);
+        return await proposal.Task.WaitAsync(ct);
     }
 
     /// <summary>
@@ -272,8 +272,8 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     public async Task<IReadOnlyList<ReplicaProgress>> ReadProgressAsync(CancellationToken ct = default)
     {
         var done = new TaskCompletionSource<IReadOnlyList<ReplicaProgress>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await AskAsync(new ReplicaInput.ProgressAsked(done), ct).ConfigureAwait(false);
-        return await done.Task.WaitAsync(ct).ConfigureAwait(false);
+        await AskAsync(new ReplicaInput.ProgressAsked(done), ct);
+        return await done.Task.WaitAsync(ct);
     }
 
     /// <summary>Waits until the group's status is as wanted.</summary>
@@ -289,11 +289,11 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
         }
 
         Stop(null);
-        await _work.Ended.ConfigureAwait(false);
+        await _work.Ended;
         _ticked.Dispose();
-        await _peerSnapshots.Idle.ConfigureAwait(false);
-        await _writer.DisposeAsync().ConfigureAwait(false);
-        await _snapshots.DisposeAsync().ConfigureAwait(false);
+        await _peerSnapshots.Idle;
+        await _writer.DisposeAsync();
+        await _snapshots.DisposeAsync();
         _completion.TrySetResult();
         _snapshotGate.Dispose();
         _stop.Dispose();
@@ -325,15 +325,15 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     private async Task AskAsync(Func<TaskCompletionSource, ReplicaInput> input, CancellationToken ct)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await AskAsync(input(done), ct).ConfigureAwait(false);
-        await done.Task.WaitAsync(ct).ConfigureAwait(false);
+        await AskAsync(input(done), ct);
+        await done.Task.WaitAsync(ct);
     }
 
     private async Task AskAsync(ReplicaInput input, CancellationToken ct)
     {
         try
         {
-            await _inbox.Writer.WriteAsync(input, ct).ConfigureAwait(false);
+            await _inbox.Writer.WriteAsync(input, ct);
         }
         catch (ChannelClosedException e)
         {

@@ -25,15 +25,14 @@ internal sealed record ReplicaStart(HardState HardState, SnapshotMeta? Snapshot,
         if (last == 0 && hard is { Term: <= 1, Vote: 0 } && options.Founders.Count > 0)
         {
             var founding = new RaftConfiguration(options.Founders, [], []);
-            await log.AppendAsync([new HardState(1, 0, 0).ToRecord(group), LogRecord.Configuration(group, 1, 1, founding.Encode())], ct)
-                .ConfigureAwait(false);
+            await log.AppendAsync([new HardState(1, 0, 0).ToRecord(group), LogRecord.Configuration(group, 1, 1, founding.Encode())], ct);
         }
 
         (ulong snapshotIndex, ulong? configurationAt, HardState state) = log.Engine.Read(
             group, static g => (g.SnapshotIndex, g.ConfigurationIndex, g.HardState));
         (SnapshotMeta? snapshot, long sizeBytes) = snapshotIndex == 0
             ? default
-            : await RestoreAsync(group, snapshotIndex, log, machine, ct).ConfigureAwait(false);
+            : await RestoreAsync(group, snapshotIndex, log, machine, ct);
         RaftConfiguration? configuration = configurationAt is { } at && at > (snapshot?.ConfigurationIndex ?? 0)
             ? at == 1 ? RaftConfiguration.Decode(log.Engine.ReadEntries(group, at, 0)[0].Payload.Span) : null
             : snapshot?.Configuration;
@@ -44,17 +43,17 @@ internal sealed record ReplicaStart(HardState HardState, SnapshotMeta? Snapshot,
     private static async Task<(SnapshotMeta? Snapshot, long SizeBytes)> RestoreAsync(
         ulong group, ulong index, RaftLog log, IStateMachine machine, CancellationToken ct)
     {
-        SnapshotReader reader = await Task.Run(() => log.OpenSnapshot(group, index), ct).ConfigureAwait(false);
-        await using (reader.ConfigureAwait(false))
+        SnapshotReader reader = await Task.Run(() => log.OpenSnapshot(group, index), ct);
+        await using (reader)
         {
             var meta = new SnapshotMeta(
                 reader.Index, reader.Term, reader.ConfigurationIndex, RaftConfiguration.Decode(reader.Configuration.Span));
-            await machine.RestoreSnapshotAsync(index, reader, ct).ConfigureAwait(false);
-            await reader.CopyToAsync(Stream.Null, ct).ConfigureAwait(false);
+            await machine.RestoreSnapshotAsync(index, reader, ct);
+            await reader.CopyToAsync(Stream.Null, ct);
 
             // A crash may have come between the file and its note, without which entries behind it would follow those that it
             // has taken the place of.
-            await log.AppendAsync([LogRecord.SnapshotMarker(group, meta.Index, meta.Term)], ct).ConfigureAwait(false);
+            await log.AppendAsync([LogRecord.SnapshotMarker(group, meta.Index, meta.Term)], ct);
             return (meta, reader.SizeBytes);
         }
     }

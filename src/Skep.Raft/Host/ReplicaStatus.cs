@@ -15,7 +15,6 @@ public enum ReplicaRole
 
 /// <summary>A group as one of its members sees it at one moment.</summary>
 /// <param name="Role">What the member does.</param>
-/// <param name="Term">Its term.</param>
 /// <param name="LeaderId">Who leads that term as far as known; 0 when nobody is known to.</param>
 /// <param name="Configuration">The members as of the log's end.</param>
 /// <param name="LastIndex">The last entry of its log, on disk or on its way there.</param>

@@ -84,7 +84,7 @@ internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkIt
         for (; turns > 0; turns--)
         {
             Interlocked.Exchange(ref _state, Taken);
-            if (!await turn().ConfigureAwait(false))
+            if (!await turn())
             {
                 // It stays taken.
                 _ended.TrySetResult();

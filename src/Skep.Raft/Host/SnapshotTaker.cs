@@ -85,8 +85,8 @@ internal sealed class SnapshotTaker(
         Task before = _writing;
         Task<bool> taking = Task.Run(async () =>
         {
-            await before.ConfigureAwait(false);
-            return await WriteAsync(write, index, term, configurationIndex, configuration, waits: true).ConfigureAwait(false);
+            await before;
+            return await WriteAsync(write, index, term, configurationIndex, configuration, waits: true);
         });
         _writing = taking;
         return taking;
@@ -95,8 +95,8 @@ internal sealed class SnapshotTaker(
     /// <summary>Lets a snapshot that is under way end early, and waits for it.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _writing.ConfigureAwait(false);
+        await _stop.CancelAsync();
+        await _writing;
         _stop.Dispose();
     }
 
@@ -113,21 +113,21 @@ internal sealed class SnapshotTaker(
         Volatile.Write(ref _failed, true);
         try
         {
-            held = await gate.WaitAsync(waits ? Timeout.Infinite : 0, _stop.Token).ConfigureAwait(false);
+            held = await gate.WaitAsync(waits ? Timeout.Infinite : 0, _stop.Token);
             if (!held)
             {
                 return false;
             }
 
             SnapshotWriter file = log.CreateSnapshot(options.GroupId, index, term, configurationIndex, configuration);
-            await using (file.ConfigureAwait(false))
+            await using (file)
             {
-                await write(file, _stop.Token).ConfigureAwait(false);
+                await write(file, _stop.Token);
                 file.Commit();
                 Volatile.Write(ref _lastSizeBytes, file.SizeBytes);
             }
 
-            await log.AppendAsync([LogRecord.SnapshotMarker(options.GroupId, index, term)], CancellationToken.None).ConfigureAwait(false);
+            await log.AppendAsync([LogRecord.SnapshotMarker(options.GroupId, index, term)], CancellationToken.None);
             Volatile.Write(ref _lastIndex, index);
             Volatile.Write(ref _failed, false);
             GroupMessages.SnapshotTaken(logger, options.GroupId, index, log.Engine.SegmentCount);

@@ -38,11 +38,11 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
 
                 if (completion.IsCompleted)
                 {
-                    await completion.ConfigureAwait(false);
+                    await completion;
                 }
 
                 ObjectDisposedException.ThrowIf(_hasEnded, typeof(ReplicaGroup));
-                await next.WaitAsync(ct).ConfigureAwait(false);
+                await next.WaitAsync(ct);
             }
         }
         finally

@@ -38,7 +38,6 @@ internal sealed class TickPace(int heartbeatMs)
     /// <summary>Takes note of the group as it is at the end of a turn.</summary>
     /// <param name="ticked">Whether the clock gave this turn.</param>
     /// <param name="cause">What the clock is looked at for.</param>
-    /// <param name="term">Its term.</param>
     /// <param name="last">Its last index.</param>
     /// <param name="commit">What is committed.</param>
     /// <returns>Whether <see cref="NextMs"/> is another now.</returns>

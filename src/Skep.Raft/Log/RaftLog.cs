@@ -90,7 +90,7 @@ internal sealed class RaftLog : IDisposable
     public async Task<T> BetweenWritesAsync<T>(Func<LogEngine, T> work, CancellationToken ct)
     {
         var result = default(T);
-        await AppendAsync(new LogRequest([]) { Work = engine => result = work(engine) }, ct).ConfigureAwait(false);
+        await AppendAsync(new LogRequest([]) { Work = engine => result = work(engine) }, ct);
         return result!;
     }
 
@@ -118,9 +118,9 @@ internal sealed class RaftLog : IDisposable
 
     private async Task QueueAsync(LogRequest request, CancellationToken ct)
     {
-        await _requests.Writer.WriteAsync(request, ct).ConfigureAwait(false);
+        await _requests.Writer.WriteAsync(request, ct);
         _wake.Signal();
-        await request.Task.ConfigureAwait(false);
+        await request.Task;
     }
 
     /// <summary>Waits for requests without spinning, since other threads need the cores.</summary>

@@ -40,7 +40,6 @@ internal sealed class Segment(IDiskFile file, string path, FileHeader header, by
     }
 
     /// <summary>Checks and decrypts a frame that has been read.</summary>
-    /// <param name="frame">The frame.</param>
     /// <param name="offset">Its offset in the file.</param>
     /// <param name="index">The first record to return.</param>
     /// <param name="records">Receives that record and the following ones, as far as there is room.</param>

@@ -11,7 +11,7 @@ internal static class Deadline
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
         try
         {
-            await action(either.Token).ConfigureAwait(false);
+            await action(either.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

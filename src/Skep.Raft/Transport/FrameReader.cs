@@ -22,7 +22,7 @@ internal sealed class FrameReader(Stream stream)
         {
             _buffer.AsSpan(_begin.._end).CopyTo(_buffer);
             (_begin, _end) = (0, _end - _begin);
-            int read = await stream.ReadAsync(_buffer.AsMemory(_end), ct).ConfigureAwait(false);
+            int read = await stream.ReadAsync(_buffer.AsMemory(_end), ct);
             if (read == 0)
             {
                 return _end == 0 ? null : throw new EndOfStreamException("a peer's stream ends within a frame");
@@ -35,7 +35,7 @@ internal sealed class FrameReader(Stream stream)
         int here = Math.Min(payload.Length, _end - _begin);
         _buffer.AsSpan(_begin, here).CopyTo(payload);
         _begin += here;
-        await stream.ReadExactlyAsync(payload.AsMemory(here), ct).ConfigureAwait(false);
+        await stream.ReadExactlyAsync(payload.AsMemory(here), ct);
         return (group, payload);
     }
 

@@ -31,8 +31,7 @@ internal static class Frames
     /// <exception cref="EndOfStreamException">The stream ends within a frame.</exception>
     public static async ValueTask<(ulong Group, byte[] Payload)?> ReadAsync(Stream stream, byte[] head, CancellationToken ct)
     {
-        int read = await stream.ReadAtLeastAsync(head.AsMemory(0, HeadSizeBytes), HeadSizeBytes, throwOnEndOfStream: false, ct)
-            .ConfigureAwait(false);
+        int read = await stream.ReadAtLeastAsync(head.AsMemory(0, HeadSizeBytes), HeadSizeBytes, throwOnEndOfStream: false, ct);
         if (read == 0)
         {
             return null;
@@ -44,7 +43,7 @@ internal static class Frames
         }
 
         byte[] payload = GC.AllocateUninitializedArray<byte>(CheckedLength(head));
-        await stream.ReadExactlyAsync(payload, ct).ConfigureAwait(false);
+        await stream.ReadExactlyAsync(payload, ct);
         return (BinaryPrimitives.ReadUInt64LittleEndian(head.AsSpan(4)), payload);
     }
 }

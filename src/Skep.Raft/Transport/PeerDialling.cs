@@ -15,8 +15,6 @@ internal static class PeerDialling
     /// <param name="member">Who is looked for.</param>
     /// <param name="addresses">Where; learns where somebody else is.</param>
     /// <param name="dial">Opens a stream to a member at the address given, authenticated both ways.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="ct">Gives up.</param>
     /// <returns>The stream, and where it leads.</returns>
     /// <exception cref="IOException">It is reached nowhere; the message names each address, and why.</exception>
     /// <exception cref="OperationCanceledException">It was cancelled.</exception>
@@ -41,7 +39,7 @@ internal static class PeerDialling
                     attempts.Add(new(next, DialAsync(dial, new RaftMember(member, next), time, ending.Token)));
                 }
 
-                if (await FirstAsync(attempts, left.Count > 0, time, ct).ConfigureAwait(false) is not { } ended)
+                if (await FirstAsync(attempts, left.Count > 0, time, ct) is not { } ended)
                 {
                     continue;
                 }
@@ -49,7 +47,7 @@ internal static class PeerDialling
                 attempts.Remove(ended);
                 try
                 {
-                    return (await ended.Task.ConfigureAwait(false), ended.Address);
+                    return (await ended.Task, ended.Address);
                 }
                 catch (Exception e) when (!ct.IsCancellationRequested)
                 {
@@ -63,7 +61,7 @@ internal static class PeerDialling
         }
         finally
         {
-            await ending.CancelAsync().ConfigureAwait(false);
+            await ending.CancelAsync();
             attempts.ForEach(static a => _ = CloseAsync(a.Task));
         }
 
@@ -75,7 +73,7 @@ internal static class PeerDialling
         Func<RaftMember, CancellationToken, Task<Stream>> dial, RaftMember member, TimeProvider time, CancellationToken ct)
     {
         Stream? stream = null;
-        await Deadline.KeepAsync(async t => stream = await dial(member, t).ConfigureAwait(false), Patience, time, ct).ConfigureAwait(false);
+        await Deadline.KeepAsync(async t => stream = await dial(member, t), Patience, time, ct);
         return stream!;
     }
 
@@ -84,8 +82,8 @@ internal static class PeerDialling
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var headStart = Task.Delay(hasNext ? HeadStart : Timeout.InfiniteTimeSpan, time, waiting.Token);
-        Task first = await Task.WhenAny([.. attempts.Select(static a => a.Task), headStart]).ConfigureAwait(false);
-        await waiting.CancelAsync().ConfigureAwait(false);
+        Task first = await Task.WhenAny([.. attempts.Select(static a => a.Task), headStart]);
+        await waiting.CancelAsync();
         ct.ThrowIfCancellationRequested();
         return attempts.Find(a => a.Task == first);
     }
@@ -94,7 +92,7 @@ internal static class PeerDialling
     {
         try
         {
-            await (await attempt.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+            await (await attempt).DisposeAsync();
         }
         catch (Exception)
         {

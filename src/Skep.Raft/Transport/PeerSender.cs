@@ -156,8 +156,8 @@ internal sealed class PeerSender : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _loop.ConfigureAwait(false);
+        await _stop.CancelAsync();
+        await _loop;
         lock (_gate)
         {
             // Others may still hold this sender after another has taken its place.
@@ -176,12 +176,12 @@ internal sealed class PeerSender : IAsyncDisposable
             bool stood = false;
             try
             {
-                (Stream stream, string address) = await _dial(_stop.Token).ConfigureAwait(false);
-                await using (stream.ConfigureAwait(false))
+                (Stream stream, string address) = await _dial(_stop.Token);
+                await using (stream)
                 {
                     Address = address;
                     IsConnected = true;
-                    await ServeAsync(stream, Stands).ConfigureAwait(false);
+                    await ServeAsync(stream, Stands);
                 }
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -209,12 +209,12 @@ internal sealed class PeerSender : IAsyncDisposable
 
             try
             {
-                await Task.Delay(pause, _time, _stop.Token).ConfigureAwait(false);
+                await Task.Delay(pause, _time, _stop.Token);
                 pause = Backoff.Next(pause, LongestPause);
                 DropWaiting();
 
                 // The peer is dialled again when there is a message for it. To a removed member there is none.
-                await _wanted.WaitAsync(_stop.Token).ConfigureAwait(false);
+                await _wanted.WaitAsync(_stop.Token);
             }
             catch (OperationCanceledException)
             {
@@ -239,7 +239,7 @@ internal sealed class PeerSender : IAsyncDisposable
     /// </summary>
     private async Task ServeAsync(Stream stream, Action stands)
     {
-        await stream.WriteAsync(_opening(), _stop.Token).ConfigureAwait(false);
+        await stream.WriteAsync(_opening(), _stop.Token);
         var connection = new Connection(stream);
         lock (_gate)
         {
@@ -252,14 +252,14 @@ internal sealed class PeerSender : IAsyncDisposable
             Flush();
             try
             {
-                await connection.Broken.Task.WaitAsync(Stood, _time, _stop.Token).ConfigureAwait(false);
+                await connection.Broken.Task.WaitAsync(Stood, _time, _stop.Token);
             }
             catch (TimeoutException)
             {
                 stands();
             }
 
-            await connection.Broken.Task.WaitAsync(_stop.Token).ConfigureAwait(false);
+            await connection.Broken.Task.WaitAsync(_stop.Token);
         }
         finally
         {
@@ -275,7 +275,7 @@ internal sealed class PeerSender : IAsyncDisposable
     {
         try
         {
-            int read = await connection.Stream.ReadAsync(new byte[1], _stop.Token).ConfigureAwait(false);
+            int read = await connection.Stream.ReadAsync(new byte[1], _stop.Token);
             connection.Broken.TrySetException(
                 new IOException(read == 0 ? "the peer ended the stream" : "the peer spoke on a stream that it is to listen to"));
         }
@@ -348,7 +348,7 @@ internal sealed class PeerSender : IAsyncDisposable
         Exception? failure = null;
         try
         {
-            await write.WaitAsync(Silence, _time).ConfigureAwait(false);
+            await write.WaitAsync(Silence, _time);
         }
         catch (TimeoutException)
         {

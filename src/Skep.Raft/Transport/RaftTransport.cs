@@ -128,7 +128,7 @@ internal sealed class RaftTransport(
 
     private async Task<(Stream Stream, string Address)> DialAsync(ulong member, CancellationToken ct)
     {
-        (Stream Stream, string Address) found = await PeerDialling.RunAsync(member, _addresses, dial, time, ct).ConfigureAwait(false);
+        (Stream Stream, string Address) found = await PeerDialling.RunAsync(member, _addresses, dial, time, ct);
         See(member, found.Address);
         return found;
     }
@@ -215,7 +215,7 @@ internal sealed class RaftTransport(
     public Task<bool> SendSnapshotAsync(ulong to, ulong group, Message message, Stream file, CancellationToken ct) =>
         _snapshots.SendAsync(
             to,
-            async t => (await DialAsync(to, t).ConfigureAwait(false)).Stream,
+            async t => (await DialAsync(to, t)).Stream,
             Opening(StreamKind.Snapshot, to),
             group,
             message,
@@ -233,7 +233,7 @@ internal sealed class RaftTransport(
         _serving[serving] = 0;
         try
         {
-            await serving.ConfigureAwait(false);
+            await serving;
         }
         finally
         {
@@ -245,7 +245,7 @@ internal sealed class RaftTransport(
     {
         try
         {
-            if (await StreamKind.ReadOpeningAsync(stream, ct).ConfigureAwait(false) is not var (kind, address))
+            if (await StreamKind.ReadOpeningAsync(stream, ct) is not var (kind, address))
             {
                 return;
             }
@@ -253,7 +253,7 @@ internal sealed class RaftTransport(
             See(from, address);
             await (kind == StreamKind.Messages
                 ? ServeSpeakerAsync(stream, from, ct)
-                : _snapshots.ReceiveAsync(stream, from, g => _groups.GetValueOrDefault(g), ct)).ConfigureAwait(false);
+                : _snapshots.ReceiveAsync(stream, from, g => _groups.GetValueOrDefault(g), ct));
         }
         catch (Exception e) when (e is IOException or InvalidDataException or ObjectDisposedException)
         {
@@ -265,13 +265,13 @@ internal sealed class RaftTransport(
         }
         finally
         {
-            await stream.DisposeAsync().ConfigureAwait(false);
+            await stream.DisposeAsync();
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
+        await _stop.CancelAsync();
         await Task.WhenAll(_serving.Keys).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         PeerSender[] senders;
         lock (_gate)
@@ -281,7 +281,7 @@ internal sealed class RaftTransport(
 
         foreach (PeerSender sender in senders)
         {
-            await sender.DisposeAsync().ConfigureAwait(false);
+            await sender.DisposeAsync();
         }
     }
 
@@ -295,7 +295,7 @@ internal sealed class RaftTransport(
 
         try
         {
-            await ServeMessagesAsync(stream, from, ct).ConfigureAwait(false);
+            await ServeMessagesAsync(stream, from, ct);
         }
         finally
         {
@@ -327,7 +327,7 @@ internal sealed class RaftTransport(
         // All messages that have arrived are read at once, and each group handles its own in one turn.
         var frames = new FrameReader(stream);
         var untold = new List<IGroupInbox>();
-        while (await frames.ReadAsync(ct).ConfigureAwait(false) is var (group, payload))
+        while (await frames.ReadAsync(ct) is var (group, payload))
         {
             IGroupInbox? inbox = _groups.GetValueOrDefault(group);
             if (payload is [MessageCodec.Aside, ..])

@@ -20,10 +20,8 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
     /// <param name="to">The member.</param>
     /// <param name="dial">Opens a stream to it.</param>
     /// <param name="opening">What the stream begins with.</param>
-    /// <param name="group">The group.</param>
     /// <param name="message">What tells of the snapshot.</param>
     /// <param name="file">The snapshot.</param>
-    /// <param name="ct">Gives up.</param>
     /// <returns>Whether it is on the other's disk.</returns>
     public async Task<bool> SendAsync(
         ulong to,
@@ -37,12 +35,12 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
         ulong index = message.Snapshot!.Index;
         try
         {
-            Stream stream = await dial(ct).ConfigureAwait(false);
-            await using (stream.ConfigureAwait(false))
+            Stream stream = await dial(ct);
+            await using (stream)
             {
-                await WriteAsync(stream, opening, group, message, file, ct).ConfigureAwait(false);
+                await WriteAsync(stream, opening, group, message, file, ct);
                 byte[] answer = new byte[1];
-                await Deadline.KeepAsync(t => stream.ReadExactlyAsync(answer, t), Patience, time, ct).ConfigureAwait(false);
+                await Deadline.KeepAsync(t => stream.ReadExactlyAsync(answer, t), Patience, time, ct);
                 if (answer[0] == Arrived)
                 {
                     TransportMessages.SnapshotSent(logger, index, group, to);
@@ -62,7 +60,7 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
     public async Task ReceiveAsync(Stream stream, ulong from, Func<ulong, IGroupInbox?> groups, CancellationToken ct)
     {
         byte[] head = new byte[Frames.HeadSizeBytes];
-        if (await Frames.ReadAsync(stream, head, ct).ConfigureAwait(false) is not var (group, payload))
+        if (await Frames.ReadAsync(stream, head, ct) is not var (group, payload))
         {
             return;
         }
@@ -75,15 +73,15 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
         }
 
         bool arrived = groups(group) is { } inbox
-            && await inbox.ReceiveSnapshotAsync(snapshot, file => CopyAsync(stream, file, ct)).ConfigureAwait(false)
+            && await inbox.ReceiveSnapshotAsync(snapshot, file => CopyAsync(stream, file, ct))
             && inbox.TryReceive(message);
         if (arrived)
         {
             groups(group)?.Handle();
         }
 
-        await stream.WriteAsync(new[] { arrived ? Arrived : NotWanted }, ct).ConfigureAwait(false);
-        await stream.FlushAsync(ct).ConfigureAwait(false);
+        await stream.WriteAsync(new[] { arrived ? Arrived : NotWanted }, ct);
+        await stream.FlushAsync(ct);
     }
 
     private async Task WriteAsync(Stream stream, byte[] opening, ulong group, Message message, Stream file, CancellationToken ct)
@@ -93,24 +91,24 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
         Frames.WriteHead(frame.GetSpan(Frames.HeadSizeBytes), group, MessageCodec.SizeOf(message));
         frame.Advance(Frames.HeadSizeBytes);
         MessageCodec.Write(frame, message);
-        await stream.WriteAsync(frame.WrittenMemory, ct).ConfigureAwait(false);
+        await stream.WriteAsync(frame.WrittenMemory, ct);
 
         byte[] chunk = new byte[4 + ChunkSizeBytes];
         int size;
         do
         {
-            size = await file.ReadAtLeastAsync(chunk.AsMemory(4), ChunkSizeBytes, throwOnEndOfStream: false, ct).ConfigureAwait(false);
+            size = await file.ReadAtLeastAsync(chunk.AsMemory(4), ChunkSizeBytes, throwOnEndOfStream: false, ct);
             BinaryPrimitives.WriteInt32LittleEndian(chunk, size);
-            await Deadline.KeepAsync(t => stream.WriteAsync(chunk.AsMemory(0, 4 + size), t), Silence, time, ct).ConfigureAwait(false);
+            await Deadline.KeepAsync(t => stream.WriteAsync(chunk.AsMemory(0, 4 + size), t), Silence, time, ct);
             if (size is > 0 and < ChunkSizeBytes)
             {
                 BinaryPrimitives.WriteInt32LittleEndian(chunk, 0);
-                await stream.WriteAsync(chunk.AsMemory(0, 4), ct).ConfigureAwait(false);
+                await stream.WriteAsync(chunk.AsMemory(0, 4), ct);
                 break;
             }
         }
         while (size > 0);
-        await stream.FlushAsync(ct).ConfigureAwait(false);
+        await stream.FlushAsync(ct);
     }
 
     private async Task CopyAsync(Stream from, Stream file, CancellationToken ct)
@@ -119,7 +117,7 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
         while (true)
         {
             // A peer that falls silent must not keep others from bringing theirs.
-            await Deadline.KeepAsync(t => from.ReadExactlyAsync(chunk.AsMemory(0, 4), t), Silence, time, ct).ConfigureAwait(false);
+            await Deadline.KeepAsync(t => from.ReadExactlyAsync(chunk.AsMemory(0, 4), t), Silence, time, ct);
             int size = BinaryPrimitives.ReadInt32LittleEndian(chunk);
             if (size == 0)
             {
@@ -131,8 +129,8 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
                 throw new InvalidDataException($"a chunk of a snapshot claims {size} bytes; at most {ChunkSizeBytes} are sent");
             }
 
-            await Deadline.KeepAsync(t => from.ReadExactlyAsync(chunk.AsMemory(0, size), t), Silence, time, ct).ConfigureAwait(false);
-            await file.WriteAsync(chunk.AsMemory(0, size), ct).ConfigureAwait(false);
+            await Deadline.KeepAsync(t => from.ReadExactlyAsync(chunk.AsMemory(0, size), t), Silence, time, ct);
+            await file.WriteAsync(chunk.AsMemory(0, size), ct);
         }
     }
 }

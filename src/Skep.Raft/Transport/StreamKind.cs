@@ -22,7 +22,7 @@ internal static class StreamKind
     public static async ValueTask<(byte Kind, string Address)?> ReadOpeningAsync(Stream stream, CancellationToken ct)
     {
         byte[] head = new byte[2];
-        if (await stream.ReadAtLeastAsync(head, 2, throwOnEndOfStream: false, ct).ConfigureAwait(false) < 2)
+        if (await stream.ReadAtLeastAsync(head, 2, throwOnEndOfStream: false, ct) < 2)
         {
             return null;
         }
@@ -33,7 +33,7 @@ internal static class StreamKind
         }
 
         byte[] address = new byte[head[1]];
-        await stream.ReadExactlyAsync(address, ct).ConfigureAwait(false);
+        await stream.ReadExactlyAsync(address, ct);
         return (head[0], ReadAddress(address));
     }
 

@@ -13,6 +13,5 @@ public sealed record FeasibilityFailure(FeasibilityFilters Filter, string What, 
     /// <summary>The free amount in the same unit.</summary>
     public long? AvailableAmount { get; init; }
 
-    /// <inheritdoc/>
     public override string ToString() => $"{What}: asks {Asked}, has {Available}";
 }

@@ -5,7 +5,6 @@ namespace Skep.Scheduling;
 /// <summary>A port of a host that a task takes for itself.</summary>
 public readonly record struct HostPort(PortConfig.Types.Protocol Protocol, uint Port)
 {
-    /// <inheritdoc/>
     public override string ToString() => $"{Port}/{Protocol.ToString().ToLowerInvariant()}";
 
     /// <summary>The host-mode ports a task holds on its node. A port that is not fixed yet holds nothing.</summary>

@@ -69,7 +69,6 @@ public sealed class NodeState
     /// </summary>
     public NodeState CopyFor(string serviceId, IEnumerable<SwarmTask> tasks)
     {
-        ArgumentNullException.ThrowIfNull(tasks);
         var copy = new NodeState(this);
         if (ActiveTasksOf(serviceId) is > 0 and int active)
         {
@@ -144,7 +143,6 @@ public sealed class NodeState
     /// <summary>Counts several tasks that ask the same, for which the caller has found room. They are not known one by one.</summary>
     public void Fill(TaskRequirements asked, int tasks)
     {
-        ArgumentNullException.ThrowIfNull(asked);
         if (tasks == 0)
         {
             return;

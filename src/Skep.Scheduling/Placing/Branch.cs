@@ -28,13 +28,10 @@ internal sealed class NodeBranch(int capacity) : Branch
     /// <summary>Adds a node with room.</summary>
     public void Add(int number, ulong score) => _added.Add((number, score));
 
-    /// <inheritdoc/>
     public override void Seal() => _heap = new(_added);
 
-    /// <inheritdoc/>
     public override int Take() => _taken = _heap.TryDequeue(out int number, out _) ? number : -1;
 
-    /// <inheritdoc/>
     public override void Return(ulong score, bool hasRoom)
     {
         Tasks++;
@@ -65,7 +62,6 @@ internal sealed class SpreadBranch : Branch
         return (T)child;
     }
 
-    /// <inheritdoc/>
     public override void Seal()
     {
         foreach (Branch child in _children.Values)
@@ -75,7 +71,6 @@ internal sealed class SpreadBranch : Branch
         _heap = new(_children.Values.Select(c => (c, (c.Tasks, _order[c]))));
     }
 
-    /// <inheritdoc/>
     public override int Take()
     {
         // A branch without room is left out from here on.
@@ -90,7 +85,6 @@ internal sealed class SpreadBranch : Branch
         return -1;
     }
 
-    /// <inheritdoc/>
     public override void Return(ulong score, bool hasRoom)
     {
         _taken!.Return(score, hasRoom);

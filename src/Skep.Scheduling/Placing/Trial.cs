@@ -15,7 +15,6 @@ public sealed class Trial
     /// <summary>Begins with these nodes, which the trial changes.</summary>
     public Trial(TaskRequirements asked, IReadOnlyCollection<NodeState> copies)
     {
-        ArgumentNullException.ThrowIfNull(copies);
         _asked = asked;
         _nodes = new(copies.Count, StringComparer.Ordinal);
         foreach (NodeState node in copies)

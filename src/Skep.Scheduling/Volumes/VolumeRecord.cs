@@ -28,8 +28,6 @@ public static class VolumeRecord
     /// <summary>Ties a service to the copy on a node. A copy that loses its last service is released.</summary>
     /// <param name="volume">The record.</param>
     /// <param name="service">The name of the service; empty if none is known.</param>
-    /// <param name="node">The node.</param>
-    /// <param name="now">The current time.</param>
     /// <param name="assignedTaskId">The task that is being assigned to the node; empty if the data is known to be there.</param>
     public static StoredVolume Tie(this StoredVolume volume, string service, Node node, Timestamp now, string assignedTaskId = "")
     {

@@ -11,7 +11,6 @@ public static class StoreBackup
     /// <summary>All objects of one moment, and the version of the store that they are.</summary>
     public static (ulong Version, Snapshot Content) Capture(ClusterStore store)
     {
-        ArgumentNullException.ThrowIfNull(store);
         (ulong version, Func<Snapshot> captured) = store.Read(_ => (store.Version, store.Capture()));
         return (version, captured());
     }

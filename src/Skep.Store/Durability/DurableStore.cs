@@ -58,13 +58,10 @@ public sealed class DurableStore
     /// </summary>
     /// <param name="host">The log. The store lives until it is closed; the objects can still be read after that.</param>
     /// <param name="options">How the group is opened.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="RaftLogException">The log cannot be read or written.</exception>
     /// <exception cref="InvalidOperationException">The log belongs to another member.</exception>
     public static async Task<DurableStore> OpenAsync(RaftHost host, DurableStoreOptions options, CancellationToken ct = default)
     {
-        ArgumentNullException.ThrowIfNull(host);
-        ArgumentNullException.ThrowIfNull(options);
         var proposer = new RaftProposer();
         var store = new ClusterStore(options.Time, proposer);
         DurableStore? opened = null;
@@ -80,7 +77,7 @@ public sealed class DurableStore
                     Aside = (from, message) => opened?.Heard?.Invoke(from, message),
                 },
                 new StoreStateMachine(store),
-                ct).ConfigureAwait(false);
+                ct);
             if (options.Founds && group.Status.Configuration is var known
                 && known.Voters.Concat(known.OutgoingVoters).Concat(known.Learners).All(m => m.Id != host.Member.Id))
             {
@@ -103,7 +100,7 @@ public sealed class DurableStore
 
     /// <summary>Waits until this manager leads.</summary>
     public async Task UntilLeadingAsync(CancellationToken ct) =>
-        await Members.WaitForAsync(static v => v.IsLeading, ct).ConfigureAwait(false);
+        await Members.WaitForAsync(static v => v.IsLeading, ct);
 
     /// <summary>Returns when the store holds all that was committed when the call began: what is read then is not stale.</summary>
     /// <exception cref="StoreException">No leader answers.</exception>
@@ -111,7 +108,7 @@ public sealed class DurableStore
     {
         try
         {
-            await _group.ReadIndexAsync(ct).ConfigureAwait(false);
+            await _group.ReadIndexAsync(ct);
         }
         catch (NotLeaderException e)
         {

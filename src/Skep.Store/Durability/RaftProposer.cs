@@ -26,9 +26,9 @@ internal sealed class RaftProposer : IProposer
             throw new StoreException(StoreErrorKind.Stopped, "the store is closed");
         }
         Task<LogFullException> full = group.UntilFull;
-        if (full.IsCompleted || await Task.WhenAny(_unresolved, full).ConfigureAwait(false) == full)
+        if (full.IsCompleted || await Task.WhenAny(_unresolved, full) == full)
         {
-            throw Full(await full.ConfigureAwait(false));
+            throw Full(await full);
         }
         ReplicaStatus status = group.Status;
         return status.IsReady ? status.Term : throw new StoreException(StoreErrorKind.NotLeader, "this manager does not lead");
@@ -40,15 +40,15 @@ internal sealed class RaftProposer : IProposer
         {
             Task<ulong> proposed = Group!.ProposeAsync(transaction, term, ct);
             Task<LogFullException> full = Group.UntilFull;
-            if (!full.IsCompleted && await Task.WhenAny(proposed, full).ConfigureAwait(false) == full && !proposed.IsCompleted)
+            if (!full.IsCompleted && await Task.WhenAny(proposed, full) == full && !proposed.IsCompleted)
             {
                 _unresolved = proposed;
                 _ = proposed.ContinueWith(
                     static t => _ = t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
-                LogFullException e = await full.ConfigureAwait(false);
+                LogFullException e = await full;
                 throw new StoreException(StoreErrorKind.Full, $"{e.Message}; what was asked for may be done once there is room", e);
             }
-            return await proposed.ConfigureAwait(false);
+            return await proposed;
         }
         catch (LogFullException e)
         {

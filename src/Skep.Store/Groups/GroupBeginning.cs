@@ -27,9 +27,7 @@ internal sealed class GroupBeginning
     // The groups that this manager waits for, with the members that have answered.
     private readonly ConcurrentDictionary<ulong, Channel<ulong>> _awaited = [];
 
-    /// <param name="host">The log.</param>
     /// <param name="store">The managers' group.</param>
-    /// <param name="time">The clock.</param>
     public GroupBeginning(RaftHost host, DurableStore store, TimeProvider time)
     {
         (_host, _store, _time) = (host, store, time);
@@ -50,19 +48,19 @@ internal sealed class GroupBeginning
             while (!IsOver(groupId))
             {
                 if (_store.Members.View is not { IsLeading: true } view
-                    || !await AskAllAsync(groupId, view, answers.Reader, ct).ConfigureAwait(false))
+                    || !await AskAllAsync(groupId, view, answers.Reader, ct))
                 {
-                    await Task.Delay(Pace, _time, ct).ConfigureAwait(false);
+                    await Task.Delay(Pace, _time, ct);
                     continue;
                 }
                 try
                 {
-                    await _store.Store.UpdateAsync(tx => GroupFounders.Note(groupId, view.Voters, tx), ct).ConfigureAwait(false);
+                    await _store.Store.UpdateAsync(tx => GroupFounders.Note(groupId, view.Voters, tx), ct);
                 }
                 catch (StoreException)
                 {
                     // Another manager leads, or the disk is full: the next look decides anew.
-                    await Task.Delay(Pace, _time, ct).ConfigureAwait(false);
+                    await Task.Delay(Pace, _time, ct);
                 }
             }
         }
@@ -104,7 +102,7 @@ internal sealed class GroupBeginning
         {
             while (missing.Count > 0)
             {
-                missing.Remove(await answers.ReadAsync(either.Token).ConfigureAwait(false));
+                missing.Remove(await answers.ReadAsync(either.Token));
             }
             return true;
         }

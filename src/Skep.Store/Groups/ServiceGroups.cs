@@ -13,16 +13,13 @@ public sealed record ServiceGroupPlan(string Name, ReplicaGroupOptions Options, 
 /// <summary>A service's consensus group on this manager.</summary>
 /// <param name="Name">What messages, metrics and labels call the group.</param>
 /// <param name="Group">The group, which is closed with the log.</param>
-/// <param name="Members">Its members.</param>
 public sealed record ServiceGroup(string Name, ReplicaGroup Group, GroupMembers Members);
 
 /// <summary>
 /// The services' consensus groups that this manager takes part in. They are in the same log as the managers' own group, and the managers
 /// are their members.
 /// </summary>
-/// <param name="host">The log.</param>
 /// <param name="store">The managers' own group.</param>
-/// <param name="time">The clock.</param>
 public sealed class ServiceGroups(RaftHost host, DurableStore store, TimeProvider time)
 {
     private readonly GroupBeginning _beginning = new(host, store, time);
@@ -44,10 +41,9 @@ public sealed class ServiceGroups(RaftHost host, DurableStore store, TimeProvide
     /// <exception cref="RaftLogException">The log cannot be read or written.</exception>
     public async Task<ServiceGroup> OpenAsync(ServiceGroupPlan plan, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(plan);
-        await _beginning.WaitAsync(plan.Options.GroupId, ct).ConfigureAwait(false);
+        await _beginning.WaitAsync(plan.Options.GroupId, ct);
         ReplicaGroup group = await host.OpenGroupAsync(
-            plan.Options with { Founders = _beginning.Founders(plan.Options.GroupId) }, plan.Machine, ct).ConfigureAwait(false);
+            plan.Options with { Founders = _beginning.Founders(plan.Options.GroupId) }, plan.Machine, ct);
         var opened = new ServiceGroup(plan.Name, group, new GroupMembers(group, host));
         lock (_gate)
         {

@@ -22,7 +22,6 @@ public sealed record ClusterMember(ulong Id, string Address, MemberKind Kind);
 /// <summary>The managers as one of them sees them at one moment.</summary>
 /// <param name="SelfId">The one who sees.</param>
 /// <param name="IsLeading">Whether it leads and holds all that was committed before.</param>
-/// <param name="Term">The term.</param>
 /// <param name="LeaderId">Who leads as far as known; 0 when nobody is known to.</param>
 /// <param name="Members">The members as of the log's end.</param>
 /// <param name="LastIndex">The last entry of its log.</param>

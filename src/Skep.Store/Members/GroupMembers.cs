@@ -9,12 +9,9 @@ public sealed class GroupMembers
     private readonly RaftHost _host;
     private Seen _seen;
 
-    /// <param name="group">The group.</param>
     /// <param name="host">The log that it is in, which knows where members are reached.</param>
     public GroupMembers(ReplicaGroup group, RaftHost host)
     {
-        ArgumentNullException.ThrowIfNull(group);
-        ArgumentNullException.ThrowIfNull(host);
         (_group, _host) = (group, host);
         ReplicaStatus status = group.Status;
         _seen = new(status, Describe(status));
@@ -32,7 +29,7 @@ public sealed class GroupMembers
     /// <summary>Waits until the members are as wanted.</summary>
     /// <exception cref="ObjectDisposedException">The group is closed.</exception>
     public async Task<MembersView> WaitForAsync(Func<MembersView, bool> wanted, CancellationToken ct) =>
-        Of(await _group.WaitForAsync(status => wanted(Of(status)), ct).ConfigureAwait(false));
+        Of(await _group.WaitForAsync(status => wanted(Of(status)), ct));
 
     /// <summary>Brings this member to all that was committed when the call began; false where no leader answers.</summary>
     /// <exception cref="ObjectDisposedException">The group is closed.</exception>
@@ -40,8 +37,8 @@ public sealed class GroupMembers
     {
         try
         {
-            await WaitForAsync(static v => v.LeaderId != 0, ct).ConfigureAwait(false);
-            await _group.ReadIndexAsync(ct).ConfigureAwait(false);
+            await WaitForAsync(static v => v.LeaderId != 0, ct);
+            await _group.ReadIndexAsync(ct);
             return true;
         }
         catch (NotLeaderException)
@@ -52,7 +49,7 @@ public sealed class GroupMembers
 
     /// <summary>What this member, as leader, knows of all members; empty where it does not lead.</summary>
     public async Task<IReadOnlyList<MemberProgress>> ReadProgressAsync(CancellationToken ct) =>
-        [.. (await _group.ReadProgressAsync(ct).ConfigureAwait(false)).Select(
+        [.. (await _group.ReadProgressAsync(ct)).Select(
             static s => new MemberProgress(s.Id, s.LagEntries, TimeSpan.FromMilliseconds(s.SilentMs), s.IsCaughtUp))];
 
     /// <summary>Whether a member is connected and answers requests for votes; also true if nothing was sent to it yet.</summary>
@@ -61,7 +58,6 @@ public sealed class GroupMembers
     /// <summary>Where a member is reached. After a move the log still has the former address for a while.</summary>
     public string AddressOf(ClusterMember member)
     {
-        ArgumentNullException.ThrowIfNull(member);
         return _host.AddressOf(member.Id) ?? member.Address;
     }
 
@@ -72,7 +68,6 @@ public sealed class GroupMembers
     /// <exception cref="InvalidOperationException">This change is not possible, or not now; the message says why.</exception>
     public Task ChangeAsync(IEnumerable<ClusterMember> members, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(members);
         List<ClusterMember> all = [.. members];
         return _group.ChangeMembersAsync(Those(MemberKind.Voter), Those(MemberKind.Learner), ct);
 

@@ -25,7 +25,6 @@ public static class MemberIds
     /// <summary>The id of a node that joins; another each time, and never the founder's.</summary>
     public static ulong OfJoiner(string nodeId, Random random)
     {
-        ArgumentNullException.ThrowIfNull(random);
         ulong founder = OfFounder(nodeId);
         ulong joiner;
         do

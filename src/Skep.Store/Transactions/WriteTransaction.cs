@@ -38,7 +38,6 @@ public sealed class WriteTransaction : IStoreView
     public void Create<T>(T o)
         where T : class, IStoreObject
     {
-        ArgumentNullException.ThrowIfNull(o);
         if (string.IsNullOrEmpty(o.Id))
         {
             throw new ArgumentException("an object needs an id before it is created", nameof(o));
@@ -57,7 +56,6 @@ public sealed class WriteTransaction : IStoreView
     public void Update<T>(T o)
         where T : class, IStoreObject
     {
-        ArgumentNullException.ThrowIfNull(o);
         T old = Get<T>(o.Id) ?? throw NotFound<T>(o.Id);
         if (ReferenceEquals(old, o))
         {
@@ -86,12 +84,10 @@ public sealed class WriteTransaction : IStoreView
         _actions.Add(StoreActions.Encode(StoreActionKind.StoreActionRemove, new T { Id = id }));
     }
 
-    /// <inheritdoc/>
     public T? Get<T>(string id)
         where T : class, IStoreObject =>
         _overlay[(int)StoreTables.KindOf<T>()] is { } mine && mine.TryGetValue(id, out IStoreObject? o) ? (T?)o : _committed.Get<T>(id);
 
-    /// <inheritdoc/>
     public T? ByName<T>(string name)
         where T : class, IStoreObject
     {
@@ -110,11 +106,9 @@ public sealed class WriteTransaction : IStoreView
         return _committed.ByName<T>(name);
     }
 
-    /// <inheritdoc/>
     public IEnumerable<T> List<T>()
         where T : class, IStoreObject => Over(_committed.List<T>(), static _ => true);
 
-    /// <inheritdoc/>
     public int Count<T>()
         where T : class, IStoreObject
     {
@@ -126,15 +120,12 @@ public sealed class WriteTransaction : IStoreView
         return count;
     }
 
-    /// <inheritdoc/>
     public IEnumerable<SwarmTask> TasksByService(string serviceId) =>
         Over(_committed.TasksByService(serviceId), t => t.ServiceId == serviceId);
 
-    /// <inheritdoc/>
     public IEnumerable<SwarmTask> TasksByNode(string nodeId) =>
         Over(_committed.TasksByNode(nodeId), t => t.NodeId == nodeId);
 
-    /// <inheritdoc/>
     public IEnumerable<SwarmTask> TasksBySlot(string serviceId, ulong slot) =>
         Over(_committed.TasksBySlot(serviceId, slot), t => t.ServiceId == serviceId && t.Slot == slot);
 

@@ -5,7 +5,6 @@ namespace Skep.Streams.Access;
 
 /// <summary>Decides what clients may do, and logs what it refuses.</summary>
 /// <param name="state">The cluster's users and rights.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Where refusals go.</param>
 internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider time, ILogger logger)
 {

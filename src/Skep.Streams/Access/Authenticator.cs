@@ -6,7 +6,6 @@ namespace Skep.Streams.Access;
 /// <summary>What the logins of all of a broker's clients share: the passwords, and the limit for wrong ones.</summary>
 /// <param name="state">The cluster's users.</param>
 /// <param name="isReady">Returns when the broker knows the users, or false if it does not learn of them in time.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Where failures go.</param>
 internal sealed partial class Authenticator(Func<AccessState> state, Func<Task<bool>> isReady, TimeProvider time, ILogger logger)
     : IDisposable
@@ -54,11 +53,9 @@ internal sealed partial class Authenticator(Func<AccessState> state, Func<Task<b
     }
 
     /// <summary>Notes a login that has failed, and returns when the client may hear of it.</summary>
-    /// <param name="user">The user.</param>
     /// <param name="host">The client's address.</param>
     /// <param name="reason">Why.</param>
     /// <param name="isGuess">Whether the password was wrong.</param>
-    /// <param name="ct">Gives up.</param>
     public Task FailAsync(string user, string host, string reason, bool isGuess, CancellationToken ct)
     {
         if (isGuess)

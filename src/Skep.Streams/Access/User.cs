@@ -4,7 +4,6 @@ using Skep.V1;
 namespace Skep.Streams.Access;
 
 /// <summary>A user of the cluster.</summary>
-/// <param name="Name">The name.</param>
 /// <param name="Proofs">What is kept of the password, for each mechanism.</param>
 internal sealed record User(string Name, ImmutableArray<PasswordProof> Proofs)
 {

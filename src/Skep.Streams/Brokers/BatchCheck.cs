@@ -19,7 +19,6 @@ internal static class BatchCheck
     /// </summary>
     /// <param name="records">What the client has sent for the partition.</param>
     /// <param name="version">The version of the request.</param>
-    /// <param name="settings">The topic's settings.</param>
     /// <param name="nowMs">The time, in milliseconds since 1970.</param>
     /// <returns>The protocol's error and what is wrong; 0 if nothing is.</returns>
     public static (short Error, string? Message) Check(Span<byte> records, short version, TopicSettings settings, long nowMs)

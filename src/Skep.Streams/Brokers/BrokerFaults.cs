@@ -15,9 +15,7 @@ namespace Skep.Streams.Brokers;
 internal readonly record struct FaultKey(Kind Kind, PartitionId? Partition = null, long From = 0, long To = 0, int Peer = 0);
 
 /// <summary>The faults that a broker has found. Each is logged, counted for the metrics, and reported to the managers.</summary>
-/// <param name="time">The clock.</param>
 /// <param name="nameOf">Names a partition as users know it.</param>
-/// <param name="logger">The log.</param>
 internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, string> nameOf, ILogger logger)
 {
     private const int MaxFaults = 1_000;

@@ -25,7 +25,6 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
     /// <param name="address">Where to listen.</param>
     /// <param name="serve">Serves a connection.</param>
     /// <param name="faults">Where unexpected exceptions go.</param>
-    /// <param name="logger">Where messages go.</param>
     /// <exception cref="SocketException">The address cannot be listened on.</exception>
     public ConnectionListener(IPEndPoint address, Func<Socket, CancellationToken, Task> serve, BrokerFaults faults, ILogger logger)
     {

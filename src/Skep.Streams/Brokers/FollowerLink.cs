@@ -50,14 +50,12 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
         }
     }
 
-    /// <inheritdoc/>
     public void Answer(Replica replica, ReplicaRequest request)
     {
         _ready.Enqueue((replica.Id, replica, request));
         Outgoing.Add(this);
     }
 
-    /// <inheritdoc/>
     protected override void Fill(KafkaWriter writer)
     {
         if (_ready.IsEmpty)
@@ -77,7 +75,6 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
         Outgoing.Send();
     }
 
-    /// <inheritdoc/>
     protected override void OnBroken() => _stream.Dispose();
 
     private void Take(ReadOnlyMemory<byte> frame, bool isVersion1)

@@ -20,7 +20,6 @@ internal abstract class FrameSender(Stream stream) : ISender
     /// <summary>Told of an exception that is not the connection's. The connection is closed after it, as after any.</summary>
     public Action<Exception> OnUnexpected { get; init; } = static _ => { };
 
-    /// <inheritdoc/>
     public void Send()
     {
         if (Interlocked.Exchange(ref _state, Again) == AtRest)

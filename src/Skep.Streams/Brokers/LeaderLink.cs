@@ -35,7 +35,6 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
     /// <param name="self">Who it is.</param>
     /// <param name="leader">The other broker.</param>
     /// <param name="throttle">Bounds what moves bring.</param>
-    /// <param name="logger">Where messages go.</param>
     public LeaderLink(LocalBroker broker, BrokerIdentity self, int leader, MoveThrottle throttle, ILogger logger)
     {
         (_broker, _self, _leader, _throttle, _logger) = (broker, self, leader, throttle, logger);
@@ -52,7 +51,6 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 
     public void Remove(Replica replica) => _replicas.TryRemove(replica.Id, out _);
 
-    /// <inheritdoc/>
     public void Ask(Replica replica)
     {
         if (replica.IsCopying && _throttle.Wait() is { Ticks: > 0 } wait)

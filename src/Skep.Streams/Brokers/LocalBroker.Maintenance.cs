@@ -31,7 +31,6 @@ internal sealed partial class LocalBroker
     private long _tickBegan;
     private long _loggedStuck;
 
-    /// <inheritdoc/>
     bool IManagersListener.IsStuck
     {
         get

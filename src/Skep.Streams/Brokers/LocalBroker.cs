@@ -34,8 +34,6 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     private int _peersPort;
 
     /// <param name="options">How the node is a broker.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logger">Where messages go.</param>
     /// <exception cref="IOException">The data folder cannot be used.</exception>
     /// <exception cref="InvalidDataException">The data folder is damaged, or of a later version.</exception>
     public LocalBroker(StreamsBrokerOptions options, TimeProvider time, ILogger logger)
@@ -91,7 +89,6 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     /// <summary>Fails when the disk has.</summary>
     public Task Failure => _failed.Task;
 
-    /// <inheritdoc/>
     BrokerStart IManagersListener.Start => new()
     {
         Folder = Wire.Bytes(_folder.Id),
@@ -171,7 +168,6 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     bool IManagersListener.OnStarted(BrokerIdentity self)
     {
         _isReportDue = true;
@@ -203,7 +199,6 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         return true;
     }
 
-    /// <inheritdoc/>
     void IManagersListener.OnMetadata(StreamsMetadata metadata)
     {
         if (!HasFailed)

@@ -22,7 +22,6 @@ internal sealed class ManagersConnection : IDisposable
     /// <param name="manager">The channel to a manager, which this connection disposes of.</param>
     /// <param name="start">The first message.</param>
     /// <param name="onSending">Called before each message is sent.</param>
-    /// <param name="time">The clock.</param>
     public ManagersConnection(
         (CallInvoker Invoker, IDisposable Channel) manager, BrokerStart start, Action<BrokerMessage> onSending, TimeProvider time)
     {

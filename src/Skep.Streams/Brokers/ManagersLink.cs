@@ -78,8 +78,6 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     /// <param name="connect">Connects to a manager, another one after each failure.</param>
     /// <param name="listener">The broker.</param>
     /// <param name="faults">Takes unexpected errors.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logger">Where messages go.</param>
     public ManagersLink(
         Func<bool, (CallInvoker Invoker, IDisposable Channel)> connect, IManagersListener listener, BrokerFaults faults, TimeProvider time,
         ILogger logger) => (_connect, _listener, _faults, _time, _logger) = (connect, listener, faults, time, logger);

@@ -13,7 +13,6 @@ internal interface ILeaderLink
 }
 
 /// <summary>A leader's answer, with what a follower's log needs beside the rules.</summary>
-/// <param name="Answer">The answer.</param>
 /// <param name="LogStart">The offset of the leader's first record.</param>
 /// <param name="HasMore">Whether the leader has more records than it sends.</param>
 internal readonly record struct LeaderAnswer(ReplicaAnswer Answer, long LogStart, bool HasMore)

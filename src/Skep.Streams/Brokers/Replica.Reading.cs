@@ -6,7 +6,6 @@ using Skep.Streams.Storage;
 namespace Skep.Streams.Brokers;
 
 /// <summary>What a reader gets of a partition.</summary>
-/// <param name="Error">The protocol's error.</param>
 /// <param name="HighWatermark">Up to where records are committed.</param>
 /// <param name="Start">The offset of the first record.</param>
 /// <param name="Buffer">Has the records; it goes back to the shared pool.</param>

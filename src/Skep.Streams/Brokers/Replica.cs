@@ -39,7 +39,6 @@ internal sealed partial class Replica
     // Where this broker began to lead.
     private long _epochStart;
 
-    /// <param name="log">The log.</param>
     /// <param name="clock">The time since the broker's process began.</param>
     public Replica(PartitionLog log, Func<TimeSpan> clock)
     {
@@ -83,7 +82,6 @@ internal sealed partial class Replica
 
     /// <summary>Takes a state of the managers.</summary>
     /// <param name="self">This broker.</param>
-    /// <param name="topic">The topic.</param>
     public void Learn(BrokerIdentity self, Topic topic)
     {
         lock (_log.Gate)
@@ -240,7 +238,6 @@ internal sealed partial class Replica
     }
 
     /// <summary>Ends waits that have timed out, and looks after followers and files.</summary>
-    /// <param name="now">The time.</param>
     /// <param name="mayResign">Whether the managers let a leader resign.</param>
     /// <returns>What to ask the managers for; null for nothing.</returns>
     public SetChange? Tick(TimeSpan now, bool mayResign = false)

@@ -6,7 +6,6 @@ namespace Skep.Streams.Clients;
 /// <param name="connection">Whose it is.</param>
 /// <param name="correlationId">The client's number for the request.</param>
 /// <param name="api">The call.</param>
-/// <param name="version">Its version.</param>
 internal sealed class Answer(ClientConnection connection, int correlationId, KafkaApi api, short version)
 {
     private IKafkaStructure? _body;

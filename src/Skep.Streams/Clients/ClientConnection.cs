@@ -88,7 +88,6 @@ internal sealed class ClientConnection : FrameSender
     /// <summary>An answer is there.</summary>
     public void OnAnswer() => Outgoing.Add(this);
 
-    /// <inheritdoc/>
     protected override void Fill(KafkaWriter writer)
     {
         while (writer.Length < MostWrittenBytes)
@@ -111,7 +110,6 @@ internal sealed class ClientConnection : FrameSender
         }
     }
 
-    /// <inheritdoc/>
     protected override void OnBroken() => Close();
 
     // Returns false where Kafka closes the connection: the call or its version is not served.

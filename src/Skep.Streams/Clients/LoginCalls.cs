@@ -10,7 +10,6 @@ namespace Skep.Streams.Clients;
 /// <param name="authenticator">What all logins share.</param>
 /// <param name="peer">The client.</param>
 /// <param name="isNeeded">Whether a client must log in before anything else.</param>
-/// <param name="logger">Where messages go.</param>
 internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer peer, bool isNeeded, ILogger logger)
 {
     private readonly ClientLogin _login = new(authenticator, peer.Host, peer.IsPrivate);

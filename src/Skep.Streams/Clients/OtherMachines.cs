@@ -14,7 +14,6 @@ namespace Skep.Streams.Clients;
 /// </summary>
 /// <param name="broker">This machine's broker.</param>
 /// <param name="serve">Serves a connection that a client has made.</param>
-/// <param name="logger">Where messages go.</param>
 internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, CancellationToken, Task> serve, ILogger logger)
     : IAsyncDisposable
 {

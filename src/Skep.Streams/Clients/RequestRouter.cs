@@ -7,7 +7,6 @@ using Skep.V1;
 namespace Skep.Streams.Clients;
 
 /// <summary>Hands each request to the class that answers it, or to the managers.</summary>
-/// <param name="broker">The broker.</param>
 internal sealed class RequestRouter(LocalBroker broker)
 {
     private readonly ProduceCalls _produce = new(broker);

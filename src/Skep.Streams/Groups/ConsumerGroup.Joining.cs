@@ -16,7 +16,6 @@ internal sealed partial class ConsumerGroup
     /// <param name="client">The client's own name and its address.</param>
     /// <param name="newId">The id for a new member.</param>
     /// <param name="defaults">Has the bounds of the session timeout.</param>
-    /// <param name="now">The time.</param>
     /// <param name="answer">Gets the answer, once.</param>
     public void Join(
         JoinGroupRequest request, short version, (string Id, string Host) client, string newId, ClusterDefaults defaults, TimeSpan now,

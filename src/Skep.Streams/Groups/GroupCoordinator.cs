@@ -13,7 +13,6 @@ namespace Skep.Streams.Groups;
 /// </summary>
 /// <param name="table">The groups in the log.</param>
 /// <param name="metadata">The topics.</param>
-/// <param name="time">The clock.</param>
 internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMetadata> metadata, TimeProvider time)
 {
     private const string OnlyType = "classic";

@@ -23,11 +23,9 @@ internal sealed class GroupTable : IStateMachine
     /// <summary>All groups, by their names.</summary>
     public ImmutableDictionary<string, StoredGroup> Groups => Volatile.Read(ref _groups);
 
-    /// <inheritdoc/>
     public void Apply(ulong index, ReadOnlyMemory<byte> command) =>
         Volatile.Write(ref _groups, With(_groups, GroupCommand.Parser.ParseFrom(command.Span)));
 
-    /// <inheritdoc/>
     public Func<Stream, CancellationToken, Task> CaptureSnapshot()
     {
         ImmutableDictionary<string, StoredGroup> groups = _groups;
@@ -42,7 +40,6 @@ internal sealed class GroupTable : IStateMachine
         };
     }
 
-    /// <inheritdoc/>
     public Task RestoreSnapshotAsync(ulong index, Stream snapshot, CancellationToken ct)
     {
         ImmutableDictionary<string, StoredGroup> groups = ImmutableDictionary<string, StoredGroup>.Empty;

@@ -6,7 +6,6 @@ namespace Skep.Streams.Groups;
 
 /// <summary>A member of a consumer group.</summary>
 /// <param name="state">What the managers keep of it.</param>
-/// <param name="now">The time.</param>
 internal sealed class Member(GroupMember state, TimeSpan now)
 {
     public GroupMember State { get; set; } = state;

@@ -61,7 +61,6 @@ internal sealed class BrokerWatch
     /// Whether a broker's node seems to be gone. If not, its connection may have ended with the manager that it led by, and the broker has
     /// as long to come back as a silent one.
     /// </param>
-    /// <param name="now">The time.</param>
     public IEnumerable<(int Broker, long Epoch)> Missing(StreamsMetadata metadata, Func<string, bool> seemsGone, TimeSpan now)
     {
         foreach (Broker broker in metadata.Brokers.Values)

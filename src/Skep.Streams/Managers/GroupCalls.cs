@@ -7,7 +7,6 @@ using Skep.V1;
 namespace Skep.Streams.Managers;
 
 /// <summary>Kafka's calls about consumer groups, as the managers' leader answers them.</summary>
-/// <param name="groups">The groups.</param>
 /// <param name="metadata">The latest topics.</param>
 /// <param name="guard">Decides what clients may do.</param>
 internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> metadata, AccessGuard guard)

@@ -12,10 +12,8 @@ public sealed class ManagerMetrics : IDisposable
     /// <param name="streams">The managers' side of streams.</param>
     /// <param name="hasBroker">Whether the node has a broker, which exports the counts of the cluster itself.</param>
     /// <param name="knowsLeader">Whether this manager knows a leader, so that its metadata is current.</param>
-    /// <param name="time">The clock.</param>
     public ManagerMetrics(StreamsService streams, bool hasBroker, Func<bool> knowsLeader, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(time);
         if (!hasBroker)
         {
             StreamsMeters.AddClusterCounts(_meter, () => knowsLeader() ? streams.Metadata : null);
@@ -29,7 +27,6 @@ public sealed class ManagerMetrics : IDisposable
             time);
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _lag.Dispose();

@@ -11,7 +11,6 @@ namespace Skep.Streams.Managers;
 /// <param name="reports">What the brokers have reported.</param>
 /// <param name="levelOfManagers">Tells the lowest feature level of any manager.</param>
 /// <param name="propose">Proposes a command.</param>
-/// <param name="logger">Where messages go.</param>
 internal sealed partial class PartitionMover(
     BrokerStandings standings, BrokerReports reports, Func<int?> levelOfManagers, Func<StreamsCommand, Task<Outcome>> propose,
     ILogger logger)

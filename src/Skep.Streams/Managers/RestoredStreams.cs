@@ -17,7 +17,6 @@ public static class RestoredStreams
     /// <summary>The groups that the restored manager begins with.</summary>
     public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup)
     {
-        ArgumentNullException.ThrowIfNull(backup);
         foreach (StreamsRecord record in backup.Records)
         {
             switch (record.RecordCase)

@@ -9,7 +9,6 @@ namespace Skep.Streams.Managers;
 /// <param name="streams">The managers' part of streams.</param>
 public sealed class StreamsRightsService(StreamsService streams) : StreamsRights.StreamsRightsBase
 {
-    /// <inheritdoc/>
     public override Task<ListStreamsRightsResponse> List(ListStreamsRightsRequest request, ServerCallContext context)
     {
         AccessState now = streams.Metadata.Access;
@@ -20,10 +19,8 @@ public sealed class StreamsRightsService(StreamsService streams) : StreamsRights
         });
     }
 
-    /// <inheritdoc/>
     public override async Task<ChangeStreamsRightsResponse> Change(ChangeStreamsRightsRequest request, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
         Outcome outcome = await AccessCommands.RunAsync(streams, new StreamsCommand { Rights = request });
         return new ChangeStreamsRightsResponse { Removed = (int)outcome.Number };
     }

@@ -58,13 +58,10 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     /// </param>
     /// <param name="standingOf">Whether a node is active, drained or removed; null if that is not known.</param>
     /// <param name="replaceAfter">The time after which the copies of a broker that does not answer are made anew on others.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logs">Where messages go.</param>
     public StreamsService(
         Func<string> clusterId, Func<ServerCallContext, string> nodeOf, Func<string, bool?> isReached,
             Func<string, BrokerStanding?> standingOf, TimeSpan replaceAfter, TimeProvider time, ILoggerFactory logs)
     {
-        ArgumentNullException.ThrowIfNull(time);
         _isReached = isReached;
         (ClusterId, _nodeOf, _time, _logger, _start) = (clusterId, nodeOf, time, logs.CreateLogger<StreamsService>(), time.GetTimestamp());
         Groups = new GroupCoordinator(_groupTable, () => _machine.Current, time);
@@ -130,11 +127,9 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         return backup;
     }
 
-    /// <inheritdoc/>
     public override async Task Serve(
         IAsyncStreamReader<BrokerMessage> requestStream, IServerStreamWriter<ManagersMessage> responseStream, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(context);
         if (_log?.Status() is not { IsReady: true })
         {
             throw new RpcException(new Status(StatusCode.Unavailable, "this manager does not lead the streams' group; ask again"));
@@ -164,7 +159,6 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _ticker.DisposeAsync();

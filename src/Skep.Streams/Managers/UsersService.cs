@@ -8,10 +8,8 @@ namespace Skep.Streams.Managers;
 /// <param name="streams">The managers' part of streams, which keeps the users for the brokers.</param>
 public sealed class UsersService(StreamsService streams) : Users.UsersBase
 {
-    /// <inheritdoc/>
     public override async Task<PutUserResponse> Put(PutUserRequest request, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
         if ((Access.User.NameRefusal(request.Name) ?? Access.User.PasswordRefusal(request.Password)) is { } refusal)
         {
             throw new RpcException(new Status(StatusCode.InvalidArgument, refusal));
@@ -26,15 +24,12 @@ public sealed class UsersService(StreamsService streams) : Users.UsersBase
         return new PutUserResponse();
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveUserResponse> Remove(RemoveUserRequest request, ServerCallContext context)
     {
-        ArgumentNullException.ThrowIfNull(request);
         await AccessCommands.RunAsync(streams, new StreamsCommand { RemoveUser = request.Name });
         return new RemoveUserResponse();
     }
 
-    /// <inheritdoc/>
     public override Task<ListUsersResponse> List(ListUsersRequest request, ServerCallContext context) =>
         Task.FromResult(new ListUsersResponse { Names = { streams.Metadata.Access.Users.Keys } });
 }

@@ -16,8 +16,6 @@ internal static class ConfigTexts
     ];
 
     /// <summary>The settings of a topic.</summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="defaults">The cluster's defaults.</param>
     /// <param name="names">The settings that the client asks for; null for all.</param>
     /// <param name="request">Says whether synonyms and documentation are wanted.</param>
     public static DescribedConfig[] Of(Topic topic, ClusterDefaults defaults, string[]? names, DescribeConfigsRequest request) =>

@@ -18,7 +18,6 @@ internal enum SettingType : sbyte
 /// A setting of a topic or of the cluster, by Kafka's name for it. Tools read all of a topic's, and write them back; those without an
 /// effect here are kept.
 /// </summary>
-/// <param name="Name">The name.</param>
 /// <param name="Type">The type of its value.</param>
 /// <param name="Default">The value that holds where none is given.</param>
 /// <param name="Documentation">What it does.</param>

@@ -57,7 +57,6 @@ internal sealed class StreamsMachine : IStateMachine
         };
     }
 
-    /// <inheritdoc/>
     public void Apply(ulong index, ReadOnlyMemory<byte> command)
     {
         StreamsCommand parsed = StreamsCommand.Parser.ParseFrom(command.Span);
@@ -77,7 +76,6 @@ internal sealed class StreamsMachine : IStateMachine
         }
     }
 
-    /// <inheritdoc/>
     public Func<Stream, CancellationToken, Task> CaptureSnapshot()
     {
         StreamsMetadata captured = _current;
@@ -92,7 +90,6 @@ internal sealed class StreamsMachine : IStateMachine
         };
     }
 
-    /// <inheritdoc/>
     public Task RestoreSnapshotAsync(ulong index, Stream snapshot, CancellationToken ct)
     {
         var whole = new StreamsRecords { IsWhole = true };

@@ -7,9 +7,7 @@ namespace Skep.Streams.Metadata;
 
 /// <summary>What became of a command.</summary>
 /// <param name="Error">Kafka's error code; 0 if it was done.</param>
-/// <param name="Message">What was wrong.</param>
 /// <param name="Number">The broker's number, or the first producer id.</param>
-/// <param name="Epoch">The broker's epoch.</param>
 internal readonly record struct Outcome(short Error, string? Message = null, long Number = 0, long Epoch = 0);
 
 /// <summary>How commands change the metadata. It is pure, so that every manager arrives at the same state.</summary>
@@ -17,7 +15,6 @@ internal static class StreamsRules
 {
     /// <summary>Applies a command.</summary>
     /// <param name="now">The latest state.</param>
-    /// <param name="command">The command.</param>
     /// <param name="index">Its place in the log.</param>
     /// <returns>The records that change, and the outcome.</returns>
     public static (StreamsRecords Changes, Outcome Outcome) Apply(StreamsMetadata now, StreamsCommand command, long index)

@@ -7,7 +7,6 @@ namespace Skep.Streams.Metadata;
 
 /// <summary>A topic with its partitions.</summary>
 /// <param name="Id">Its id. One that is made again under the same name has another.</param>
-/// <param name="Name">Its name.</param>
 /// <param name="Settings">How its records are kept.</param>
 /// <param name="Partitions">The state of each partition.</param>
 internal sealed record Topic(Guid Id, string Name, TopicSettings Settings, ImmutableArray<PartitionState> Partitions)

@@ -13,7 +13,6 @@ internal static class ConsumerLag
     /// watermarks is unknown, because a partial sum would look like progress.
     /// </summary>
     /// <param name="metadata">The topics and brokers.</param>
-    /// <param name="groups">The groups.</param>
     /// <param name="reportOf">The high watermarks in a broker's latest report.</param>
     public static IEnumerable<(string Group, string Topic, long Records)> Of(
         StreamsMetadata metadata, IReadOnlyDictionary<string, StoredGroup> groups, Func<int, IReadOnlyList<HighWatermarks>> reportOf)

@@ -13,7 +13,6 @@ internal static class FaultTexts
     /// <summary>The name of a kind in JSON and in the labels of metrics, such as "disk_full".</summary>
     public static string NameOf(Kind kind) => WireNames.Of(kind).ToLowerInvariant();
 
-    /// <param name="fault">The fault.</param>
     /// <param name="broker">The broker that reports it, with its node.</param>
     /// <param name="topic">The name of its topic; null for a fault of the whole broker.</param>
     /// <param name="isAlive">Whether the broker is alive, so that its report is current.</param>

@@ -23,7 +23,6 @@ internal sealed class SeriesMeter : IDisposable
     private bool _isRenewing;
 
     /// <param name="addInstruments">Adds instruments whose values pass through <see cref="Measure"/>.</param>
-    /// <param name="time">The clock.</param>
     public SeriesMeter(Action<Meter, SeriesMeter> addInstruments, TimeProvider time)
     {
         _addInstruments = addInstruments;

@@ -19,7 +19,6 @@ public static class StreamsMeters
             || name.StartsWith("skep.streams.group.", StringComparison.Ordinal));
 
     /// <summary>Adds the counts of the whole cluster.</summary>
-    /// <param name="meter">The meter.</param>
     /// <param name="current">The metadata; null while they may be out of date, and then there are no values.</param>
     internal static void AddClusterCounts(Meter meter, Func<StreamsMetadata?> current)
     {

@@ -11,7 +11,6 @@ namespace Skep.Streams.Overview;
 /// <param name="nameOfNode">Tells the name of a node.</param>
 public sealed class StreamsOverviewService(StreamsService streams, Func<string, string> nameOfNode) : StreamsOverview.StreamsOverviewBase
 {
-    /// <inheritdoc/>
     public override Task<BrokerRows> Brokers(OverviewRequest request, ServerCallContext context)
     {
         BrokerRows page = BrokerList.Of(streams.Metadata, streams.Mover.RoomOf, nameOfNode, PagingOf(request));
@@ -24,20 +23,16 @@ public sealed class StreamsOverviewService(StreamsService streams, Func<string, 
         return Task.FromResult(page);
     }
 
-    /// <inheritdoc/>
     public override Task<StreamsStatus> Status(StreamsStatusRequest request, ServerCallContext context) =>
         Task.FromResult(streams.Findings().OfCluster());
 
-    /// <inheritdoc/>
     public override Task<TopicRows> Topics(OverviewRequest request, ServerCallContext context) =>
         Task.FromResult(new TopicList(streams.Metadata, streams.Mover.SizeOf).Topics(PagingOf(request)));
 
-    /// <inheritdoc/>
     public override Task<PartitionRows> Partitions(PartitionRowsRequest request, ServerCallContext context) => Task.FromResult(
         new TopicList(streams.Metadata, streams.Mover.SizeOf).Partitions(request.Topic, new(request.Search, request.Offset, request.Limit))
         ?? throw new RpcException(new(StatusCode.NotFound, "there is no topic of this name")));
 
-    /// <inheritdoc/>
     public override Task<ConsumerGroupRows> Groups(OverviewRequest request, ServerCallContext context) =>
         Task.FromResult(streams.Groups.Rows(PagingOf(request)));
 

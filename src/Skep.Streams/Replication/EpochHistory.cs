@@ -72,7 +72,6 @@ public sealed class EpochHistory
     /// <summary>
     /// Notes the epoch of a repaired batch. If the log never had the batch, its epoch may begin earlier than was known, or be unknown.
     /// </summary>
-    /// <param name="epoch">The batch's epoch.</param>
     /// <param name="offset">Its first offset.</param>
     /// <returns>Whether the batch fits between the records around it.</returns>
     internal bool TryBackdate(int epoch, long offset)

@@ -23,10 +23,6 @@ public static class PartitionDecisions
     internal static (SetChangeResult Result, PartitionState State) Change(
         PartitionState state, SetChange change, Func<int, long?> epochOf, bool mayResign)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(change);
-        ArgumentNullException.ThrowIfNull(epochOf);
-
         // A leader that is cut off from its followers has not heard their broker epochs.
         bool Stays(int broker) => mayResign && state.InSync.Contains(broker) && epochOf(broker) is not null;
         SetChangeResult result =
@@ -48,11 +44,9 @@ public static class PartitionDecisions
     /// in the set, because no other has every committed record.
     /// </summary>
     /// <param name="state">The latest state.</param>
-    /// <param name="broker">The broker.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState Leave(PartitionState state, int broker, Func<int, bool> isAlive)
     {
-        ArgumentNullException.ThrowIfNull(state);
         return state.InSync is [var last] && last == broker ? Elect(state, isAlive) : Remove(state, broker, isAlive);
     }
 
@@ -61,11 +55,9 @@ public static class PartitionDecisions
     /// decides which replica's records are good enough.
     /// </summary>
     /// <param name="state">The latest state.</param>
-    /// <param name="broker">The broker.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState LoseData(PartitionState state, int broker, Func<int, bool> isAlive)
     {
-        ArgumentNullException.ThrowIfNull(state);
         PartitionState left = Remove(state, broker, isAlive);
         return left.InSync.IsEmpty && !left.IsMoving && !ReferenceEquals(left, state)
             ? left with { Replicas = [.. left.Replicas.Where(r => r != broker), .. left.Replicas.Where(r => r == broker)] }
@@ -80,8 +72,6 @@ public static class PartitionDecisions
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState Elect(PartitionState state, Func<int, bool> isAlive)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(isAlive);
         state = PartitionMoves.End(state, isAlive);
         bool CanLead(int broker) => state.InSync.Contains(broker) && isAlive(broker);
         if (CanLead(state.Leader))

@@ -15,7 +15,6 @@ public sealed class PartitionFollower(int broker, long brokerEpoch, int leaderEp
     /// <summary>Whether an answer is to what the log is like. If not, it came late, and must be ignored.</summary>
     public bool IsFor(ReplicaAnswer answer, long end)
     {
-        ArgumentNullException.ThrowIfNull(answer);
         return answer.To.LeaderEpoch == leaderEpoch && answer.To.BrokerEpoch == brokerEpoch && answer.To.End == end
             && answer.To.LastEpoch == epochs.Before(end);
     }
@@ -26,7 +25,6 @@ public sealed class PartitionFollower(int broker, long brokerEpoch, int leaderEp
     /// </summary>
     public long CutAt(ReplicaAnswer answer, long end)
     {
-        ArgumentNullException.ThrowIfNull(answer);
         return Math.Min(answer.EpochEnd, epochs.EndOf(answer.Epoch, end).End);
     }
 }

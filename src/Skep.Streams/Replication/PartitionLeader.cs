@@ -23,14 +23,9 @@ public sealed class PartitionLeader
     /// <param name="state">The state that makes it the leader.</param>
     /// <param name="epochs">The epochs of its log, which get this one.</param>
     /// <param name="end">The end of its log.</param>
-    /// <param name="settings">The partition's settings.</param>
-    /// <param name="now">The time.</param>
     public PartitionLeader(
         int broker, long brokerEpoch, PartitionState state, EpochHistory epochs, long end, ReplicationSettings settings, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(epochs);
-        ArgumentNullException.ThrowIfNull(settings);
         (_broker, _brokerEpoch, State, _epochs, _epochStart, End) = (broker, brokerEpoch, state, epochs, end, end);
         (MinInSync, _maxLag) = (settings.MinInSync, settings.MaxLag);
         epochs.Add(state.LeaderEpoch, end);
@@ -91,7 +86,6 @@ public sealed class PartitionLeader
     /// <summary>The answer to a follower that has asked before. It does not show that the follower is still there.</summary>
     public ReplicaAnswer Answer(ReplicaRequest request)
     {
-        ArgumentNullException.ThrowIfNull(request);
         if (request.LeaderEpoch != State.LeaderEpoch || !_followers.TryGetValue(request.Broker, out Progress? follower)
             || request.BrokerEpoch < follower.BrokerEpoch)
         {
@@ -136,7 +130,6 @@ public sealed class PartitionLeader
     /// <summary>The managers have changed the state, and this broker still leads in the same epoch.</summary>
     public void Learn(PartitionState state, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(state);
         if (state.Version <= State.Version)
         {
             return;

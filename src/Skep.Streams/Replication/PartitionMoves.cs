@@ -15,7 +15,6 @@ public static class PartitionMoves
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState Begin(PartitionState state, ImmutableArray<int> target, string reason, Func<int, bool> isAlive)
     {
-        ArgumentNullException.ThrowIfNull(state);
         ImmutableArray<int> before = state.IsMoving ? state.Before : state.Replicas;
 
         // A replica that a former target added stays if it is in sync: acknowledged records may count on it.
@@ -31,7 +30,6 @@ public static class PartitionMoves
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState Cancel(PartitionState state, string reason, Func<int, bool> isAlive)
     {
-        ArgumentNullException.ThrowIfNull(state);
         return state.IsMoving ? Begin(state, state.Before, reason, isAlive) : state;
     }
 
@@ -40,8 +38,6 @@ public static class PartitionMoves
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState ElectPreferred(PartitionState state, Func<int, bool> isAlive)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(isAlive);
         int preferred = state.Replicas[0];
         return preferred != state.Leader && state.InSync.Contains(preferred) && isAlive(preferred) ? Lead(state, preferred) : state;
     }
@@ -55,8 +51,6 @@ public static class PartitionMoves
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState ElectUnclean(PartitionState state, Func<int, bool> isAlive)
     {
-        ArgumentNullException.ThrowIfNull(state);
-        ArgumentNullException.ThrowIfNull(isAlive);
         int leader = state.Replicas.Where(isAlive).OrderBy(r => state.IsMoving && !state.Before.Contains(r))
             .FirstOrDefault(PartitionState.NoLeader);
         return leader == PartitionState.NoLeader || state.InSync.Any(isAlive) ? state : Lead(state with { InSync = [leader] }, leader);

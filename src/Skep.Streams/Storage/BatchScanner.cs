@@ -18,7 +18,6 @@ internal readonly record struct StoredBatch(long Position, int Length, long Base
 /// Walks the sound batches of a segment's file, past corrupt bytes and missing offsets. The checksum of a batch covers neither its offset
 /// nor its leader epoch, so these are checked against its neighbours and the log's epochs.
 /// </summary>
-/// <param name="file">The file.</param>
 /// <param name="length">The bytes that count.</param>
 /// <param name="position">Where to begin.</param>
 /// <param name="offset">The offset that is expected there.</param>

@@ -61,7 +61,6 @@ internal sealed class DataRecovery
     public string Finding { get; private set; } = "";
 
     /// <summary>The content of the partition list.</summary>
-    /// <param name="logs">The logs.</param>
     /// <param name="journal">The first journal file that a start must read.</param>
     /// <param name="hasJournal">Whether that file exists already.</param>
     public static KafkaWriter WriteList(PartitionLog[] logs, long journal, bool hasJournal)

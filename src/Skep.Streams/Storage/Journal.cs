@@ -26,8 +26,6 @@ internal sealed class Journal : IDisposable
     private volatile bool _wantsCheckpoint;
 
     /// <param name="disk">The data directory.</param>
-    /// <param name="files">The journal's files.</param>
-    /// <param name="sizes">The journal's sizes.</param>
     /// <param name="hasThread">Whether a thread of its own writes; otherwise <see cref="WriteRound"/> is to be called.</param>
     public Journal(WatchedDisk disk, JournalFiles files, JournalSizes sizes, bool hasThread)
     {
@@ -48,9 +46,7 @@ internal sealed class Journal : IDisposable
 
     /// <summary>Takes data that has been written to a log's file. The log hears when it is on disk.</summary>
     /// <param name="log">The log, which ends behind the data.</param>
-    /// <param name="file">The segment's file.</param>
     /// <param name="place">Where the data begins.</param>
-    /// <param name="data">The data.</param>
     /// <param name="syncsFile">Whether the file is to be synced, because there is more in it that may not be on disk.</param>
     public void Write(PartitionLog log, IDiskFile file, LogPlace place, ReadOnlySpan<byte> data, bool syncsFile)
     {
@@ -87,7 +83,6 @@ internal sealed class Journal : IDisposable
     }
 
     /// <summary>Notes a change of a log that has no data.</summary>
-    /// <param name="log">The log.</param>
     /// <param name="kind">What changes.</param>
     /// <param name="place">The place that the entry has.</param>
     /// <param name="then">Called when it is on disk.</param>

@@ -5,7 +5,6 @@ namespace Skep.Streams.Storage;
 /// <param name="Index">The partition's number in the topic.</param>
 public readonly record struct PartitionId(Guid Topic, int Index)
 {
-    /// <inheritdoc/>
     public override string ToString() => $"{Topic:n}-{Index}";
 }
 

@@ -4,7 +4,6 @@ using Skep.Linux;
 namespace Skep.Streams.Storage;
 
 /// <summary>Records of one segment and one leader epoch, which can be read without the log's gate.</summary>
-/// <param name="File">The segment's file.</param>
 /// <param name="Place">Where the first batch begins.</param>
 /// <param name="Length">The bytes up to the segment's end.</param>
 /// <param name="Epoch">The leader epoch of the records.</param>

@@ -35,7 +35,6 @@ internal sealed class ProducerTable
     public bool Knows(long producer) => _producers?.ContainsKey(producer) == true;
 
     /// <summary>Compares a batch with those before it.</summary>
-    /// <param name="batch">The batch.</param>
     /// <param name="offset">Where the log has it, if it is repeated.</param>
     public SequenceResult Check(in RecordBatch batch, out long offset)
     {
@@ -65,7 +64,6 @@ internal sealed class ProducerTable
     }
 
     /// <summary>Notes a batch that is in the log, unless a later one of its producer is known.</summary>
-    /// <param name="batch">The batch.</param>
     /// <param name="timestamp">The time from which its producer counts as idle.</param>
     public void Add(in RecordBatch batch, long timestamp)
     {

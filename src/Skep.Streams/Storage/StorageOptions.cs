@@ -15,5 +15,4 @@ internal sealed record StorageOptions(Func<DiskRoom> Measure, TimeProvider Time)
 /// <summary>What all logs of a data directory share.</summary>
 /// <param name="Disk">The directory.</param>
 /// <param name="Space">Its free space.</param>
-/// <param name="Time">The clock.</param>
 internal sealed record LogContext(WatchedDisk Disk, DiskSpace Space, TimeProvider Time);

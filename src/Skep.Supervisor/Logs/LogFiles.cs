@@ -49,7 +49,6 @@ internal sealed unsafe class LogAppender : IDisposable
     private int _fd = -1;
     private long _written;
 
-    /// <param name="folder">The task's folder.</param>
     /// <param name="maxBytes">The size limit of the log.</param>
     public LogAppender(string folder, long maxBytes)
     {

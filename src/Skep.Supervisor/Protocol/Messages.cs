@@ -10,7 +10,6 @@ internal enum TaskPhase : byte
 
 /// <summary>The state of a task. It is sent after each change, and for all tasks after a Hello that requests it.</summary>
 /// <param name="TaskId">The task.</param>
-/// <param name="Phase">Its phase.</param>
 /// <param name="Pid">Its main process; 0 before the start.</param>
 /// <param name="ExitCode">0-255 if the process exited by itself, 128 + signal if a signal ended it, -1 if it is unknown.</param>
 /// <param name="Signal">The signal that ended it, or 0.</param>

@@ -14,7 +14,6 @@ internal static unsafe class PlanBuilder
     private const string DefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     /// <param name="arena">Provides the memory for the plan.</param>
-    /// <param name="request">The request.</param>
     /// <param name="uid">The user id of the task.</param>
     /// <param name="gid">The group id of the task.</param>
     /// <param name="lastCapability">The highest capability that this kernel supports.</param>

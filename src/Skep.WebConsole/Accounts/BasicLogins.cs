@@ -39,7 +39,7 @@ public sealed class BasicLogins(ClusterStore store, Passwords passwords)
         }
         try
         {
-            await check.ConfigureAwait(false);
+            await check;
             return account!.Person;
         }
         catch (Grpc.Core.RpcException)

@@ -13,11 +13,10 @@ namespace Skep.WebConsole.Accounts;
 /// <param name="passwords">Hashes passwords.</param>
 public sealed class ClusterUsers(Users.UsersBase streams, ClusterStore store, Passwords passwords) : Users.UsersBase
 {
-    /// <inheritdoc/>
     public override async Task<PutUserResponse> Put(PutUserRequest request, ServerCallContext context)
     {
-        PasswordHash hash = await passwords.HashAsync(request.Password).ConfigureAwait(false);
-        await streams.Put(request, context).ConfigureAwait(false);
+        PasswordHash hash = await passwords.HashAsync(request.Password);
+        await streams.Put(request, context);
         await store.WriteAsync(tx =>
         {
             if (request.IsNew)
@@ -25,18 +24,16 @@ public sealed class ClusterUsers(Users.UsersBase streams, ClusterStore store, Pa
                 StoredAccounts.Remove(tx, request.Name);
             }
             StoredAccounts.SetPassword(tx, request.Name, hash);
-        }).ConfigureAwait(false);
+        });
         return new PutUserResponse();
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveUserResponse> Remove(RemoveUserRequest request, ServerCallContext context)
     {
         // In this order, a failure in between leaves a listed user without roles, and never the reverse.
-        await store.WriteAsync(tx => StoredAccounts.Remove(tx, request.Name)).ConfigureAwait(false);
-        return await streams.Remove(request, context).ConfigureAwait(false);
+        await store.WriteAsync(tx => StoredAccounts.Remove(tx, request.Name));
+        return await streams.Remove(request, context);
     }
 
-    /// <inheritdoc/>
     public override Task<ListUsersResponse> List(ListUsersRequest request, ServerCallContext context) => streams.List(request, context);
 }

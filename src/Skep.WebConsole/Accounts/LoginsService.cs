@@ -11,18 +11,15 @@ namespace Skep.WebConsole.Accounts;
 /// <param name="store">Holds sessions and links.</param>
 /// <param name="passwords">Checks passwords.</param>
 /// <param name="audit">Notes each login.</param>
-/// <param name="time">The clock.</param>
 public sealed class LoginsService(ClusterUsers users, ClusterStore store, Passwords passwords, AuditService audit, TimeProvider time)
     : Logins.LoginsBase
 {
-    /// <inheritdoc/>
     public override Task<LogInResponse> LogIn(LogInRequest request, ServerCallContext context)
     {
         request.Client ??= new();
         return request.Link.Length > 0 ? ByLinkAsync(request, context) : ByPasswordAsync(request);
     }
 
-    /// <inheritdoc/>
     public override async Task<MakeLinkResponse> MakeLink(MakeLinkRequest request, ServerCallContext context)
     {
         string link = Tokens.New();
@@ -42,27 +39,25 @@ public sealed class LoginsService(ClusterUsers users, ClusterStore store, Passwo
             StoredLinks.Add(tx, link, purpose, time.GetUtcNow());
             string who = purpose.HasUser ? "(OpenID Connect)" : AuditedCall.ControlSocket;
             return new AuditEntry { Who = who, Method = "Logins/MakeLink", Target = target };
-        }).ConfigureAwait(false);
+        });
         return new MakeLinkResponse { Link = link };
     }
 
-    /// <inheritdoc/>
     public override async Task<ChangePasswordResponse> ChangePassword(ChangePasswordRequest request, ServerCallContext context)
     {
         try
         {
-            await CheckAsync(request.Name, request.OldPassword, request.Client).ConfigureAwait(false);
+            await CheckAsync(request.Name, request.OldPassword, request.Client);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unauthenticated)
         {
             // That code would tell the caller that the session has ended.
             throw Refusal.Denied("the current password is wrong");
         }
-        await users.Put(new PutUserRequest { Name = request.Name, Password = request.NewPassword }, context).ConfigureAwait(false);
+        await users.Put(new PutUserRequest { Name = request.Name, Password = request.NewPassword }, context);
         return new ChangePasswordResponse();
     }
 
-    /// <inheritdoc/>
     public override Task<ListSessionsResponse> ListSessions(ListSessionsRequest request, ServerCallContext context)
     {
         var paging = new Paging("", request.Offset, request.Limit);
@@ -71,10 +66,9 @@ public sealed class LoginsService(ClusterUsers users, ClusterStore store, Passwo
         return Task.FromResult(new ListSessionsResponse { Sessions = { paging.Page(sessions) }, Total = (uint)sessions.Count });
     }
 
-    /// <inheritdoc/>
     public override async Task<LogOutResponse> LogOut(LogOutRequest request, ServerCallContext context)
     {
-        await store.WriteAsync(tx => StoredSessions.End(tx, request.SessionId)).ConfigureAwait(false);
+        await store.WriteAsync(tx => StoredSessions.End(tx, request.SessionId));
         return new LogOutResponse();
     }
 
@@ -86,17 +80,17 @@ public sealed class LoginsService(ClusterUsers users, ClusterStore store, Passwo
     private async Task<PasswordHash> CheckAsync(string name, string password, LoginClient? client)
     {
         PasswordHash? stored = store.Read(view => StoredAccounts.Find(view, name))?.Password;
-        await passwords.CheckAsync(name, password, stored, client?.Address ?? "").ConfigureAwait(false);
+        await passwords.CheckAsync(name, password, stored, client?.Address ?? "");
         return stored!;
     }
 
     private async Task<LogInResponse> ByPasswordAsync(LogInRequest request)
     {
         string name = request.Name.Trim();
-        PasswordHash right = await CheckAsync(name, request.Password, request.Client).ConfigureAwait(false);
+        PasswordHash right = await CheckAsync(name, request.Password, request.Client);
         return await BeginAsync(request.Client, "by password", tx => WithRole(tx, name) is var account && right.Equals(account.Password)
             ? new LoginSession { Name = account.Person.Name }
-            : throw Refusal.NotLoggedIn("the password has just been changed")).ConfigureAwait(false);
+            : throw Refusal.NotLoggedIn("the password has just been changed"));
     }
 
     private async Task<LogInResponse> ByLinkAsync(LogInRequest request, ServerCallContext context)
@@ -106,9 +100,9 @@ public sealed class LoginsService(ClusterUsers users, ClusterStore store, Passwo
         if (purpose.FirstAdministrator)
         {
             // A refused name or password leaves the link as it is. An earlier try may have made the user and failed afterwards.
-            bool isNew = !(await users.List(new(), context).ConfigureAwait(false)).Names.Contains(name);
+            bool isNew = !(await users.List(new(), context)).Names.Contains(name);
             var first = new PutUserRequest { Name = name, Password = request.Password, IsNew = true, ForStreams = false };
-            await (isNew ? users.Put(first, context) : (Task)CheckAsync(name, request.Password, request.Client)).ConfigureAwait(false);
+            await (isNew ? users.Put(first, context) : (Task)CheckAsync(name, request.Password, request.Client));
         }
         return await BeginAsync(request.Client, purpose.FirstAdministrator ? "as the first administrator" : "by link", tx =>
         {
@@ -118,7 +112,7 @@ public sealed class LoginsService(ClusterUsers users, ClusterStore store, Passwo
                 StoredAccounts.SetGrant(tx, name, StoredAccounts.AllRights);
             }
             return new LoginSession { Name = purpose.HasGuest ? purpose.Guest : name, IsGuest = purpose.HasGuest };
-        }).ConfigureAwait(false);
+        });
     }
 
     private async Task<LogInResponse> BeginAsync(LoginClient client, string how, Func<WriteTransaction, LoginSession> admit)
@@ -130,7 +124,7 @@ public sealed class LoginsService(ClusterUsers users, ClusterStore store, Passwo
             (session.Id, session.Client) = (Tokens.Hash(response.Token), client);
             StoredSessions.Begin(tx, session, time.GetUtcNow());
             return new AuditEntry { Who = session.Name, Address = client.Address, Method = "Logins/LogIn", Detail = how };
-        }).ConfigureAwait(false);
+        });
         return response;
     }
 }

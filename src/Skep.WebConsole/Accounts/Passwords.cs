@@ -11,7 +11,6 @@ namespace Skep.WebConsole.Accounts;
 /// Hashes and checks passwords. One is hashed at a time, on a thread of its own, and few may wait: a storm of logins takes one core at
 /// most, and no thread that consensus needs.
 /// </summary>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Hears of wrong passwords.</param>
 /// <param name="iterations">The rounds of PBKDF2 for new passwords.</param>
 public sealed class Passwords(TimeProvider time, ILogger<Passwords> logger, int iterations = 600_000) : IDisposable
@@ -28,13 +27,12 @@ public sealed class Passwords(TimeProvider time, ILogger<Passwords> logger, int 
 
     private TimeSpan Now => time.GetElapsedTime(_start);
 
-    /// <inheritdoc/>
     public void Dispose() => _one.Dispose();
 
     internal async Task<PasswordHash> HashAsync(string password)
     {
         PasswordHash made = Salted();
-        made.Hash = ByteString.CopyFrom(await DeriveAsync(password, made).ConfigureAwait(false));
+        made.Hash = ByteString.CopyFrom(await DeriveAsync(password, made));
         return made;
     }
 
@@ -48,7 +46,7 @@ public sealed class Passwords(TimeProvider time, ILogger<Passwords> logger, int 
         try
         {
             PasswordHash expected = stored ?? Salted();
-            byte[] given = await DeriveAsync(password, expected).ConfigureAwait(false);
+            byte[] given = await DeriveAsync(password, expected);
             isRight = stored is not null && CryptographicOperations.FixedTimeEquals(given, expected.Hash.Span);
         }
         finally
@@ -99,7 +97,7 @@ public sealed class Passwords(TimeProvider time, ILogger<Passwords> logger, int 
 
     private async Task<byte[]> DeriveAsync(string password, PasswordHash how)
     {
-        await _one.WaitAsync().ConfigureAwait(false);
+        await _one.WaitAsync();
         try
         {
             return await Task.Factory.StartNew(
@@ -107,7 +105,7 @@ public sealed class Passwords(TimeProvider time, ILogger<Passwords> logger, int 
                     Encoding.UTF8.GetBytes(password), how.Salt.Span, how.Iterations, HashAlgorithmName.SHA256, SHA256.HashSizeInBytes),
                 CancellationToken.None,
                 TaskCreationOptions.LongRunning,
-                TaskScheduler.Default).ConfigureAwait(false);
+                TaskScheduler.Default);
         }
         finally
         {

@@ -12,11 +12,10 @@ public sealed class PeopleService(ClusterUsers users, ClusterStore store) : Peop
 {
     private const int LongestLabel = 256;
 
-    /// <inheritdoc/>
     public override async Task<ListPeopleResponse> List(ListPeopleRequest request, ServerCallContext context)
     {
         var paging = new Paging(request.Search, request.Offset, request.Limit);
-        List<string> names = [.. (await users.List(new(), context).ConfigureAwait(false)).Names.Where(name => paging.Matches(name))];
+        List<string> names = [.. (await users.List(new(), context)).Names.Where(name => paging.Matches(name))];
         return store.Read(view => new ListPeopleResponse
         {
             People = { paging.Page(names).Select(name => StoredAccounts.Find(view, name)?.Person ?? new Person { Name = name }) },
@@ -24,7 +23,6 @@ public sealed class PeopleService(ClusterUsers users, ClusterStore store) : Peop
         });
     }
 
-    /// <inheritdoc/>
     public override async Task<Person> SetRole(SetRoleRequest request, ServerCallContext context)
     {
         if (request.Grant is not { } grant || !Enum.IsDefined(grant.Role))
@@ -37,12 +35,12 @@ public sealed class PeopleService(ClusterUsers users, ClusterStore store) : Peop
             throw Refusal.Invalid(
                 $"'{ConsoleLog.Printable(grant.Label)}' is no label: expected KEY=VALUE, of at most {LongestLabel} characters");
         }
-        if (!(await users.List(new(), context).ConfigureAwait(false)).Names.Contains(request.Name))
+        if (!(await users.List(new(), context)).Names.Contains(request.Name))
         {
             throw Refusal.Of(StatusCode.NotFound, $"there is no user '{ConsoleLog.Printable(request.Name)}': swarmctl user add makes one");
         }
         Person person = null!;
-        await store.WriteAsync(tx => person = StoredAccounts.SetGrant(tx, request.Name, grant)).ConfigureAwait(false);
+        await store.WriteAsync(tx => person = StoredAccounts.SetGrant(tx, request.Name, grant));
         return person;
     }
 }

@@ -37,7 +37,6 @@ public sealed class RestrictedUsers(ClusterStore store) : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         lock (_gate)

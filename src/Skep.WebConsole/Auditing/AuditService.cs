@@ -8,11 +8,9 @@ namespace Skep.WebConsole.Auditing;
 
 /// <summary>Keeps and shows who changed what.</summary>
 /// <param name="store">Holds the newest entries.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Gets each entry too, for those who keep them longer.</param>
 public sealed class AuditService(ClusterStore store, TimeProvider time, ILogger<AuditService> logger) : Audit.AuditBase
 {
-    /// <inheritdoc/>
     public override Task<ListAuditResponse> List(ListAuditRequest request, ServerCallContext context)
     {
         var paging = new Paging(request.Search, request.Offset, request.Limit);
@@ -29,7 +27,6 @@ public sealed class AuditService(ClusterStore store, TimeProvider time, ILogger<
         });
     }
 
-    /// <inheritdoc/>
     public override Task<AuditEntry> Record(AuditEntry request, ServerCallContext context) => RecordAsync(request);
 
     internal Task<AuditEntry> RecordAsync(AuditEntry entry) => WriteAsync(_ => entry);
@@ -42,7 +39,7 @@ public sealed class AuditService(ClusterStore store, TimeProvider time, ILogger<
         {
             AuditEntry entry = change(tx);
             stored = entry.Number == 0 ? AuditList.Add(tx, entry, time.GetUtcNow()) : AuditList.NoteError(tx, entry.Number, entry.Error);
-        }).ConfigureAwait(false);
+        });
         logger.Audited(stored.Number, stored.Who, stored.Method, stored.Target, stored.Error);
         return stored;
     }

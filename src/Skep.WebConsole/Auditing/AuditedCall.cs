@@ -15,16 +15,16 @@ internal static class AuditedCall
     public static async Task<T> RunAsync<T>(AuditEntry entry, Func<AuditEntry, Task<AuditEntry>> record, Func<Task<T>> call)
     {
         Task<T> answer = null!;
-        await RunAsync(entry, record, Task () => answer = call()).ConfigureAwait(false);
-        return await answer.ConfigureAwait(false);
+        await RunAsync(entry, record, Task () => answer = call());
+        return await answer;
     }
 
     public static async Task RunAsync(AuditEntry entry, Func<AuditEntry, Task<AuditEntry>> record, Func<Task> call)
     {
-        AuditEntry stored = await record(entry).ConfigureAwait(false);
+        AuditEntry stored = await record(entry);
         try
         {
-            await call().ConfigureAwait(false);
+            await call();
         }
         catch (RpcException e)
         {

@@ -10,10 +10,8 @@ using Skep.WebConsole.Rules;
 namespace Skep.WebConsole.Bridge;
 
 /// <summary>Makes a person's calls at the manager: checks the rule, writes the audit entry, calls, and filters the answer.</summary>
-/// <param name="manager">The manager.</param>
 /// <param name="calls">The connection that calls with one answer share.</param>
 /// <param name="gatekeeper">Checks sessions and rules.</param>
-/// <param name="time">The clock.</param>
 internal sealed class ApiBridge(ConsoleManager manager, CallInvoker calls, Gatekeeper gatekeeper, TimeProvider time)
 {
     /// <summary>A stream ends at most so long after its session, or after the right that opened it.</summary>
@@ -40,11 +38,11 @@ internal sealed class ApiBridge(ConsoleManager manager, CallInvoker calls, Gatek
         {
             // Nothing is hashed for a wrong link, so a storm of passwords need not keep links out.
             place = request.Link.Length > 0 ? null : _logins.Take(client.Address);
-            return await new Logins.LoginsClient(calls).LogInAsync(request, cancellationToken: ct).ConfigureAwait(false);
+            return await new Logins.LoginsClient(calls).LogInAsync(request, cancellationToken: ct);
         }
         catch (RpcException)
         {
-            await Task.Delay(RefusedLoginPause, time, ct).ConfigureAwait(false);
+            await Task.Delay(RefusedLoginPause, time, ct);
             throw;
         }
         finally
@@ -56,10 +54,10 @@ internal sealed class ApiBridge(ConsoleManager manager, CallInvoker calls, Gatek
     /// <summary>Calls a method with one answer.</summary>
     public async Task<Answer> CallAsync(ApiMethod method, IMessage asked, Credentials credentials, CancellationToken ct)
     {
-        (IMessage request, AuditEntry? entry) = await gatekeeper.AllowAsync(method, asked, credentials, ct).ConfigureAwait(false);
+        (IMessage request, AuditEntry? entry) = await gatekeeper.AllowAsync(method, asked, credentials, ct);
         Answer answer = entry is null
-            ? await ReadAsync(method, request, credentials, ct).ConfigureAwait(false)
-            : await ChangeAsync(method, request, entry, credentials).ConfigureAwait(false);
+            ? await ReadAsync(method, request, credentials, ct)
+            : await ChangeAsync(method, request, entry, credentials);
         return method.Rule.Filter is not { } filter ? answer : gatekeeper.As(credentials, caller =>
         {
             filter(caller, answer.Message);
@@ -68,7 +66,6 @@ internal sealed class ApiBridge(ConsoleManager manager, CallInvoker calls, Gatek
     }
 
     /// <summary>Calls a method that answers with a stream, until it ends or the person loses the right to it.</summary>
-    /// <param name="method">The method.</param>
     /// <param name="asked">The first message.</param>
     /// <param name="further">Further messages, if the method takes a stream.</param>
     /// <param name="deliver">Takes each message of the answer.</param>
@@ -82,18 +79,18 @@ internal sealed class ApiBridge(ConsoleManager manager, CallInvoker calls, Gatek
         Credentials credentials,
         CancellationToken ct)
     {
-        (IMessage request, AuditEntry? entry) = await gatekeeper.AllowAsync(method, asked, credentials, ct).ConfigureAwait(false);
+        (IMessage request, AuditEntry? entry) = await gatekeeper.AllowAsync(method, asked, credentials, ct);
         Task Relay() => RelayAsync(method, further.Prepend(request), deliver, () => gatekeeper.Recheck(method, asked, credentials), ct);
-        await (entry is null ? Relay() : AuditedCall.RunAsync(entry, RecordAsync, Relay)).ConfigureAwait(false);
+        await (entry is null ? Relay() : AuditedCall.RunAsync(entry, RecordAsync, Relay));
     }
 
     private async Task<Answer> ReadAsync(ApiMethod method, IMessage request, Credentials credentials, CancellationToken ct)
     {
         SemaphoreSlim turn = gatekeeper.As(credentials, gatekeeper.LimitsOf).Reads;
-        await turn.WaitAsync(ct).ConfigureAwait(false);
+        await turn.WaitAsync(ct);
         try
         {
-            return await SendAsync(method, request, ct).ConfigureAwait(false);
+            return await SendAsync(method, request, ct);
         }
         finally
         {
@@ -104,8 +101,8 @@ internal sealed class ApiBridge(ConsoleManager manager, CallInvoker calls, Gatek
     // A change that has its entry is made even if the browser leaves.
     private async Task<Answer> ChangeAsync(ApiMethod method, IMessage request, AuditEntry entry, Credentials credentials)
     {
-        Answer answer = await AuditedCall.RunAsync(entry, RecordAsync, () => SendAsync(method, request, default)).ConfigureAwait(false);
-        await gatekeeper.CatchUpAsync(default).ConfigureAwait(false);
+        Answer answer = await AuditedCall.RunAsync(entry, RecordAsync, () => SendAsync(method, request, default));
+        await gatekeeper.CatchUpAsync(default);
         Changed?.Invoke(credentials.Token);
         return answer;
     }
@@ -122,15 +119,15 @@ internal sealed class ApiBridge(ConsoleManager manager, CallInvoker calls, Gatek
         Task guarding = GuardAsync(), sending = SendAllAsync(), receiving = ReceiveAllAsync();
 
         // The answer says why sending failed.
-        Task first = await Task.WhenAny(guarding, receiving).ConfigureAwait(false);
-        await ending.CancelAsync().ConfigureAwait(false);
+        Task first = await Task.WhenAny(guarding, receiving);
+        await ending.CancelAsync();
         await Task.WhenAll(guarding, sending, receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first.ConfigureAwait(false);
+        await first;
 
         async Task GuardAsync()
         {
             using var timer = new PeriodicTimer(RecheckPeriod, time);
-            while (await timer.WaitForNextTickAsync(ending.Token).ConfigureAwait(false))
+            while (await timer.WaitForNextTickAsync(ending.Token))
             {
                 recheck();
             }
@@ -138,18 +135,18 @@ internal sealed class ApiBridge(ConsoleManager manager, CallInvoker calls, Gatek
 
         async Task SendAllAsync()
         {
-            await foreach (IMessage message in input.WithCancellation(ending.Token).ConfigureAwait(false))
+            await foreach (IMessage message in input.WithCancellation(ending.Token))
             {
-                await call.RequestStream.WriteAsync(message, ending.Token).ConfigureAwait(false);
+                await call.RequestStream.WriteAsync(message, ending.Token);
             }
-            await call.RequestStream.CompleteAsync().ConfigureAwait(false);
+            await call.RequestStream.CompleteAsync();
         }
 
         async Task ReceiveAllAsync()
         {
-            await foreach (IMessage message in call.ResponseStream.ReadAllAsync(ending.Token).ConfigureAwait(false))
+            await foreach (IMessage message in call.ResponseStream.ReadAllAsync(ending.Token))
             {
-                await deliver(message, ending.Token).ConfigureAwait(false);
+                await deliver(message, ending.Token);
             }
         }
     }
@@ -160,12 +157,11 @@ internal sealed class ApiBridge(ConsoleManager manager, CallInvoker calls, Gatek
     {
         var options = new CallOptions(new Metadata { { AuditedCall.Header, "yes" } }, cancellationToken: ct);
         using AsyncUnaryCall<IMessage> call = calls.AsyncUnaryCall(method.Call, null, options, request);
-        IMessage message = await call.ConfigureAwait(false);
-        return new Answer(message, (await call.ResponseHeadersAsync.ConfigureAwait(false)).GetValue(CallRule.StaleHeader));
+        IMessage message = await call;
+        return new Answer(message, (await call.ResponseHeadersAsync).GetValue(CallRule.StaleHeader));
     }
 }
 
 /// <summary>A manager's answer.</summary>
-/// <param name="Message">The message.</param>
 /// <param name="Stale">Why it may be out of date; null if it is current.</param>
 internal sealed record Answer(IMessage Message, string? Stale);

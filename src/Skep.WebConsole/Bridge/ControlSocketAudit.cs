@@ -12,11 +12,9 @@ namespace Skep.WebConsole.Bridge;
 /// Writes the changes that do not come through the bridge to the audit list. A cluster that has never had a console has no such list,
 /// and is spared the second write.
 /// </summary>
-/// <param name="store">The store.</param>
 /// <param name="audit">The list.</param>
 public sealed class ControlSocketAudit(ClusterStore store, AuditService audit) : Interceptor
 {
-    /// <inheritdoc/>
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
         EntryOf((IMessage)request, context) is { } entry

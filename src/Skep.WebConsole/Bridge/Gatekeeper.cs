@@ -30,7 +30,7 @@ internal sealed class Gatekeeper(ConsoleManager manager, TimeProvider time, ILog
 
     /// <summary>Checks a session, and counts one more open call of its person until the result is disposed of.</summary>
     public async Task<IDisposable> EnterAsync(Credentials credentials, CancellationToken ct) =>
-        _calls.Take(await DecideAsync(credentials, static caller => caller.Person.Name, ct).ConfigureAwait(false));
+        _calls.Take(await DecideAsync(credentials, static caller => caller.Person.Name, ct));
 
     /// <summary>Checks a request.</summary>
     /// <returns>The request as the manager is to get it, and its entry if it is audited.</returns>
@@ -39,12 +39,12 @@ internal sealed class Gatekeeper(ConsoleManager manager, TimeProvider time, ILog
     {
         if (method.Rule.IsAudited)
         {
-            await CatchUpAsync(ct).ConfigureAwait(false);
+            await CatchUpAsync(ct);
         }
         string address = credentials.Client.Address;
         try
         {
-            return await DecideAsync(credentials, Allow, ct).ConfigureAwait(false);
+            return await DecideAsync(credentials, Allow, ct);
         }
         catch (RpcException e) when (method.Rule.IsAudited && e.StatusCode == StatusCode.PermissionDenied)
         {
@@ -100,7 +100,7 @@ internal sealed class Gatekeeper(ConsoleManager manager, TimeProvider time, ILog
         catch (RpcException e) when (credentials.Token.Length > 0)
         {
             // A page forgets a token that is refused, and another manager may know it.
-            return await CatchUpAsync(ct).ConfigureAwait(false) || e.StatusCode != StatusCode.Unauthenticated
+            return await CatchUpAsync(ct) || e.StatusCode != StatusCode.Unauthenticated
                 ? As(credentials, decide)
                 : throw Refusal.Of(StatusCode.Unavailable, "this manager reaches no leader, and cannot confirm the session: try another");
         }

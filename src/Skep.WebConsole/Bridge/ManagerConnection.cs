@@ -16,7 +16,7 @@ internal static class ManagerConnection
         {
             UseProxy = false,
             ConnectCallback = async (_, ct) =>
-                new NetworkStream(await UnixSocket.ConnectAsync(controlSocket, ct).ConfigureAwait(false), ownsSocket: true),
+                new NetworkStream(await UnixSocket.ConnectAsync(controlSocket, ct), ownsSocket: true),
         },
         DisposeHttpClient = true,
         MaxReceiveMessageSize = LargestAnswerBytes,

@@ -8,7 +8,6 @@ using Skep.WebConsole.Bridge;
 namespace Skep.WebConsole.OpenId;
 
 /// <summary>Sends a browser to the provider. When it returns as a user of the cluster, it gets a link that logs this user in.</summary>
-/// <param name="provider">The provider.</param>
 /// <param name="url">The console's origin.</param>
 /// <param name="logins">Makes the link.</param>
 /// <param name="logger">Hears of failures.</param>
@@ -36,7 +35,7 @@ internal sealed class OpenIdLogin(OpenIdProvider provider, string url, Logins.Lo
         }
         LoginAttempt attempt = AttemptOf(Tokens.New());
         http.Response.Cookies.Append(Cookie, attempt.Secret, _cookie);
-        return await provider.LoginUrlAsync(attempt, ct).ConfigureAwait(false);
+        return await provider.LoginUrlAsync(attempt, ct);
     });
 
     public Task FinishAsync(HttpContext http, CancellationToken ct) => RedirectAsync(http, async () =>
@@ -48,8 +47,8 @@ internal sealed class OpenIdLogin(OpenIdProvider provider, string url, Logins.Lo
         }
         http.Response.Cookies.Delete(Cookie, _cookie);
         string code = (string?)query["code"] ?? throw Refusal.Denied($"the provider says: {query["error"]} {query["error_description"]}");
-        string name = await provider.NameAsync(code, AttemptOf(secret), ct).ConfigureAwait(false);
-        return "/#link=" + (await logins.MakeLinkAsync(new() { User = name }, cancellationToken: ct).ConfigureAwait(false)).Link;
+        string name = await provider.NameAsync(code, AttemptOf(secret), ct);
+        return "/#link=" + (await logins.MakeLinkAsync(new() { User = name }, cancellationToken: ct)).Link;
     });
 
     private LoginAttempt AttemptOf(string secret) => new(secret, $"{url}{Path}/done");
@@ -59,7 +58,7 @@ internal sealed class OpenIdLogin(OpenIdProvider provider, string url, Logins.Lo
         using IDisposable place = _logins.Take($"{http.Connection.RemoteIpAddress}");
         try
         {
-            http.Response.Redirect(await target().ConfigureAwait(false));
+            http.Response.Redirect(await target());
         }
         catch (RpcException e)
         {

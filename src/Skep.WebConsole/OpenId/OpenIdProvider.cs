@@ -25,7 +25,7 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
 
     /// <summary>The URL at which a browser logs in.</summary>
     public async Task<string> LoginUrlAsync(LoginAttempt attempt, CancellationToken ct) => QueryHelpers.AddQueryString(
-        Endpoint(await DiscoverAsync(ct).ConfigureAwait(false), "authorization_endpoint").AbsoluteUri,
+        Endpoint(await DiscoverAsync(ct), "authorization_endpoint").AbsoluteUri,
         new Dictionary<string, string?>
         {
             ["response_type"] = "code",
@@ -41,12 +41,12 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
     /// <summary>Exchanges the code that a browser brings back for the name of its user.</summary>
     public async Task<string> NameAsync(string code, LoginAttempt attempt, CancellationToken ct)
     {
-        JsonElement provider = await DiscoverAsync(ct).ConfigureAwait(false);
-        JsonElement tokens = await RedeemAsync(provider, code, attempt, ct).ConfigureAwait(false);
-        JsonElement claims = await ValidateAsync(provider, Text(tokens, "id_token") ?? "", attempt, ct).ConfigureAwait(false);
+        JsonElement provider = await DiscoverAsync(ct);
+        JsonElement tokens = await RedeemAsync(provider, code, attempt, ct);
+        JsonElement claims = await ValidateAsync(provider, Text(tokens, "id_token") ?? "", attempt, ct);
         if (Text(claims, options.Claim) is null && Text(tokens, "access_token") is { } access)
         {
-            JsonElement info = await AskAsync(Endpoint(provider, "userinfo_endpoint"), ct, new("Bearer", access)).ConfigureAwait(false);
+            JsonElement info = await AskAsync(Endpoint(provider, "userinfo_endpoint"), ct, new("Bearer", access));
             claims = Text(info, "sub") == Text(claims, "sub") ? info : throw Refusal.Denied("the provider described another user");
         }
         string name = Text(claims, options.Claim)
@@ -71,7 +71,7 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
     private async Task<JsonElement> DiscoverAsync(CancellationToken ct)
     {
         string issuer = options.Issuer.TrimEnd('/');
-        JsonElement provider = await AskAsync(new Uri(issuer + "/.well-known/openid-configuration"), ct).ConfigureAwait(false);
+        JsonElement provider = await AskAsync(new Uri(issuer + "/.well-known/openid-configuration"), ct);
         return Text(provider, "issuer")?.TrimEnd('/') == issuer
             ? provider
             : throw Refusal.Denied($"the provider calls itself '{Text(provider, "issuer")}': expected --console-openid-issuer {issuer}");
@@ -97,19 +97,19 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
             fields["client_id"] = options.ClientId;
         }
         using var form = new FormUrlEncodedContent(fields);
-        return await AskAsync(Endpoint(provider, "token_endpoint"), ct, login, form).ConfigureAwait(false);
+        return await AskAsync(Endpoint(provider, "token_endpoint"), ct, login, form);
     }
 
     private async Task<JsonElement> ValidateAsync(JsonElement provider, string token, LoginAttempt attempt, CancellationToken ct)
     {
-        JsonElement keys = await AskAsync(Endpoint(provider, "jwks_uri"), ct).ConfigureAwait(false);
+        JsonElement keys = await AskAsync(Endpoint(provider, "jwks_uri"), ct);
         TokenValidationResult result = await new JsonWebTokenHandler().ValidateTokenAsync(token, new TokenValidationParameters
         {
             ValidIssuer = Text(provider, "issuer"),
             ValidAudience = options.ClientId,
             IssuerSigningKeys = new JsonWebKeySet(keys.GetRawText()).GetSigningKeys(),
             LifetimeValidator = (_, expires, _, _) => expires > time.GetUtcNow().UtcDateTime - ClockSkew,
-        }).ConfigureAwait(false);
+        });
         if (!result.IsValid)
         {
             throw Refusal.Denied($"the provider's ID token is not valid: {result.Exception?.Message}");
@@ -127,8 +127,8 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
         request.Headers.Authorization = login;
         try
         {
-            using HttpResponseMessage response = await _http.SendAsync(request, ct).ConfigureAwait(false);
-            string body = await response.Content.ReadAsStringAsync(ct).ConfigureAwait(false);
+            using HttpResponseMessage response = await _http.SendAsync(request, ct);
+            string body = await response.Content.ReadAsStringAsync(ct);
             return response.IsSuccessStatusCode
                 ? JsonElement.Parse(body)
                 : throw Refusal.Denied($"{url} answered {(int)response.StatusCode}: {body}");

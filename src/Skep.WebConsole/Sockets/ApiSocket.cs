@@ -42,13 +42,13 @@ internal sealed class ApiSocket : IDisposable
         Status? error = null;
         try
         {
-            ClientMessage? first = await _socket.ReceiveAsync(ApiJson.LargestLoginBytes).ConfigureAwait(false);
+            ClientMessage? first = await _socket.ReceiveAsync(ApiJson.LargestLoginBytes);
             var credentials = new Credentials(first?.Token ?? "", client);
-            using IDisposable place = await _bridge.Gatekeeper.EnterAsync(credentials, _closed.Token).ConfigureAwait(false);
+            using IDisposable place = await _bridge.Gatekeeper.EnterAsync(credentials, _closed.Token);
             _closed.CancelAfter(Timeout.InfiniteTimeSpan);
             loggedIn();
             loops = [BeatAsync(credentials, hello), ReceiveAllAsync(credentials)];
-            await Task.WhenAny(loops).Unwrap().ConfigureAwait(false);
+            await Task.WhenAny(loops).Unwrap();
         }
         catch (RpcException e)
         {
@@ -61,9 +61,9 @@ internal sealed class ApiSocket : IDisposable
         finally
         {
             await CloseAsync(error).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await _closed.CancelAsync().ConfigureAwait(false);
+            await _closed.CancelAsync();
             await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await EndCallsAsync().ConfigureAwait(false);
+            await EndCallsAsync();
         }
     }
 
@@ -78,9 +78,9 @@ internal sealed class ApiSocket : IDisposable
         _closed.CancelAfter(Patience);
         if (error is { } status)
         {
-            await _socket.SendAsync(json => json.WriteError(status)).ConfigureAwait(false);
+            await _socket.SendAsync(json => json.WriteError(status));
         }
-        await _socket.CloseAsync().ConfigureAwait(false);
+        await _socket.CloseAsync();
     }
 
     private async Task BeatAsync(Credentials credentials, Func<ConsoleHello> about)
@@ -97,17 +97,17 @@ internal sealed class ApiSocket : IDisposable
                 {
                     json.WriteMessage("hello", hello);
                 }
-            }).ConfigureAwait(false);
+            });
             said = hello;
         }
-        while (await timer.WaitForNextTickAsync(_closed.Token).ConfigureAwait(false));
+        while (await timer.WaitForNextTickAsync(_closed.Token));
     }
 
     private async Task ReceiveAllAsync(Credentials credentials)
     {
-        while (await _socket.ReceiveAsync(ApiJson.LargestRequestBytes).ConfigureAwait(false) is { } frame)
+        while (await _socket.ReceiveAsync(ApiJson.LargestRequestBytes) is { } frame)
         {
-            await ForgetEndedAsync().ConfigureAwait(false);
+            await ForgetEndedAsync();
             if (frame is { Watch: null, Call: null })
             {
                 // The call may have ended while the frame was under way.
@@ -137,7 +137,7 @@ internal sealed class ApiSocket : IDisposable
     {
         foreach ((int id, SocketCall call) in _calls.Where(static c => c.Value.IsCancelled || c.Value.Completion.IsCompleted).ToList())
         {
-            await call.Completion.ConfigureAwait(false);
+            await call.Completion;
             _calls.Remove(id);
             call.Dispose();
         }

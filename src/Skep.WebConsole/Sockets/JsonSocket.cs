@@ -22,7 +22,7 @@ internal sealed class JsonSocket(WebSocket socket, CancellationToken closed) : I
         ValueWebSocketReceiveResult read;
         do
         {
-            read = await socket.ReceiveAsync(bytes.GetMemory(ReadBytes), closed).ConfigureAwait(false);
+            read = await socket.ReceiveAsync(bytes.GetMemory(ReadBytes), closed);
             bytes.Advance(read.Count);
             if (bytes.WrittenCount > largestBytes)
             {
@@ -35,10 +35,10 @@ internal sealed class JsonSocket(WebSocket socket, CancellationToken closed) : I
 
     public async Task SendAsync(Action<Utf8JsonWriter> writeMembers)
     {
-        await _sender.WaitAsync(closed).ConfigureAwait(false);
+        await _sender.WaitAsync(closed);
         try
         {
-            await socket.SendAsync(ApiJson.Object(writeMembers), WebSocketMessageType.Text, true, closed).ConfigureAwait(false);
+            await socket.SendAsync(ApiJson.Object(writeMembers), WebSocketMessageType.Text, true, closed);
         }
         finally
         {

@@ -61,7 +61,7 @@ internal sealed class SocketCall(ClientMessage opening, JsonSocket socket, ApiBr
         Status? error = null;
         try
         {
-            await ServeAsync(_cancelled.Token).ConfigureAwait(false);
+            await ServeAsync(_cancelled.Token);
         }
         catch (OperationCanceledException) when (IsCancelled)
         {
@@ -83,17 +83,17 @@ internal sealed class SocketCall(ClientMessage opening, JsonSocket socket, ApiBr
 
     private async Task ServeAsync(CancellationToken ct)
     {
-        using IDisposable place = await bridge.Gatekeeper.EnterAsync(credentials, ct).ConfigureAwait(false);
+        using IDisposable place = await bridge.Gatekeeper.EnterAsync(credentials, ct);
         ApiMethod method = Method;
         IMessage request = method.ParseRequest(opening.Request?.GetRawText() ?? "");
         if (opening.Watch is not null)
         {
-            await new SocketWatch(opening.Id, socket, bridge, credentials, time).RunAsync(method, request, ct).ConfigureAwait(false);
+            await new SocketWatch(opening.Id, socket, bridge, credentials, time).RunAsync(method, request, ct);
         }
         else if (method.Descriptor.IsServerStreaming)
         {
             IAsyncEnumerable<IMessage> further = method.Descriptor.IsClientStreaming ? InputAsync(ct) : AsyncEnumerable.Empty<IMessage>();
-            await bridge.StreamAsync(method, request, further, DeliverAsync, credentials, ct).ConfigureAwait(false);
+            await bridge.StreamAsync(method, request, further, DeliverAsync, credentials, ct);
         }
         else
         {
@@ -103,16 +103,16 @@ internal sealed class SocketCall(ClientMessage opening, JsonSocket socket, ApiBr
 
     private async IAsyncEnumerable<IMessage> InputAsync([EnumeratorCancellation] CancellationToken ct)
     {
-        await foreach (IMessage message in _input.Reader.ReadAllAsync(ct).ConfigureAwait(false))
+        await foreach (IMessage message in _input.Reader.ReadAllAsync(ct))
         {
             yield return message;
-            await socket.SendAsync(opening.Id, static json => json.WriteNumber("ack", 1)).ConfigureAwait(false);
+            await socket.SendAsync(opening.Id, static json => json.WriteNumber("ack", 1));
         }
     }
 
     private async Task DeliverAsync(IMessage message, CancellationToken ct)
     {
-        await _credit.WaitAsync(ct).ConfigureAwait(false);
-        await socket.SendAsync(opening.Id, json => json.WriteMessage("message", message)).ConfigureAwait(false);
+        await _credit.WaitAsync(ct);
+        await socket.SendAsync(opening.Id, json => json.WriteMessage("message", message));
     }
 }

@@ -41,8 +41,8 @@ internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, C
             try
             {
                 (ulong version, long start) = (bridge.StoreVersion, time.GetTimestamp());
-                await ReadAsync(method, request, ct).ConfigureAwait(false);
-                await PauseAsync(time.GetElapsedTime(start), version, ownChange.Task, ct).ConfigureAwait(false);
+                await ReadAsync(method, request, ct);
+                await PauseAsync(time.GetElapsedTime(start), version, ownChange.Task, ct);
             }
             finally
             {
@@ -67,7 +67,7 @@ internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, C
         TimeSpan paused = TimeSpan.Zero;
         do
         {
-            await Task.WhenAny(ownChange, Task.Delay(ShortestPause, time, ct)).ConfigureAwait(false);
+            await Task.WhenAny(ownChange, Task.Delay(ShortestPause, time, ct));
             ct.ThrowIfCancellationRequested();
             paused += ShortestPause;
         }
@@ -79,7 +79,7 @@ internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, C
     {
         try
         {
-            Answer answer = await bridge.CallAsync(method, request, credentials, ct).ConfigureAwait(false);
+            Answer answer = await bridge.CallAsync(method, request, credentials, ct);
             if (answer.Message.CalculateSize() > LargestAnswerBytes)
             {
                 throw Refusal.TooMuch($"a watched answer may have {LargestAnswerBytes} bytes: watch a page of the service Lists instead");
@@ -91,11 +91,11 @@ internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, C
                 {
                     json.WriteString("stale", stale);
                 }
-            }).ConfigureAwait(false);
+            });
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.ResourceExhausted)
         {
-            await SendIfNewAsync(e.Status.Detail, json => json.WriteError(e.Status)).ConfigureAwait(false);
+            await SendIfNewAsync(e.Status.Detail, json => json.WriteError(e.Status));
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed class AnonymousConnections
         Add(place)?.Abort();
         try
         {
-            await next(connection).ConfigureAwait(false);
+            await next(connection);
         }
         finally
         {

@@ -43,14 +43,14 @@ internal sealed class ApiEndpoints(ConsoleManager manager, ApiBridge bridge, Ano
     {
         if (method.Rule == MethodRule.LogIn)
         {
-            var login = (LogInRequest)method.ParseRequest(await HttpJson.ReadAsync(http, ApiJson.LargestLoginBytes).ConfigureAwait(false));
-            await HttpJson.SendAsync(http, await bridge.LogInAsync(login, ClientOf(http), ct).ConfigureAwait(false)).ConfigureAwait(false);
+            var login = (LogInRequest)method.ParseRequest(await HttpJson.ReadAsync(http, ApiJson.LargestLoginBytes));
+            await HttpJson.SendAsync(http, await bridge.LogInAsync(login, ClientOf(http), ct));
             return;
         }
         var credentials = new Credentials(TokenOf(http), ClientOf(http));
-        using IDisposable place = await bridge.Gatekeeper.EnterAsync(credentials, ct).ConfigureAwait(false);
+        using IDisposable place = await bridge.Gatekeeper.EnterAsync(credentials, ct);
         anonymous.Trust(http);
-        IMessage request = method.ParseRequest(await HttpJson.ReadAsync(http, ApiJson.LargestRequestBytes).ConfigureAwait(false));
+        IMessage request = method.ParseRequest(await HttpJson.ReadAsync(http, ApiJson.LargestRequestBytes));
         if (method.Descriptor.IsClientStreaming)
         {
             throw Refusal.Invalid($"{method.Name} takes a stream: call it over the WebSocket /api/v1/socket");
@@ -58,13 +58,12 @@ internal sealed class ApiEndpoints(ConsoleManager manager, ApiBridge bridge, Ano
         if (method.Descriptor.IsServerStreaming)
         {
             http.Response.ContentType = "application/x-ndjson";
-            await bridge.StreamAsync(method, request, AsyncEnumerable.Empty<IMessage>(), SendLineAsync, credentials, ct)
-                .ConfigureAwait(false);
+            await bridge.StreamAsync(method, request, AsyncEnumerable.Empty<IMessage>(), SendLineAsync, credentials, ct);
             return;
         }
-        Answer answer = await bridge.CallAsync(method, request, credentials, ct).ConfigureAwait(false);
+        Answer answer = await bridge.CallAsync(method, request, credentials, ct);
         http.Response.Headers[CallRule.StaleHeader] = answer.Stale;
-        await HttpJson.SendAsync(http, answer.Message).ConfigureAwait(false);
+        await HttpJson.SendAsync(http, answer.Message);
 
         Task SendLineAsync(IMessage message, CancellationToken ending) =>
             HttpJson.SendAsync(http, json => json.WriteMessage("message", message), ending);
@@ -77,9 +76,9 @@ internal sealed class ApiEndpoints(ConsoleManager manager, ApiBridge bridge, Ano
             throw Refusal.Invalid("expected a WebSocket here; a proxy must pass on the headers Upgrade and Connection");
         }
         var pings = new WebSocketAcceptContext { KeepAliveInterval = PingPeriod, KeepAliveTimeout = PingPeriod };
-        using WebSocket accepted = await http.WebSockets.AcceptWebSocketAsync(pings).ConfigureAwait(false);
+        using WebSocket accepted = await http.WebSockets.AcceptWebSocketAsync(pings);
         using var socket = new ApiSocket(accepted, bridge, time);
-        await socket.RunAsync(ClientOf(http), Hello, () => anonymous.Trust(http), ct).ConfigureAwait(false);
+        await socket.RunAsync(ClientOf(http), Hello, () => anonymous.Trust(http), ct);
 
         ConsoleHello Hello() => new()
         {

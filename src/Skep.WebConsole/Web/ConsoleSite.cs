@@ -19,11 +19,11 @@ internal sealed class ConsoleSite(ConsoleManager manager, RequestGuard guard, Ap
         try
         {
             guard.Check(http);
-            await RouteAsync(http, ending.Token).ConfigureAwait(false);
+            await RouteAsync(http, ending.Token);
         }
         catch (RpcException e)
         {
-            await HttpJson.SendAsync(http, e.Status).ConfigureAwait(false);
+            await HttpJson.SendAsync(http, e.Status);
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)
         {

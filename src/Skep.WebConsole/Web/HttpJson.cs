@@ -28,7 +28,7 @@ internal static class HttpJson
         try
         {
             using var reader = new StreamReader(http.Request.Body, StrictUtf8);
-            return await reader.ReadToEndAsync(http.RequestAborted).ConfigureAwait(false);
+            return await reader.ReadToEndAsync(http.RequestAborted);
         }
         catch (BadHttpRequestException e)
         {
@@ -50,7 +50,7 @@ internal static class HttpJson
     public static async Task SendAsync(HttpContext http, Action<Utf8JsonWriter> writeMembers, CancellationToken ct)
     {
         http.Response.ContentType ??= Json;
-        await http.Response.Body.WriteAsync((byte[])[.. ApiJson.Object(writeMembers).Span, (byte)'\n'], ct).ConfigureAwait(false);
+        await http.Response.Body.WriteAsync((byte[])[.. ApiJson.Object(writeMembers).Span, (byte)'\n'], ct);
     }
 
     /// <summary>Sends an error: as the answer, or as the last line of a stream.</summary>

@@ -35,11 +35,11 @@ internal static class PageFiles
         if (http.Request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.OrdinalIgnoreCase))
         {
             (response.Headers.ContentEncoding, response.ContentLength) = ("gzip", file.Length);
-            await file.CopyToAsync(response.Body, http.RequestAborted).ConfigureAwait(false);
+            await file.CopyToAsync(response.Body, http.RequestAborted);
             return;
         }
         await using var plain = new GZipStream(file, CompressionMode.Decompress);
-        await plain.CopyToAsync(response.Body, http.RequestAborted).ConfigureAwait(false);
+        await plain.CopyToAsync(response.Body, http.RequestAborted);
     }
 
     private static string ResourceOf(string name) => name + ".gz";

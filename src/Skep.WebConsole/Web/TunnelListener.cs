@@ -21,24 +21,24 @@ internal sealed class TunnelListener : IConnectionListenerFactory, IConnectionLi
     /// <summary>Carries one connection until either side closes it.</summary>
     public async Task CarryAsync(IAsyncStreamReader<TunnelBytes> from, IAsyncStreamWriter<TunnelBytes> to, CancellationToken ct)
     {
-        if (!await from.MoveNext(ct).ConfigureAwait(false))
+        if (!await from.MoveNext(ct))
         {
             return;
         }
         var connection = new Connection();
         connection.Features.Set(new TunnelClient($"swarmctl {from.Current.Run:x16}"));
-        await _accepted.Writer.WriteAsync(connection, ct).ConfigureAwait(false);
+        await _accepted.Writer.WriteAsync(connection, ct);
         Task[] ways = [ReceiveAsync(connection.ConnectionClosed), SendAsync(connection.ConnectionClosed)];
-        await Task.WhenAny(ways).ConfigureAwait(false);
+        await Task.WhenAny(ways);
         connection.Abort();
         await Task.WhenAll(ways).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         async Task ReceiveAsync(CancellationToken closed)
         {
             await using Stream requests = connection.Requests.Writer.AsStream();
-            await foreach (TunnelBytes piece in from.ReadAllAsync(closed).ConfigureAwait(false))
+            await foreach (TunnelBytes piece in from.ReadAllAsync(closed))
             {
-                await requests.WriteAsync(piece.Data.Memory, closed).ConfigureAwait(false);
+                await requests.WriteAsync(piece.Data.Memory, closed);
             }
         }
 
@@ -46,9 +46,9 @@ internal sealed class TunnelListener : IConnectionListenerFactory, IConnectionLi
         {
             await using Stream answers = connection.Answers.Reader.AsStream();
             byte[] piece = new byte[PieceBytes];
-            while (await answers.ReadAsync(piece, closed).ConfigureAwait(false) is > 0 and var count)
+            while (await answers.ReadAsync(piece, closed) is > 0 and var count)
             {
-                await to.WriteAsync(new TunnelBytes { Data = ByteString.CopyFrom(piece, 0, count) }, closed).ConfigureAwait(false);
+                await to.WriteAsync(new TunnelBytes { Data = ByteString.CopyFrom(piece, 0, count) }, closed);
             }
         }
     }
@@ -58,8 +58,8 @@ internal sealed class TunnelListener : IConnectionListenerFactory, IConnectionLi
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) => new(this);
 
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken) =>
-        await _accepted.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false)
-            ? await _accepted.Reader.ReadAsync(cancellationToken).ConfigureAwait(false)
+        await _accepted.Reader.WaitToReadAsync(cancellationToken)
+            ? await _accepted.Reader.ReadAsync(cancellationToken)
             : null;
 
     public ValueTask UnbindAsync(CancellationToken cancellationToken) => DisposeAsync();
@@ -89,9 +89,9 @@ internal sealed class TunnelListener : IConnectionListenerFactory, IConnectionLi
 
         public override async ValueTask DisposeAsync()
         {
-            await Input.CompleteAsync().ConfigureAwait(false);
-            await Output.CompleteAsync().ConfigureAwait(false);
-            await base.DisposeAsync().ConfigureAwait(false);
+            await Input.CompleteAsync();
+            await Output.CompleteAsync();
+            await base.DisposeAsync();
         }
     }
 }

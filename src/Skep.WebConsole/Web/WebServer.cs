@@ -29,10 +29,7 @@ internal sealed class WebServer : IAsyncDisposable
     private readonly OpenIdProvider? _provider;
     private readonly WebApplication _app;
 
-    /// <param name="manager">The manager.</param>
     /// <param name="options">Where it listens; null to serve tunnels alone.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logs">Where messages go.</param>
     public WebServer(ConsoleManager manager, ConsoleOptions? options, TimeProvider time, ILoggerFactory logs)
     {
         ILogger logger = logs.CreateLogger<WebServer>();
@@ -67,8 +64,8 @@ internal sealed class WebServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         using var patience = new CancellationTokenSource(StopPatience);
-        await _app.StopAsync(patience.Token).ConfigureAwait(false);
-        await _app.DisposeAsync().ConfigureAwait(false);
+        await _app.StopAsync(patience.Token);
+        await _app.DisposeAsync();
         _provider?.Dispose();
         _channel.Dispose();
     }

@@ -66,13 +66,13 @@ internal static class ClusterBackupCommand
             s.Around,
             async file =>
             {
-                while (await call.ResponseStream.MoveNext(ct).ConfigureAwait(false))
+                while (await call.ResponseStream.MoveNext(ct))
                 {
                     ReadOnlyMemory<byte> piece = call.ResponseStream.Current.Data.Memory;
-                    await file.WriteAsync(piece, ct).ConfigureAwait(false);
+                    await file.WriteAsync(piece, ct);
                     head.Write(piece.Span[..(int)Math.Min(piece.Length, HeadBytes - head.Length)]);
                 }
-            }).ConfigureAwait(false);
+            });
         head.Position = 0;
         BackupHeader header = ReadHeader(path, head);
         if (header.SkepVersion is ['0', '.', '1' or '2', '.', ..])

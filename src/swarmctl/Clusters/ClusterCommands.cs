@@ -67,7 +67,7 @@ internal static class ClusterCommands
 
     private static async Task InspectAsync(Session s, CancellationToken ct)
     {
-        Cluster cluster = await s.ClusterAsync(s.One(Words, "cluster name missing"), ct).ConfigureAwait(false);
+        Cluster cluster = await s.ClusterAsync(s.One(Words, "cluster name missing"), ct);
         if (s.Json)
         {
             s.WriteJson(cluster);
@@ -79,7 +79,7 @@ internal static class ClusterCommands
     private static async Task ListAsync(Session s, CancellationToken ct)
     {
         Filters filters = Filter.Read(s);
-        List<Cluster> clusters = [.. (await s.Control.ListClustersAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Clusters.Where(
+        List<Cluster> clusters = [.. (await s.Control.ListClustersAsync(new(), cancellationToken: ct)).Clusters.Where(
             c => filters.Match(c.Id, c.Spec?.Annotations))];
         if (s.Json)
         {
@@ -100,8 +100,7 @@ internal static class ClusterCommands
     private static async Task UnlockKeyAsync(Session s, CancellationToken ct)
     {
         s.One(Words, "cluster name missing");
-        GetUnlockKeyResponse answer = await new CA.CAClient(s.Connection.Invoker).GetUnlockKeyAsync(new(), cancellationToken: ct)
-            .ConfigureAwait(false);
+        GetUnlockKeyResponse answer = await new CA.CAClient(s.Connection.Invoker).GetUnlockKeyAsync(new(), cancellationToken: ct);
         if (answer.UnlockKey.IsEmpty)
         {
             throw new UserException("Managers not auto-locked");
@@ -128,9 +127,9 @@ internal static class ClusterCommands
                     Spec = wanted,
                     Rotation = rotation,
                 };
-                return (await s.Control.UpdateClusterAsync(request, cancellationToken: ct).ConfigureAwait(false)).Cluster;
+                return (await s.Control.UpdateClusterAsync(request, cancellationToken: ct)).Cluster;
             },
-            cluster => rotation.Equals(new KeyRotation()) && cluster.Spec.Equals(wanted)).ConfigureAwait(false);
+            cluster => rotation.Equals(new KeyRotation()) && cluster.Spec.Equals(wanted));
         s.Output.WriteLine(
             rotation.WorkerJoinToken ? updated.RootCa.JoinTokens.Worker
             : rotation.ManagerJoinToken ? updated.RootCa.JoinTokens.Manager

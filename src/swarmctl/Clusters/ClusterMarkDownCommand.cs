@@ -18,8 +18,7 @@ internal static class ClusterMarkDownCommand
         MarkSilentNodesDownResponse response;
         try
         {
-            response = await new Managers.ManagersClient(s.Connection.Invoker).MarkSilentNodesDownAsync(new(), cancellationToken: ct)
-                .ConfigureAwait(false);
+            response = await new Managers.ManagersClient(s.Connection.Invoker).MarkSilentNodesDownAsync(new(), cancellationToken: ct);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {

@@ -11,11 +11,10 @@ internal static class ClusterStatusCommand
 {
     public static async Task RunAsync(Session s, CancellationToken ct)
     {
-        ManagersStatus status = await new Managers.ManagersClient(s.Connection.Invoker).StatusAsync(new(), cancellationToken: ct)
-            .ConfigureAwait(false);
-        status.Streams = await StreamsSection.ReadAsync(s, ct).ConfigureAwait(false);
-        status.Workload = status.HasQuorum ? await WorkloadSection.ReadAsync(s, ct).ConfigureAwait(false) : null;
-        status.FullDisks = await DisksSection.ReadAsync(s, status, ct).ConfigureAwait(false);
+        ManagersStatus status = await new Managers.ManagersClient(s.Connection.Invoker).StatusAsync(new(), cancellationToken: ct);
+        status.Streams = await StreamsSection.ReadAsync(s, ct);
+        status.Workload = status.HasQuorum ? await WorkloadSection.ReadAsync(s, ct) : null;
+        status.FullDisks = await DisksSection.ReadAsync(s, status, ct);
         if (s.Json)
         {
             s.WriteJson(status);

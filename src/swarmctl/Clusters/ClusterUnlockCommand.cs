@@ -22,7 +22,7 @@ internal static class ClusterUnlockCommand
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
-        string key = await KeyAsync(s, ct).ConfigureAwait(false);
+        string key = await KeyAsync(s, ct);
         if (key.Length == 0)
         {
             throw new UserException(
@@ -30,8 +30,7 @@ internal static class ClusterUnlockCommand
         }
         try
         {
-            await new Unlocking.UnlockingClient(s.Connection.Invoker).UnlockAsync(new() { Key = key }, cancellationToken: ct)
-                .ConfigureAwait(false);
+            await new Unlocking.UnlockingClient(s.Connection.Invoker).UnlockAsync(new() { Key = key }, cancellationToken: ct);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
@@ -45,13 +44,13 @@ internal static class ClusterUnlockCommand
         if (!s.Has(KeyFile))
         {
             return (s.Around.AskSecret("Unlock key: ")
-                ?? Encoding.UTF8.GetString(await s.Around.ReadInputAsync(from => ReadAsync(from, ct)).ConfigureAwait(false))).Trim();
+                ?? Encoding.UTF8.GetString(await s.Around.ReadInputAsync(from => ReadAsync(from, ct)))).Trim();
         }
         string path = s.Flags.GetValue(KeyFile)!;
         try
         {
             await using FileStream from = File.OpenRead(path);
-            return Encoding.UTF8.GetString(await ReadAsync(from, ct).ConfigureAwait(false)).Trim();
+            return Encoding.UTF8.GetString(await ReadAsync(from, ct)).Trim();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -62,7 +61,7 @@ internal static class ClusterUnlockCommand
     private static async Task<byte[]> ReadAsync(Stream from, CancellationToken ct)
     {
         byte[] bytes = new byte[MaxBytes + 1];
-        int size = await from.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct).ConfigureAwait(false);
+        int size = await from.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
         return size <= MaxBytes ? bytes[..size] : throw new UserException($"this is not an unlock key: it is larger than {MaxBytes} bytes");
     }
 }

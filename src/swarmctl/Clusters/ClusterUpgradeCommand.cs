@@ -39,26 +39,26 @@ internal static class ClusterUpgradeCommand
             throw new UserException($"invalid argument \"{atATime}\" for --parallel: expected 1 to 1000");
         }
         string digest = Digest(path);
-        IReadOnlyList<Node> nodes = await NodesAsync(s, ct).ConfigureAwait(false);
+        IReadOnlyList<Node> nodes = await NodesAsync(s, ct);
         var plan = UpgradePlan.Of(nodes, digest, (int)atATime);
-        await TellAsync(s, plan, ct).ConfigureAwait(false);
+        await TellAsync(s, plan, ct);
         s.Connection.TriesAgain = true;
         string request = PackageLabels.Request(digest, UpgradePlan.NextAttempt(nodes, s.Now));
         int all = plan.Steps.Sum(step => step.Count);
         var done = new HashSet<string>();
         foreach (Node away in plan.Away)
         {
-            await RequestAsync(s, away.Id, request, ct).ConfigureAwait(false);
+            await RequestAsync(s, away.Id, request, ct);
         }
         foreach (IReadOnlyList<Node> step in plan.Steps)
         {
-            await WaitForManagersAsync(s, ct).ConfigureAwait(false);
-            await GiveAsync(s, path, digest, ct).ConfigureAwait(false);
+            await WaitForManagersAsync(s, ct);
+            await GiveAsync(s, path, digest, ct);
             foreach (Node node in step)
             {
-                await RequestAsync(s, node.Id, request, ct).ConfigureAwait(false);
+                await RequestAsync(s, node.Id, request, ct);
             }
-            if (await FollowAsync(s, step, request, done, ct).ConfigureAwait(false) is { } problem)
+            if (await FollowAsync(s, step, request, done, ct) is { } problem)
             {
                 throw new UserException(
                     $"{problem}\n{done.Count} of {all} nodes were upgraded; both builds work together. To go on when this is mended, run "
@@ -67,7 +67,7 @@ internal static class ClusterUpgradeCommand
         }
         if (s.Json)
         {
-            s.WriteJson(await NodesAsync(s, ct).ConfigureAwait(false));
+            s.WriteJson(await NodesAsync(s, ct));
         }
         else
         {
@@ -97,7 +97,7 @@ internal static class ClusterUpgradeCommand
 
     private static async Task TellAsync(Session s, UpgradePlan plan, CancellationToken ct)
     {
-        ListClustersResponse clusters = await s.Control.ListClustersAsync(new(), cancellationToken: ct).ConfigureAwait(false);
+        ListClustersResponse clusters = await s.Control.ListClustersAsync(new(), cancellationToken: ct);
         if (clusters.Clusters.FirstOrDefault()?.Spec?.EncryptionConfig?.AutoLockManagers == true && plan.Steps.Count > 0)
         {
             s.Around.Warn("managers are locked when they start again: unlock each on its machine, with swarmctl cluster unlock");
@@ -116,7 +116,7 @@ internal static class ClusterUpgradeCommand
         string.Join(", ", nodes.Take(5).Select(ObjectNames.Of)) + (nodes.Count > 5 ? $" and {nodes.Count - 5} more" : "");
 
     private static async Task<IReadOnlyList<Node>> NodesAsync(Session s, CancellationToken ct) =>
-        (await s.Control.ListNodesAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Nodes;
+        (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes;
 
     // The leader changes while managers are upgraded, and the next one may not have the package.
     private static async Task GiveAsync(Session s, string path, string digest, CancellationToken ct)
@@ -124,7 +124,7 @@ internal static class ClusterUpgradeCommand
         var packages = new Packages.PackagesClient(s.Connection.Invoker);
         try
         {
-            await packages.DescribeAsync(new() { Digest = digest }, cancellationToken: ct).ConfigureAwait(false);
+            await packages.DescribeAsync(new() { Digest = digest }, cancellationToken: ct);
             return;
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
@@ -137,29 +137,29 @@ internal static class ClusterUpgradeCommand
         try
         {
             await call.RequestStream.WriteAsync(
-                new() { Description = new() { Digest = digest, SizeBytes = file.Length } }, ct).ConfigureAwait(false);
-            while (await file.ReadAsync(buffer, ct).ConfigureAwait(false) is > 0 and int read)
+                new() { Description = new() { Digest = digest, SizeBytes = file.Length } }, ct);
+            while (await file.ReadAsync(buffer, ct) is > 0 and int read)
             {
-                await call.RequestStream.WriteAsync(new() { Data = ByteString.CopyFrom(buffer, 0, read) }, ct).ConfigureAwait(false);
+                await call.RequestStream.WriteAsync(new() { Data = ByteString.CopyFrom(buffer, 0, read) }, ct);
             }
-            await call.RequestStream.CompleteAsync().ConfigureAwait(false);
+            await call.RequestStream.CompleteAsync();
         }
         catch (RpcException)
         {
             // The answer says why the leader did not want more.
         }
-        await call.ResponseAsync.ConfigureAwait(false);
+        await call.ResponseAsync;
     }
 
     private static Task<Node> RequestAsync(Session s, string nodeId, string request, CancellationToken ct) => VersionedChange.MakeAsync(
-        async () => (await s.Control.GetNodeAsync(new() { NodeId = nodeId }, cancellationToken: ct).ConfigureAwait(false)).Node,
+        async () => (await s.Control.GetNodeAsync(new() { NodeId = nodeId }, cancellationToken: ct)).Node,
         node => node.Meta?.Version,
         async node =>
         {
             NodeSpec spec = node.Spec.Clone();
             (spec.Annotations ??= new()).Labels[PackageLabels.Wanted] = request;
             var update = new UpdateNodeRequest { NodeId = nodeId, NodeVersion = node.Meta?.Version, Spec = spec };
-            return (await s.Control.UpdateNodeAsync(update, cancellationToken: ct).ConfigureAwait(false)).Node;
+            return (await s.Control.UpdateNodeAsync(update, cancellationToken: ct)).Node;
         },
         node => node.Spec?.Annotations?.Labels.TryGetValue(PackageLabels.Wanted, out string? has) == true && has == request);
 
@@ -171,7 +171,7 @@ internal static class ClusterUpgradeCommand
         var waiting = step.ToDictionary(n => n.Id, ObjectNames.Of);
         while (true)
         {
-            foreach (Node node in await TryAsync(() => NodesAsync(s, ct)).ConfigureAwait(false) ?? [])
+            foreach (Node node in await TryAsync(() => NodesAsync(s, ct)) ?? [])
             {
                 if (!waiting.TryGetValue(node.Id, out string? name))
                 {
@@ -189,7 +189,7 @@ internal static class ClusterUpgradeCommand
                     if (!s.Json)
                     {
                         s.Output.WriteLine($"{name} serves with the new programs after {s.Time.GetElapsedTime(began).TotalSeconds:0} s");
-                        await s.Output.FlushAsync(ct).ConfigureAwait(false);
+                        await s.Output.FlushAsync(ct);
                     }
                 }
             }
@@ -202,7 +202,7 @@ internal static class ClusterUpgradeCommand
                 return $"{string.Join(", ", waiting.Values.Take(5))} did not exchange the programs within "
                     + $"{NodeWithin.TotalMinutes:0} minutes: is swarmd running there? Its log says more";
             }
-            await Task.Delay(Pause, s.Time, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, s.Time, ct);
         }
     }
 
@@ -212,7 +212,7 @@ internal static class ClusterUpgradeCommand
         while (true)
         {
             ManagersStatus? status = await TryAsync(async () => await new Managers.ManagersClient(s.Connection.Invoker)
-                .StatusAsync(new(), cancellationToken: ct).ConfigureAwait(false)).ConfigureAwait(false);
+                .StatusAsync(new(), cancellationToken: ct));
             string? trouble = status is null ? "no manager answers" : UpgradePlan.Trouble(status);
             if (trouble is null)
             {
@@ -224,7 +224,7 @@ internal static class ClusterUpgradeCommand
                     $"{trouble}. An upgrade of another manager could cost the majority: mend this first (swarmctl cluster status), and run "
                     + "the same command again");
             }
-            await Task.Delay(Pause, s.Time, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, s.Time, ct);
         }
     }
 
@@ -234,7 +234,7 @@ internal static class ClusterUpgradeCommand
     {
         try
         {
-            return await ask().ConfigureAwait(false);
+            return await ask();
         }
         catch (RpcException e) when (e.StatusCode is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Cancelled)
         {

@@ -21,7 +21,7 @@ internal static class DisksSection
         try
         {
             FullDisks full = await new NodeHealth.NodeHealthClient(s.Connection.Invoker)
-                .ListFullDisksAsync(new(), deadline: DateTime.UtcNow + Timeout, cancellationToken: ct).ConfigureAwait(false);
+                .ListFullDisksAsync(new(), deadline: DateTime.UtcNow + Timeout, cancellationToken: ct);
             return full.Total > 0 ? full : null;
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)

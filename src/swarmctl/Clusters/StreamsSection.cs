@@ -14,7 +14,7 @@ internal static class StreamsSection
         string reason;
         try
         {
-            StreamsStatus status = await streams.StatusAsync(new(), cancellationToken: ct).ConfigureAwait(false);
+            StreamsStatus status = await streams.StatusAsync(new(), cancellationToken: ct);
             return status.Brokers > 0 ? status : null;
         }
         catch (RpcException e) when (!ct.IsCancellationRequested)
@@ -26,7 +26,7 @@ internal static class StreamsSection
 
         try
         {
-            BrokerRows brokers = await streams.BrokersAsync(new() { Limit = 1 }, cancellationToken: ct).ConfigureAwait(false);
+            BrokerRows brokers = await streams.BrokersAsync(new() { Limit = 1 }, cancellationToken: ct);
             var unknown = new StreamsFinding { Kind = "unknown", Text = $"The state of the brokers is unknown: {reason}" };
             return brokers.Total > 0 ? new StreamsStatus { Brokers = brokers.Total, Findings = { unknown } } : null;
         }

@@ -19,8 +19,7 @@ internal static class WorkloadSection
     {
         try
         {
-            return await new Skep.V1.Why.WhyClient(s.Connection.Invoker).ClusterStatusAsync(new(), cancellationToken: ct)
-                .ConfigureAwait(false);
+            return await new Skep.V1.Why.WhyClient(s.Connection.Invoker).ClusterStatusAsync(new(), cancellationToken: ct);
         }
         catch (RpcException e) when (!ct.IsCancellationRequested)
         {

@@ -43,14 +43,14 @@ internal static class ConfigCommands
             },
         };
         spec.Templating = s.Has(TemplateDriver) ? new() { Name = s.Flags.GetValue(TemplateDriver) } : null;
-        spec.Data = ByteString.CopyFrom(await DataFlag.ReadAsync(s, File, ct).ConfigureAwait(false));
+        spec.Data = ByteString.CopyFrom(await DataFlag.ReadAsync(s, File, ct));
         s.Output.WriteLine(
-            (await s.Control.CreateConfigAsync(new() { Spec = spec }, cancellationToken: ct).ConfigureAwait(false)).Config.Id);
+            (await s.Control.CreateConfigAsync(new() { Spec = spec }, cancellationToken: ct)).Config.Id);
     }
 
     private static async Task InspectAsync(Session s, CancellationToken ct)
     {
-        Config config = await s.ConfigAsync(s.One(Words, "inspect command takes a single config ID or name"), ct).ConfigureAwait(false);
+        Config config = await s.ConfigAsync(s.One(Words, "inspect command takes a single config ID or name"), ct);
         if (s.Json)
         {
             s.WriteJson(config);
@@ -62,7 +62,7 @@ internal static class ConfigCommands
     private static async Task ListAsync(Session s, CancellationToken ct)
     {
         Filters filters = Filter.Read(s);
-        List<Config> configs = [.. (await s.Control.ListConfigsAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Configs
+        List<Config> configs = [.. (await s.Control.ListConfigsAsync(new(), cancellationToken: ct)).Configs
             .Where(x => filters.Match(x.Id, x.Spec?.Annotations))
             .OrderByDescending(x => x.Meta?.CreatedAt?.ToDateTimeOffset())];
         if (s.Json)
@@ -83,8 +83,8 @@ internal static class ConfigCommands
 
     private static async Task<string> RemoveAsync(Session s, string name, CancellationToken ct)
     {
-        Config config = await s.ConfigAsync(name, ct).ConfigureAwait(false);
-        await s.Control.RemoveConfigAsync(new() { ConfigId = config.Id }, cancellationToken: ct).ConfigureAwait(false);
+        Config config = await s.ConfigAsync(name, ct);
+        await s.Control.RemoveConfigAsync(new() { ConfigId = config.Id }, cancellationToken: ct);
         return config.Id;
     }
 }

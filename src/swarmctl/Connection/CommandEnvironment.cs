@@ -82,7 +82,7 @@ internal sealed class CommandEnvironment : InvocationConfiguration
 
     /// <summary>The bytes of standard input. They are kept, because a change may have to be sent again.</summary>
     public async Task<byte[]> ReadInputAsync(Func<Stream, Task<byte[]>> readAll) =>
-        _read ??= await readAll(Input ?? _input.Value).ConfigureAwait(false);
+        _read ??= await readAll(Input ?? _input.Value);
 
     /// <summary>The text of a file. It is kept like standard input, because the file may be a pipe.</summary>
     /// <exception cref="IOException">The file cannot be read, or is longer than allowed.</exception>

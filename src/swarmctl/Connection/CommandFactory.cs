@@ -94,7 +94,7 @@ internal static class CommandFactory
         {
             try
             {
-                await act(word).ConfigureAwait(false);
+                await act(word);
             }
             catch (UserException e)
             {
@@ -125,7 +125,7 @@ internal static class CommandFactory
         {
             using var connection = new ControlConnection(socket, around.WarnOfStale);
             var session = new Session(parsed, connection, around);
-            await run(session, ct).ConfigureAwait(false);
+            await run(session, ct);
             return session.HasFailed ? FailureExitCode : session.ExitCode;
         }
         catch (RpcException e)

@@ -83,8 +83,8 @@ internal sealed class ControlConnection : IDisposable
     {
         try
         {
-            Stream stream = await ConnectAsync(path, isQuiet: false, ct).ConfigureAwait(false);
-            await using SslStream secured = await SecureAsync(stream, ct).ConfigureAwait(false);
+            Stream stream = await ConnectAsync(path, isQuiet: false, ct);
+            await using SslStream secured = await SecureAsync(stream, ct);
             using var certificate = new X509Certificate2(secured.RemoteCertificate!);
             return certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false) is { Length: > 0 } id ? id : null;
         }
@@ -101,16 +101,16 @@ internal sealed class ControlConnection : IDisposable
     public void Dispose() => _http.Dispose();
 
     private static async ValueTask<Stream> OpenAsync(string path, bool isQuiet, CancellationToken ct) => new OpeningStream(
-        await ConnectAsync(path, isQuiet, ct).ConfigureAwait(false),
-        async again => await SecureAsync(await ConnectAsync(path, isQuiet, again).ConfigureAwait(false), again).ConfigureAwait(false));
+        await ConnectAsync(path, isQuiet, ct),
+        async again => await SecureAsync(await ConnectAsync(path, isQuiet, again), again));
 
     private static async Task<Stream> ConnectAsync(string path, bool isQuiet, CancellationToken ct)
     {
         if (SshConnection.IsFor(path))
         {
-            return await SshConnection.ConnectAsync(path, isQuiet, ct).ConfigureAwait(false);
+            return await SshConnection.ConnectAsync(path, isQuiet, ct);
         }
-        Socket socket = await UnixSocket.ConnectAsync(path, ct).ConfigureAwait(false);
+        Socket socket = await UnixSocket.ConnectAsync(path, ct);
         PromptSocket.TryMake(socket);
         return new NetworkStream(socket, ownsSocket: true);
     }
@@ -128,12 +128,12 @@ internal sealed class ControlConnection : IDisposable
         };
         try
         {
-            await secured.AuthenticateAsClientAsync(options, ct).ConfigureAwait(false);
+            await secured.AuthenticateAsClientAsync(options, ct);
             return secured;
         }
         catch
         {
-            await secured.DisposeAsync().ConfigureAwait(false);
+            await secured.DisposeAsync();
             throw;
         }
     }

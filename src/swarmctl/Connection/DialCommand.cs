@@ -26,7 +26,7 @@ internal static class DialCommand
         Socket socket;
         try
         {
-            socket = await UnixSocket.ConnectAsync(path, ct).ConfigureAwait(false);
+            socket = await UnixSocket.ConnectAsync(path, ct);
         }
         catch (SocketException e)
         {
@@ -37,10 +37,10 @@ internal static class DialCommand
         }
         await using var stream = new NetworkStream(socket, ownsSocket: true);
         await using Stream output = around.KeyOutput();
-        await output.WriteAsync(Encoding.ASCII.GetBytes(SshConnection.Ready), ct).ConfigureAwait(false);
-        await output.FlushAsync(ct).ConfigureAwait(false);
+        await output.WriteAsync(Encoding.ASCII.GetBytes(SshConnection.Ready), ct);
+        await output.FlushAsync(ct);
         // Ends with whichever side ends first.
-        await Task.WhenAny(around.OpenInput().CopyToAsync(stream, ct), stream.CopyToAsync(output, ct)).ConfigureAwait(false);
+        await Task.WhenAny(around.OpenInput().CopyToAsync(stream, ct), stream.CopyToAsync(output, ct));
         return 0;
     }
 }

@@ -80,12 +80,12 @@ internal sealed class HttpInvoker(HttpMessageInvoker http, Action<string>? stale
     private static async Task<TResponse> OneAsync<TResponse>(
         Task<ResponseMessages> call, Marshaller<TResponse> marshaller, CancellationToken ct)
     {
-        using ResponseMessages answers = await call.ConfigureAwait(false);
-        byte[] message = await answers.NextAsync(ct).ConfigureAwait(false)
+        using ResponseMessages answers = await call;
+        byte[] message = await answers.NextAsync(ct)
             ?? throw ResponseMessages.Broken("the call ended well, yet without an answer", null);
 
         // The status follows the message; without it the call has not succeeded.
-        return await answers.NextAsync(ct).ConfigureAwait(false) is null
+        return await answers.NextAsync(ct) is null
             ? marshaller.ContextualDeserializer(new Payload(message))
             : throw ResponseMessages.Broken("more than one answer came", null);
     }
@@ -113,12 +113,12 @@ internal sealed class HttpInvoker(HttpMessageInvoker http, Action<string>? stale
         request.Headers.TryAddWithoutValidation("te", "trailers");
         try
         {
-            HttpResponseMessage response = await http.SendAsync(request, ct).ConfigureAwait(false);
+            HttpResponseMessage response = await http.SendAsync(request, ct);
             if (stale is not null && response.Headers.NonValidated.TryGetValues(StaleHeader, out HeaderStringValues why))
             {
                 stale(why.ToString());
             }
-            return await ResponseMessages.OpenAsync(response, ct).ConfigureAwait(false);
+            return await ResponseMessages.OpenAsync(response, ct);
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
@@ -138,8 +138,8 @@ internal sealed class HttpInvoker(HttpMessageInvoker http, Action<string>? stale
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
             using var either = CancellationTokenSource.CreateLinkedTokenSource(callCancelled, cancellationToken);
-            _answers ??= await call.ConfigureAwait(false);
-            byte[]? message = await _answers.NextAsync(either.Token).ConfigureAwait(false);
+            _answers ??= await call;
+            byte[]? message = await _answers.NextAsync(either.Token);
             _current = message is null ? default : marshaller.ContextualDeserializer(new Payload(message));
             return message is not null;
         }
@@ -159,7 +159,7 @@ internal sealed class HttpInvoker(HttpMessageInvoker http, Action<string>? stale
         {
             try
             {
-                await Content.WriteAsync(Framed((IMessage)message!), cancellationToken).ConfigureAwait(false);
+                await Content.WriteAsync(Framed((IMessage)message!), cancellationToken);
             }
             catch (Exception e) when (e is HttpRequestException or IOException)
             {
@@ -182,9 +182,9 @@ internal sealed class HttpInvoker(HttpMessageInvoker http, Action<string>? stale
 
         public async Task WriteAsync(byte[] frame, CancellationToken ct)
         {
-            Stream body = await _body.Task.WaitAsync(ct).ConfigureAwait(false);
-            await body.WriteAsync(frame, ct).ConfigureAwait(false);
-            await body.FlushAsync(ct).ConfigureAwait(false);
+            Stream body = await _body.Task.WaitAsync(ct);
+            await body.WriteAsync(frame, ct);
+            await body.FlushAsync(ct);
         }
 
         public void End() => _ended.TrySetResult();

@@ -9,70 +9,55 @@ internal static class Lookup
 {
     public static Task<Cluster> ClusterAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "cluster", input,
-        async () => (await s.Control.GetClusterAsync(new() { ClusterId = input }, cancellationToken: ct).ConfigureAwait(false)).Cluster,
-        async () => (await s.Control.ListClustersAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Clusters,
-        async () => (await s.Control.ListClustersAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Clusters);
+        async () => (await s.Control.GetClusterAsync(new() { ClusterId = input }, cancellationToken: ct)).Cluster,
+        async () => (await s.Control.ListClustersAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Clusters,
+        async () => (await s.Control.ListClustersAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Clusters);
 
     public static Task<Node> NodeAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "node", input,
-        async () => (await s.Control.GetNodeAsync(new() { NodeId = input }, cancellationToken: ct).ConfigureAwait(false)).Node,
-        async () => (await s.Control.ListNodesAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Nodes,
-        async () => (await s.Control.ListNodesAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Nodes);
+        async () => (await s.Control.GetNodeAsync(new() { NodeId = input }, cancellationToken: ct)).Node,
+        async () => (await s.Control.ListNodesAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Nodes,
+        async () => (await s.Control.ListNodesAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Nodes);
 
     public static Task<Service> ServiceAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "service", input,
-        async () => (await s.Control.GetServiceAsync(new() { ServiceId = input }, cancellationToken: ct).ConfigureAwait(false)).Service,
-        async () => (await s.Control.ListServicesAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Services,
-        async () => (await s.Control.ListServicesAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Services);
+        async () => (await s.Control.GetServiceAsync(new() { ServiceId = input }, cancellationToken: ct)).Service,
+        async () => (await s.Control.ListServicesAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Services,
+        async () => (await s.Control.ListServicesAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Services);
 
     public static Task<Network> NetworkAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "network", input,
-        async () => (await s.Control.GetNetworkAsync(new() { NetworkId = input }, cancellationToken: ct).ConfigureAwait(false)).Network,
-        async () => (await s.Control.ListNetworksAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Networks,
-        async () => (await s.Control.ListNetworksAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Networks);
+        async () => (await s.Control.GetNetworkAsync(new() { NetworkId = input }, cancellationToken: ct)).Network,
+        async () => (await s.Control.ListNetworksAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Networks,
+        async () => (await s.Control.ListNetworksAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Networks);
 
     public static Task<Secret> SecretAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "secret", input,
-        async () => (await s.Control.GetSecretAsync(new() { SecretId = input }, cancellationToken: ct).ConfigureAwait(false)).Secret,
-        async () => (await s.Control.ListSecretsAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Secrets,
-        async () => (await s.Control.ListSecretsAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Secrets);
+        async () => (await s.Control.GetSecretAsync(new() { SecretId = input }, cancellationToken: ct)).Secret,
+        async () => (await s.Control.ListSecretsAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Secrets,
+        async () => (await s.Control.ListSecretsAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Secrets);
 
     public static Task<Config> ConfigAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "config", input,
-        async () => (await s.Control.GetConfigAsync(new() { ConfigId = input }, cancellationToken: ct).ConfigureAwait(false)).Config,
-        async () => (await s.Control.ListConfigsAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Configs,
-        async () => (await s.Control.ListConfigsAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Configs);
+        async () => (await s.Control.GetConfigAsync(new() { ConfigId = input }, cancellationToken: ct)).Config,
+        async () => (await s.Control.ListConfigsAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Configs,
+        async () => (await s.Control.ListConfigsAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Configs);
 
     public static Task<SwarmTask> TaskAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "task", input,
-        async () => (await s.Control.GetTaskAsync(new() { TaskId = input }, cancellationToken: ct).ConfigureAwait(false)).Task,
-        async () => (await s.Control.ListTasksAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Tasks,
-        async () => await NamedTasksAsync(s, input, ct).ConfigureAwait(false));
+        async () => (await s.Control.GetTaskAsync(new() { TaskId = input }, cancellationToken: ct)).Task,
+        async () => (await s.Control.ListTasksAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Tasks,
+        async () => await NamedTasksAsync(s, input, ct));
 
     // A name such as web.1 means the newest task that has had it.
     private static async Task<RepeatedField<SwarmTask>> NamedTasksAsync(Session s, string input, CancellationToken ct)
     {
-        ListTasksResponse named = await s.Control.ListTasksAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)
-            .ConfigureAwait(false);
+        ListTasksResponse named = await s.Control.ListTasksAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct);
         if (named.Tasks.Count > 0 || !input.Contains('.', StringComparison.Ordinal))
         {
             return named.Tasks;
         }
-        named = await s.Control.ListTasksAsync(new() { Filters = new() { NamePrefixes = { input + "." } } }, cancellationToken: ct)
-            .ConfigureAwait(false);
+        named = await s.Control.ListTasksAsync(new() { Filters = new() { NamePrefixes = { input + "." } } }, cancellationToken: ct);
         return [.. named.Tasks.OrderByDescending(static t => t.Meta?.CreatedAt).Take(1)];
     }
 
@@ -86,14 +71,14 @@ internal static class Lookup
         }
         try
         {
-            return await byId().ConfigureAwait(false);
+            return await byId();
         }
         catch (RpcException e) when (e.StatusCode is StatusCode.NotFound or StatusCode.InvalidArgument)
         {
             // Not an id, so it may be a name or the beginning of an id.
         }
-        TList found = await byName().ConfigureAwait(false);
-        found = found.Count == 0 ? await byPrefix().ConfigureAwait(false) : found;
+        TList found = await byName();
+        found = found.Count == 0 ? await byPrefix() : found;
         return found.Count switch
         {
             1 => found[0],

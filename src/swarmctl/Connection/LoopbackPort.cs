@@ -10,7 +10,6 @@ internal static class LoopbackPort
     private const int MaxConnections = 200;
 
     /// <summary>Listens; port 0 takes any free one.</summary>
-    /// <param name="port">The port.</param>
     /// <param name="example">How the user names another.</param>
     /// <exception cref="UserException">The port is taken.</exception>
     public static TcpListener Listen(int port, string example)
@@ -34,8 +33,8 @@ internal static class LoopbackPort
         using var free = new SemaphoreSlim(MaxConnections);
         while (true)
         {
-            await free.WaitAsync(ct).ConfigureAwait(false);
-            _ = CarryAsync(await listener.AcceptTcpClientAsync(ct).ConfigureAwait(false));
+            await free.WaitAsync(ct);
+            _ = CarryAsync(await listener.AcceptTcpClientAsync(ct));
         }
 
         async Task CarryAsync(TcpClient client)
@@ -43,7 +42,7 @@ internal static class LoopbackPort
             try
             {
                 client.NoDelay = true;
-                await carry(client).ConfigureAwait(false);
+                await carry(client);
             }
             catch (RpcException e)
             {

@@ -16,27 +16,25 @@ internal sealed class NameResolver(Control.ControlClient control, bool keepIds)
 
     public Task<string> NodeAsync(string id, CancellationToken ct) => ResolveAsync(id, async () =>
     {
-        Node node = (await control.GetNodeAsync(new GetNodeRequest { NodeId = id }, cancellationToken: ct).ConfigureAwait(false)).Node;
+        Node node = (await control.GetNodeAsync(new GetNodeRequest { NodeId = id }, cancellationToken: ct)).Node;
         return node.Spec?.Annotations?.Name is { Length: > 0 } name ? name : node.Description?.Hostname;
     });
 
     public Task<string> ServiceAsync(string id, CancellationToken ct) => ResolveAsync(id, async () =>
-        (await control.GetServiceAsync(new GetServiceRequest { ServiceId = id }, cancellationToken: ct)
-            .ConfigureAwait(false)).Service.Spec?.Annotations?.Name);
+        (await control.GetServiceAsync(new GetServiceRequest { ServiceId = id }, cancellationToken: ct)).Service.Spec?.Annotations?.Name);
 
     public Task<string> NetworkAsync(string id, CancellationToken ct) => ResolveAsync(id, async () =>
-        (await control.GetNetworkAsync(new GetNetworkRequest { NetworkId = id }, cancellationToken: ct)
-            .ConfigureAwait(false)).Network.Spec?.Annotations?.Name);
+        (await control.GetNetworkAsync(new GetNetworkRequest { NetworkId = id }, cancellationToken: ct)).Network.Spec?.Annotations?.Name);
 
     public Task<string> TaskAsync(string id, CancellationToken ct) => ResolveAsync(id, async () =>
     {
-        SwarmTask task = (await control.GetTaskAsync(new GetTaskRequest { TaskId = id }, cancellationToken: ct).ConfigureAwait(false)).Task;
+        SwarmTask task = (await control.GetTaskAsync(new GetTaskRequest { TaskId = id }, cancellationToken: ct)).Task;
         return $"{task.ServiceAnnotations?.Name}.{(task.Slot == 0 ? task.NodeId : task.Slot)}";
     });
 
     /// <summary>All nodes, as they were at the first call.</summary>
     public async Task<IReadOnlyList<Node>> AllNodesAsync(CancellationToken ct) =>
-        _nodes ??= (await control.ListNodesAsync(new ListNodesRequest(), cancellationToken: ct).ConfigureAwait(false)).Nodes;
+        _nodes ??= (await control.ListNodesAsync(new ListNodesRequest(), cancellationToken: ct)).Nodes;
 
     /// <summary>Asks for all nodes in one call, for lists that need many of them.</summary>
     public async Task LearnNodesAsync(CancellationToken ct)
@@ -45,7 +43,7 @@ internal sealed class NameResolver(Control.ControlClient control, bool keepIds)
         {
             return;
         }
-        foreach (Node node in await AllNodesAsync(ct).ConfigureAwait(false))
+        foreach (Node node in await AllNodesAsync(ct))
         {
             _known[node.Id] = node.Spec?.Annotations?.Name is { Length: > 0 } name
                 ? name
@@ -63,7 +61,7 @@ internal sealed class NameResolver(Control.ControlClient control, bool keepIds)
         {
             try
             {
-                name = await ask().ConfigureAwait(false) is { Length: > 0 } found ? found : id;
+                name = await ask() is { Length: > 0 } found ? found : id;
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
             {

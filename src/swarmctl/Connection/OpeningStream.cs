@@ -66,7 +66,7 @@ internal sealed class OpeningStream(Stream plain, Func<CancellationToken, Task<S
         int count;
         try
         {
-            count = await _inner.ReadAsync(buffer, ct).ConfigureAwait(false);
+            count = await _inner.ReadAsync(buffer, ct);
         }
         catch (IOException)
         {
@@ -74,8 +74,8 @@ internal sealed class OpeningStream(Stream plain, Func<CancellationToken, Task<S
         }
         if (count == 0 || buffer.Span[0] == TlsAlert)
         {
-            await SecureAsync(ct).ConfigureAwait(false);
-            return await _inner.ReadAsync(buffer, ct).ConfigureAwait(false);
+            await SecureAsync(ct);
+            return await _inner.ReadAsync(buffer, ct);
         }
         _sent = null;
         return count;
@@ -83,11 +83,11 @@ internal sealed class OpeningStream(Stream plain, Func<CancellationToken, Task<S
 
     private async ValueTask WriteFirstAsync(ReadOnlyMemory<byte> buffer, CancellationToken ct)
     {
-        await _writing.WaitAsync(ct).ConfigureAwait(false);
+        await _writing.WaitAsync(ct);
         try
         {
             _sent?.Write(buffer.Span);
-            await _inner.WriteAsync(buffer, ct).ConfigureAwait(false);
+            await _inner.WriteAsync(buffer, ct);
         }
         catch (IOException) when (_sent is not null)
         {
@@ -101,13 +101,13 @@ internal sealed class OpeningStream(Stream plain, Func<CancellationToken, Task<S
 
     private async Task SecureAsync(CancellationToken ct)
     {
-        await _writing.WaitAsync(ct).ConfigureAwait(false);
+        await _writing.WaitAsync(ct);
         try
         {
-            Stream secured = await secure(ct).ConfigureAwait(false);
-            await _inner.DisposeAsync().ConfigureAwait(false);
+            Stream secured = await secure(ct);
+            await _inner.DisposeAsync();
             _inner = secured;
-            await secured.WriteAsync(_sent!.GetBuffer().AsMemory(0, (int)_sent.Length), ct).ConfigureAwait(false);
+            await secured.WriteAsync(_sent!.GetBuffer().AsMemory(0, (int)_sent.Length), ct);
             _sent = null;
         }
         finally

@@ -22,6 +22,6 @@ internal static class RemoveCommand
             "remove",
             description,
             (s, ct) => s.EachAsync(
-                s.Some(words, missing), async name => s.Output.WriteLine(await removeAsync(s, name, ct).ConfigureAwait(false))),
+                s.Some(words, missing), async name => s.Output.WriteLine(await removeAsync(s, name, ct))),
             [words, .. flags]).Alias("rm");
 }

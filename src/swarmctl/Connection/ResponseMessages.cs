@@ -34,7 +34,7 @@ internal sealed class ResponseMessages : IDisposable
                 throw Broken($"the server at this socket is not a manager: it answered with HTTP status {(int)response.StatusCode}", null);
             }
         }
-        return new ResponseMessages(response, await response.Content.ReadAsStreamAsync(ct).ConfigureAwait(false));
+        return new ResponseMessages(response, await response.Content.ReadAsStreamAsync(ct));
     }
 
     /// <summary>The next message; null after the last one of a call that succeeded.</summary>
@@ -44,7 +44,7 @@ internal sealed class ResponseMessages : IDisposable
     {
         try
         {
-            int read = await _body.ReadAtLeastAsync(_prefix, PrefixBytes, throwOnEndOfStream: false, ct).ConfigureAwait(false);
+            int read = await _body.ReadAtLeastAsync(_prefix, PrefixBytes, throwOnEndOfStream: false, ct);
             if (read == 0)
             {
                 EnsureSuccess();
@@ -56,7 +56,7 @@ internal sealed class ResponseMessages : IDisposable
                 throw Broken("the answer is not a sequence of uncompressed messages of up to 2 GiB", null);
             }
             byte[] message = GC.AllocateUninitializedArray<byte>(length);
-            await _body.ReadExactlyAsync(message, ct).ConfigureAwait(false);
+            await _body.ReadExactlyAsync(message, ct);
             return message;
         }
         catch (Exception e) when (e is IOException or HttpRequestException)

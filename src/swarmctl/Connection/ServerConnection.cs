@@ -7,8 +7,6 @@ internal static class ServerConnection
 {
     /// <param name="via">The machine from which ssh connects; null to connect from this one.</param>
     /// <param name="host">The host, as that machine names it.</param>
-    /// <param name="port">The port.</param>
-    /// <param name="ct">Cancels the call.</param>
     public static async Task<Stream> OpenAsync(SshMachine? via, string host, int port, CancellationToken ct)
     {
         if (via is not null)
@@ -18,7 +16,7 @@ internal static class ServerConnection
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(host, port, ct).ConfigureAwait(false);
+            await socket.ConnectAsync(host, port, ct);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch

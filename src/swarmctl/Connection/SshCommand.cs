@@ -48,7 +48,7 @@ internal static class SshCommand
             });
         try
         {
-            await write(ssh.StandardInput.BaseStream).ConfigureAwait(false);
+            await write(ssh.StandardInput.BaseStream);
         }
         catch (IOException)
         {
@@ -58,7 +58,7 @@ internal static class SshCommand
         {
             Close(ssh.StandardInput);
         }
-        await Task.WhenAll(output, complaints, ssh.WaitForExitAsync(CancellationToken.None)).ConfigureAwait(false);
+        await Task.WhenAll(output, complaints, ssh.WaitForExitAsync(CancellationToken.None));
         ct.ThrowIfCancellationRequested();
         return new SshResult(ssh.ExitCode, [.. errors]);
     }
@@ -108,7 +108,7 @@ internal static class SshCommand
 
     private static async Task EachLineAsync(StreamReader lines, Action<string> read)
     {
-        while (await lines.ReadLineAsync().ConfigureAwait(false) is { } line)
+        while (await lines.ReadLineAsync() is { } line)
         {
             read(line);
         }

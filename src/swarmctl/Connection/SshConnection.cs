@@ -26,7 +26,6 @@ internal static class SshConnection
     /// <summary>Connects to <c>ssh://[user@]host[:port][/path/of/socket]</c>.</summary>
     /// <param name="socket">The address.</param>
     /// <param name="isQuiet">Whether what ssh and the other side say of a failure is left out, since the caller tries again.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="UnreachableException">There is no connection; the message says why.</exception>
     public static async Task<Stream> ConnectAsync(string socket, bool isQuiet, CancellationToken ct)
     {
@@ -36,23 +35,23 @@ internal static class SshConnection
         try
         {
             byte[] greeting = new byte[Ready.Length];
-            int read = await stream.ReadAtLeastAsync(greeting, greeting.Length, throwOnEndOfStream: false, ct).ConfigureAwait(false);
+            int read = await stream.ReadAtLeastAsync(greeting, greeting.Length, throwOnEndOfStream: false, ct);
             if (read == greeting.Length && System.Text.Encoding.ASCII.GetString(greeting) == Ready)
             {
                 return stream;
             }
             if (read < greeting.Length)
             {
-                await ssh.WaitForExitAsync(ct).ConfigureAwait(false);
+                await ssh.WaitForExitAsync(ct);
                 exitCode = ssh.ExitCode;
             }
         }
         catch (OperationCanceledException)
         {
-            await stream.DisposeAsync().ConfigureAwait(false);
+            await stream.DisposeAsync();
             throw;
         }
-        await stream.DisposeAsync().ConfigureAwait(false);
+        await stream.DisposeAsync();
         throw new UnreachableException(exitCode switch
         {
             NoClient => MissingClient,
@@ -123,13 +122,13 @@ internal static class SshConnection
 
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            int read = await _output.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            int read = await _output.ReadAsync(buffer, cancellationToken);
             if (read == 0 && !buffer.IsEmpty && _errors is not null)
             {
-                await process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
+                await process.WaitForExitAsync(cancellationToken);
                 if (process.ExitCode != 0)
                 {
-                    throw new IOException($"ssh: {await _errors.WaitAsync(cancellationToken).ConfigureAwait(false)}");
+                    throw new IOException($"ssh: {await _errors.WaitAsync(cancellationToken)}");
                 }
             }
             return read;
@@ -140,8 +139,8 @@ internal static class SshConnection
 
         public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            await _input.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
-            await _input.FlushAsync(cancellationToken).ConfigureAwait(false);
+            await _input.WriteAsync(buffer, cancellationToken);
+            await _input.FlushAsync(cancellationToken);
         }
 
         public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
@@ -177,7 +176,7 @@ internal static class SshConnection
         private static async Task<string> LastErrorsAsync(StreamReader errors)
         {
             (string? previous, string? last) = (null, null);
-            while (await errors.ReadLineAsync().ConfigureAwait(false) is { } line)
+            while (await errors.ReadLineAsync() is { } line)
             {
                 (previous, last) = (last, line);
             }

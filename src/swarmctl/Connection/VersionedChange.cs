@@ -21,10 +21,10 @@ internal static class VersionedChange
     {
         for (int attempt = 1; ; attempt++)
         {
-            T before = await read().ConfigureAwait(false);
+            T before = await read();
             try
             {
-                return await change(before).ConfigureAwait(false);
+                return await change(before);
             }
             catch (RpcException e) when (
                 attempt < MaxAttempts && e.Status.Detail.Contains("update out of sequence", StringComparison.Ordinal))
@@ -33,10 +33,10 @@ internal static class VersionedChange
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable)
             {
-                T now = await read().ConfigureAwait(false);
+                T now = await read();
                 if (Equals(version(now), version(before)))
                 {
-                    return await change(now).ConfigureAwait(false);
+                    return await change(now);
                 }
                 if (isMade(now))
                 {

@@ -123,7 +123,6 @@ internal sealed class CoordinationRun(ParseResult flags)
     /// <summary>Creates the missing ancestors of a path, including the chroot.</summary>
     /// <param name="client">A session with the chroot from the flags.</param>
     /// <param name="path">The path, relative to the chroot.</param>
-    /// <param name="ct">Cancels the call.</param>
     public async Task MakeParentsAsync(CoordinationClient client, string path, CancellationToken ct)
     {
         CoordinationClientOptions options = await OptionsAsync(ct);

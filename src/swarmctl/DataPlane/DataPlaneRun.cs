@@ -43,7 +43,7 @@ internal sealed class DataPlaneRun(ParseResult flags, Client client)
         using var connection = new ControlConnection(socket, ((CommandEnvironment)parsed.InvocationConfiguration).WarnOfStale);
         try
         {
-            await run(new DataPlaneRun(parsed, new Client(connection.Invoker)), ct).ConfigureAwait(false);
+            await run(new DataPlaneRun(parsed, new Client(connection.Invoker)), ct);
             return 0;
         }
         catch (RpcException e) when (ct.IsCancellationRequested && e.StatusCode == StatusCode.Cancelled)

@@ -63,13 +63,13 @@ internal static class OutputFile
             if (OpenInPlace(path, around) is { } direct)
             {
                 var counted = new CountingStream(direct);
-                await using (counted.ConfigureAwait(false))
+                await using (counted)
                 {
-                    await write(counted).ConfigureAwait(false);
+                    await write(counted);
                 }
                 return counted.Written;
             }
-            return await ReplaceAsync(Resolve(path), mode, replace, write).ConfigureAwait(false);
+            return await ReplaceAsync(Resolve(path), mode, replace, write);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException && !Posix.IsBrokenPipe(e))
         {
@@ -114,9 +114,9 @@ internal static class OutputFile
         try
         {
             long size;
-            await using (file.ConfigureAwait(false))
+            await using (file)
             {
-                await write(file).ConfigureAwait(false);
+                await write(file);
                 if (old is { } before)
                 {
                     HandOn(before, file.SafeFileHandle);

@@ -13,13 +13,13 @@ internal static class DataFlag
     {
         if (!s.Has(file))
         {
-            return await s.Around.ReadInputAsync(from => ReadAsync(from, ct)).ConfigureAwait(false);
+            return await s.Around.ReadInputAsync(from => ReadAsync(from, ct));
         }
         string path = s.Flags.GetValue(file)!;
         try
         {
             await using FileStream from = File.OpenRead(path);
-            return await ReadAsync(from, ct).ConfigureAwait(false);
+            return await ReadAsync(from, ct);
         }
         catch (IOException e)
         {
@@ -31,7 +31,7 @@ internal static class DataFlag
     {
         using var bytes = new MemoryStream();
         byte[] buffer = new byte[64 * 1024];
-        for (int n; (n = await from.ReadAsync(buffer, ct).ConfigureAwait(false)) > 0;)
+        for (int n; (n = await from.ReadAsync(buffer, ct)) > 0;)
         {
             bytes.Write(buffer, 0, n);
             if (bytes.Length > MaxBytes)

@@ -31,7 +31,6 @@ internal sealed class ListFlags(Option all, string single, string entry, string 
     /// Applies the flags to the list: first the flag that replaces the whole list, then those that remove entries, then those that add
     /// entries.
     /// </summary>
-    /// <param name="s">The run of the command.</param>
     /// <param name="list">The list to change.</param>
     /// <param name="read">Reads entries from a value of a flag.</param>
     /// <param name="keyOf">The key that identifies an entry; a new entry replaces the one with the same key.</param>

@@ -25,7 +25,7 @@ internal static class AttachCommand
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
         string name = s.One(Words, "the name of a service or task is missing; 'swarmctl gui ls' lists those with windows");
-        SwarmTask task = await RunningTask.FindAsync(s, name, ct).ConfigureAwait(false);
+        SwarmTask task = await RunningTask.FindAsync(s, name, ct);
         string? kind = null;
         if (task.ServiceAnnotations?.Labels.TryGetValue(DisplayLabel.OfService, out kind) != true)
         {
@@ -34,16 +34,16 @@ internal static class AttachCommand
         }
         if (kind == DisplayLabel.Browser)
         {
-            await ScreenFlags.ShowInBrowserAsync(s, task, ct).ConfigureAwait(false);
+            await ScreenFlags.ShowInBrowserAsync(s, task, ct);
             return;
         }
-        using UserDisplay display = await ScreenFlags.OpenDisplayAsync(s, ct).ConfigureAwait(false);
+        using UserDisplay display = await ScreenFlags.OpenDisplayAsync(s, ct);
         while (true)
         {
             s.Errors.WriteLine($"Showing {ObjectNames.ServiceAndSlot(task)}; interrupt to end, which closes its windows");
-            ViewerEnd end = await ScreenFlags.ShowAsync(s, display, task, ct).ConfigureAwait(false);
+            ViewerEnd end = await ScreenFlags.ShowAsync(s, display, task, ct);
             ct.ThrowIfCancellationRequested();
-            if (!await TaskWatch.EndsWithinAsync(s, task.Id, end.IsCutOff ? LossTimeout : EndTimeout, ct).ConfigureAwait(false))
+            if (!await TaskWatch.EndsWithinAsync(s, task.Id, end.IsCutOff ? LossTimeout : EndTimeout, ct))
             {
                 if (!end.IsCutOff)
                 {
@@ -52,7 +52,7 @@ internal static class AttachCommand
                 continue;
             }
             s.Errors.WriteLine($"{ObjectNames.ServiceAndSlot(task)} has ended; waiting for its successor");
-            task = await TaskWatch.NextRunningAsync(s, task, ct).ConfigureAwait(false)
+            task = await TaskWatch.NextRunningAsync(s, task, ct)
                 ?? throw new UserException($"{name} has ended, and nothing takes its place");
         }
     }

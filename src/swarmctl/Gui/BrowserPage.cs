@@ -15,7 +15,6 @@ namespace Swarmctl.Gui;
 /// </summary>
 /// <param name="s">The command.</param>
 /// <param name="taskId">The task.</param>
-/// <param name="title">The page's title.</param>
 /// <param name="compresses">Whether the task's node compresses the picture.</param>
 /// <param name="sharesClipboard">Whether the programs may use the user's clipboard.</param>
 internal sealed class BrowserPage(Session s, string taskId, string title, bool compresses, bool sharesClipboard)
@@ -40,7 +39,7 @@ internal sealed class BrowserPage(Session s, string taskId, string title, bool c
         {
             try
             {
-                _ = AnswerAsync(await listener.GetContextAsync().ConfigureAwait(false), ct);
+                _ = AnswerAsync(await listener.GetContextAsync(), ct);
             }
             catch (Exception e) when (e is HttpListenerException or ObjectDisposedException && ct.IsCancellationRequested)
             {
@@ -87,7 +86,7 @@ internal sealed class BrowserPage(Session s, string taskId, string title, bool c
             if (!IsAllowed(context))
             {
                 const string Used = "This link has been used, or is of an earlier command. Run the command again for another.\n";
-                await SendAsync(context, HttpStatusCode.Forbidden, "text/plain", Encoding.UTF8.GetBytes(Used)).ConfigureAwait(false);
+                await SendAsync(context, HttpStatusCode.Forbidden, "text/plain", Encoding.UTF8.GetBytes(Used));
                 return;
             }
             switch (request.Url?.AbsolutePath)
@@ -96,16 +95,16 @@ internal sealed class BrowserPage(Session s, string taskId, string title, bool c
                     string page = Encoding.UTF8.GetString(Resource("index.html"))
                         .Replace("{clipboard}", sharesClipboard ? "shared" : "separate", StringComparison.Ordinal)
                         .Replace("{title}", WebUtility.HtmlEncode(title), StringComparison.Ordinal);
-                    await SendAsync(context, HttpStatusCode.OK, "text/html", Encoding.UTF8.GetBytes(page)).ConfigureAwait(false);
+                    await SendAsync(context, HttpStatusCode.OK, "text/html", Encoding.UTF8.GetBytes(page));
                     break;
                 case "/viewer.js":
-                    await SendAsync(context, HttpStatusCode.OK, "text/javascript", Resource("viewer.js")).ConfigureAwait(false);
+                    await SendAsync(context, HttpStatusCode.OK, "text/javascript", Resource("viewer.js"));
                     break;
                 case "/display" when request.IsWebSocketRequest && request.Headers["Origin"] == _origin:
-                    await ShowAsync((await context.AcceptWebSocketAsync(null).ConfigureAwait(false)).WebSocket, ct).ConfigureAwait(false);
+                    await ShowAsync((await context.AcceptWebSocketAsync(null)).WebSocket, ct);
                     break;
                 default:
-                    await SendAsync(context, HttpStatusCode.NotFound, "text/plain", []).ConfigureAwait(false);
+                    await SendAsync(context, HttpStatusCode.NotFound, "text/plain", []);
                     break;
             }
         }
@@ -153,7 +152,7 @@ internal sealed class BrowserPage(Session s, string taskId, string title, bool c
         response.Headers["Content-Security-Policy"] =
             "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; frame-ancestors 'none'";
         response.ContentLength64 = body.Length;
-        await response.OutputStream.WriteAsync(body).ConfigureAwait(false);
+        await response.OutputStream.WriteAsync(body);
         response.Close();
     }
 
@@ -167,14 +166,14 @@ internal sealed class BrowserPage(Session s, string taskId, string title, bool c
                 Compress = compresses,
                 Display = new() { ViewerId = Guid.NewGuid().ToString("N"), ViewerName = DisplayViewer.UserHere, Shared = true },
             };
-            using TaskChannel channel = await TaskChannel.OpenAsync(s, request, ct).ConfigureAwait(false);
+            using TaskChannel channel = await TaskChannel.OpenAsync(s, request, ct);
             Task sending = SendAsync(browser, channel, ct);
             await using Stream picture = compresses ? channel.Decompressed() : channel.Output;
             byte[] piece = new byte[TaskChannel.PieceBytes];
             int read;
-            while (browser.State == WebSocketState.Open && (read = await picture.ReadAsync(piece, ct).ConfigureAwait(false)) > 0)
+            while (browser.State == WebSocketState.Open && (read = await picture.ReadAsync(piece, ct)) > 0)
             {
-                await browser.SendAsync(piece.AsMemory(0, read), WebSocketMessageType.Binary, true, ct).ConfigureAwait(false);
+                await browser.SendAsync(piece.AsMemory(0, read), WebSocketMessageType.Binary, true, ct);
             }
             if (channel.Error.Length > 0)
             {
@@ -182,7 +181,7 @@ internal sealed class BrowserPage(Session s, string taskId, string title, bool c
             }
             if (browser.State == WebSocketState.Open)
             {
-                await browser.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct).ConfigureAwait(false);
+                await browser.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
             }
             await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -191,12 +190,12 @@ internal sealed class BrowserPage(Session s, string taskId, string title, bool c
     private static async Task SendAsync(WebSocket browser, TaskChannel channel, CancellationToken ct)
     {
         byte[] piece = new byte[TaskChannel.PieceBytes];
-        ValueWebSocketReceiveResult received = await browser.ReceiveAsync(piece.AsMemory(), ct).ConfigureAwait(false);
+        ValueWebSocketReceiveResult received = await browser.ReceiveAsync(piece.AsMemory(), ct);
         while (received.MessageType == WebSocketMessageType.Binary)
         {
-            await channel.SendAsync(piece.AsMemory(0, received.Count), ct).ConfigureAwait(false);
-            received = await browser.ReceiveAsync(piece.AsMemory(), ct).ConfigureAwait(false);
+            await channel.SendAsync(piece.AsMemory(0, received.Count), ct);
+            received = await browser.ReceiveAsync(piece.AsMemory(), ct);
         }
-        await channel.EndInputAsync(ct).ConfigureAwait(false);
+        await channel.EndInputAsync(ct);
     }
 }

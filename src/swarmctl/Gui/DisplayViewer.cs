@@ -46,22 +46,22 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
             if (open.Count >= MaxConnections)
             {
                 // The rest of the server's places are for the user's own programs.
-                await Task.WhenAny([.. open, _end.Task]).ConfigureAwait(false);
+                await Task.WhenAny([.. open, _end.Task]);
                 continue;
             }
             Task free = _ready.WaitAsync(ending.Token);
-            if (await Task.WhenAny(free, _end.Task).ConfigureAwait(false) == free)
+            if (await Task.WhenAny(free, _end.Task) == free)
             {
-                await free.ConfigureAwait(false);
+                await free;
                 open.Add(CarryAsync(ending.Token));
             }
         }
 
         // What programs draw at their end is still on its way.
-        await Task.WhenAny(Task.WhenAll(open), Task.Delay(LastWords, s.Time, ct)).ConfigureAwait(false);
-        await ending.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAny(Task.WhenAll(open), Task.Delay(LastWords, s.Time, ct));
+        await ending.CancelAsync();
         await Task.WhenAll(open).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return await _end.Task.ConfigureAwait(false);
+        return await _end.Task;
     }
 
     public void Dispose() => _ready.Dispose();
@@ -85,9 +85,9 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
                         Far = isFar,
                     },
                 },
-                ct).ConfigureAwait(false);
+                ct);
             byte[] header = new byte[ClientHello.HeaderBytes];
-            int read = await channel.Output.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, ct).ConfigureAwait(false);
+            int read = await channel.Output.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, ct);
             if (read < header.Length)
             {
                 _end.TrySetResult(new ViewerEnd(channel.Error, channel.IsBroken));
@@ -95,7 +95,7 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
             }
             hasBegun = true;
             _ready.Release();
-            await ShowAsync(channel, ClientHello.Parse(header), ct).ConfigureAwait(false);
+            await ShowAsync(channel, ClientHello.Parse(header), ct);
         }
         catch (Exception) when (ct.IsCancellationRequested)
         {
@@ -118,26 +118,26 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
 
     private async Task ShowAsync(TaskChannel channel, ClientHello program, CancellationToken ct)
     {
-        (NetworkStream server, byte[] answer) = await display.ConnectAsync(program, ct).ConfigureAwait(false);
+        (NetworkStream server, byte[] answer) = await display.ConnectAsync(program, ct);
         await using (server)
         {
             var hello = ServerHello.Parse(answer, program.IsBigEndian);
             if (hello.Refusal is not null)
             {
-                await channel.SendAsync(answer, ct).ConfigureAwait(false);
+                await channel.SendAsync(answer, ct);
                 return;
             }
             display.Own.Add(hello.IdBase);
             try
             {
-                await channel.SendAsync(answer, ct).ConfigureAwait(false);
+                await channel.SendAsync(answer, ct);
                 PromptSocket.TryMake(server.Socket);
                 using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
                 var transfers = new SelectionTransfers();
                 Task answers = SendAnswersAsync(channel, server, program.IsBigEndian, transfers, ending.Token);
                 Task requests = SendRequestsAsync(channel, server, program.IsBigEndian, transfers, ending.Token);
-                await (await Task.WhenAny(answers, requests).ConfigureAwait(false)).ConfigureAwait(false);
-                await ending.CancelAsync().ConfigureAwait(false);
+                await (await Task.WhenAny(answers, requests));
+                await ending.CancelAsync();
             }
             finally
             {
@@ -151,23 +151,23 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
     {
         if (display.Guard is not { } guard)
         {
-            await channel.SendAllAsync(server, ct).ConfigureAwait(false);
+            await channel.SendAllAsync(server, ct);
             return;
         }
         var filter = new AnswerFilter(isBigEndian, guard.Facts, transfers);
         var passed = new ArrayBufferWriter<byte>(TaskChannel.PieceBytes);
         byte[] piece = new byte[TaskChannel.PieceBytes];
         int read;
-        while ((read = await server.ReadAsync(piece, ct).ConfigureAwait(false)) > 0)
+        while ((read = await server.ReadAsync(piece, ct)) > 0)
         {
             filter.Filter(piece.AsSpan(0, read), passed);
             if (passed.WrittenCount > 0)
             {
-                await channel.SendAsync(passed.WrittenMemory, ct).ConfigureAwait(false);
+                await channel.SendAsync(passed.WrittenMemory, ct);
                 passed.ResetWrittenCount();
             }
         }
-        await channel.EndInputAsync(ct).ConfigureAwait(false);
+        await channel.EndInputAsync(ct);
     }
 
     private async Task SendRequestsAsync(
@@ -176,17 +176,17 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
         await using Stream requests = compresses ? channel.Decompressed() : channel.Output;
         if (display.Guard is not { } guard)
         {
-            await requests.CopyToAsync(server, ct).ConfigureAwait(false);
+            await requests.CopyToAsync(server, ct);
             return;
         }
         var filter = new RequestFilter(isBigEndian, display.Own, guard.Facts, transfers);
         var allowed = new ArrayBufferWriter<byte>(2 * TaskChannel.PieceBytes);
         byte[] piece = new byte[TaskChannel.PieceBytes];
         int read;
-        while ((read = await requests.ReadAsync(piece, ct).ConfigureAwait(false)) > 0)
+        while ((read = await requests.ReadAsync(piece, ct)) > 0)
         {
             filter.Filter(piece.AsSpan(0, read), allowed);
-            await server.WriteAsync(allowed.WrittenMemory, ct).ConfigureAwait(false);
+            await server.WriteAsync(allowed.WrittenMemory, ct);
             allowed.ResetWrittenCount();
         }
     }

@@ -23,15 +23,15 @@ internal static class GuiCommands
         List<Service> services =
         [
             .. (await s.Control.ListServicesAsync(
-                    new() { Filters = new() { Labels = { [DisplayLabel.OfService] = "" } } }, cancellationToken: ct).ConfigureAwait(false))
+                    new() { Filters = new() { Labels = { [DisplayLabel.OfService] = "" } } }, cancellationToken: ct))
                 .Services.OrderBy(static x => x.Spec.Annotations.Name, StringComparer.Ordinal),
         ];
         var asked = new ListTasksRequest { Filters = new() { DesiredStates = { TaskState.Running } } };
         asked.Filters.ServiceIds.AddRange(services.Select(static x => x.Id));
         List<SwarmTask> tasks = services.Count == 0 ? []
-            : [.. (await s.Control.ListTasksAsync(asked, cancellationToken: ct).ConfigureAwait(false)).Tasks];
+            : [.. (await s.Control.ListTasksAsync(asked, cancellationToken: ct)).Tasks];
         ILookup<string, Viewer> viewers = (await new TaskConnections.TaskConnectionsClient(s.Connection.Invoker)
-                .ListViewersAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Viewers.ToLookup(static v => v.TaskId);
+                .ListViewersAsync(new(), cancellationToken: ct)).Viewers.ToLookup(static v => v.TaskId);
         if (s.Json)
         {
             s.WriteJson(tasks.SelectMany(t => viewers[t.Id]));
@@ -46,7 +46,7 @@ internal static class GuiCommands
                 task.Id,
                 ObjectNames.ServiceAndSlot(task),
                 WireNames.Of(task.Status?.State ?? default),
-                await s.Names.NodeAsync(task.NodeId, ct).ConfigureAwait(false),
+                await s.Names.NodeAsync(task.NodeId, ct),
                 looking));
         }
         s.Output.Write(table);

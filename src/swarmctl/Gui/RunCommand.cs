@@ -51,27 +51,27 @@ internal static partial class RunCommand
                 "run needs an image, such as: swarmctl gui run debian/xcalc; or a program of the nodes, such as: swarmctl gui run "
                 + "--runtime process xcalc");
         }
-        using UserDisplay? display = s.Flags.GetValue(Browser) ? null : await ScreenFlags.OpenDisplayAsync(s, ct).ConfigureAwait(false);
-        await RemoveLeftoversAsync(s, ct).ConfigureAwait(false);
+        using UserDisplay? display = s.Flags.GetValue(Browser) ? null : await ScreenFlags.OpenDisplayAsync(s, ct);
+        await RemoveLeftoversAsync(s, ct);
         Service service = (await s.Control.CreateServiceAsync(
-            new() { Spec = await SpecAsync(s, words, ct).ConfigureAwait(false) }, cancellationToken: ct).ConfigureAwait(false)).Service;
+            new() { Spec = await SpecAsync(s, words, ct) }, cancellationToken: ct)).Service;
         using var watchdog = RunWatchdog.Start(s.Connection.Socket, service.Id);
         try
         {
-            await FollowAsync(s, display, service, ct).ConfigureAwait(false);
+            await FollowAsync(s, display, service, ct);
         }
         finally
         {
             // Also after an interrupt.
             using var patience = new CancellationTokenSource(CleanUpTimeout);
-            await RemoveAsync(s, service.Id, patience.Token).ConfigureAwait(false);
+            await RemoveAsync(s, service.Id, patience.Token);
         }
     }
 
     private static async Task<ServiceSpec> SpecAsync(Session s, string[] words, CancellationToken ct)
     {
         var spec = new ServiceSpec { Task = new() { Restart = new() { Condition = RestartPolicy.Types.RestartCondition.None } } };
-        await SpecMerge.MergeAsync(s, spec, ct).ConfigureAwait(false);
+        await SpecMerge.MergeAsync(s, spec, ct);
         if (ProcessRuntime.TryUnpack(spec.Task) is { } process)
         {
             process.Command.AddRange(words);
@@ -94,20 +94,20 @@ internal static partial class RunCommand
 
     private static async Task FollowAsync(Session s, UserDisplay? display, Service service, CancellationToken ct)
     {
-        SwarmTask task = await TaskWatch.FirstAsync(s, service.Id, ct).ConfigureAwait(false);
+        SwarmTask task = await TaskWatch.FirstAsync(s, service.Id, ct);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task logs = PrintAsync(s, service.Id, ending.Token);
         string end = task.Status.State == TaskState.Running
-            ? await ShowAsync(s, display, task, ct).ConfigureAwait(false)
+            ? await ShowAsync(s, display, task, ct)
             : "";
         ct.ThrowIfCancellationRequested();
-        if (!await TaskWatch.EndsWithinAsync(s, task.Id, EndTimeout, ct).ConfigureAwait(false))
+        if (!await TaskWatch.EndsWithinAsync(s, task.Id, EndTimeout, ct))
         {
             throw new UserException(end);
         }
-        SwarmTask? ended = await TaskWatch.FindAsync(s, task.Id, ct).ConfigureAwait(false);
-        await Task.WhenAny(logs, Task.Delay(TimeSpan.FromMilliseconds(200), s.Time, ct)).ConfigureAwait(false);
-        await ending.CancelAsync().ConfigureAwait(false);
+        SwarmTask? ended = await TaskWatch.FindAsync(s, task.Id, ct);
+        await Task.WhenAny(logs, Task.Delay(TimeSpan.FromMilliseconds(200), s.Time, ct));
+        await ending.CancelAsync();
         await logs.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (ended is null)
         {
@@ -124,7 +124,7 @@ internal static partial class RunCommand
     {
         if (display is not null)
         {
-            ViewerEnd end = await ScreenFlags.ShowAsync(s, display, task, ct).ConfigureAwait(false);
+            ViewerEnd end = await ScreenFlags.ShowAsync(s, display, task, ct);
             if (end.IsCutOff && !ct.IsCancellationRequested)
             {
                 s.Around.Warn(
@@ -138,9 +138,9 @@ internal static partial class RunCommand
         // The page is there until the program ends.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task page = ScreenFlags.ShowInBrowserAsync(s, task, ending.Token);
-        await Task.WhenAny(page, TaskWatch.EndAsync(s, task.Id, ending.Token)).ConfigureAwait(false);
-        await ending.CancelAsync().ConfigureAwait(false);
-        await page.ConfigureAwait(false);
+        await Task.WhenAny(page, TaskWatch.EndAsync(s, task.Id, ending.Token));
+        await ending.CancelAsync();
+        await page;
         return "";
     }
 
@@ -148,13 +148,13 @@ internal static partial class RunCommand
     {
         using AsyncServerStreamingCall<SubscribeLogsMessage> call = new Logs.LogsClient(s.Connection.Invoker).SubscribeLogs(
             new() { Selector = new() { ServiceIds = { serviceId } }, Options = new() { Follow = true } }, cancellationToken: ct);
-        while (await call.ResponseStream.MoveNext(ct).ConfigureAwait(false))
+        while (await call.ResponseStream.MoveNext(ct))
         {
             foreach (LogMessage message in call.ResponseStream.Current.Messages)
             {
                 TextWriter to = message.Stream == LogStream.Stderr ? s.Errors : s.Output;
-                await ServiceLogs.WriteBytesAsync(to, message.Data.Memory, ct).ConfigureAwait(false);
-                await to.FlushAsync(ct).ConfigureAwait(false);
+                await ServiceLogs.WriteBytesAsync(to, message.Data.Memory, ct);
+                await to.FlushAsync(ct);
             }
         }
     }
@@ -163,12 +163,12 @@ internal static partial class RunCommand
     private static async Task RemoveLeftoversAsync(Session s, CancellationToken ct)
     {
         var filter = new ListServicesRequest { Filters = new() { Labels = { [DisplayLabel.OfRun] = DisplayViewer.UserHere } } };
-        foreach (Service service in (await s.Control.ListServicesAsync(filter, cancellationToken: ct).ConfigureAwait(false)).Services)
+        foreach (Service service in (await s.Control.ListServicesAsync(filter, cancellationToken: ct)).Services)
         {
-            IReadOnlyList<SwarmTask> tasks = await TaskWatch.TasksAsync(s, service.Id, ct).ConfigureAwait(false);
+            IReadOnlyList<SwarmTask> tasks = await TaskWatch.TasksAsync(s, service.Id, ct);
             if (tasks.Count > 0 && tasks.All(static t => t.Status?.State > TaskState.Running))
             {
-                await RemoveAsync(s, service.Id, ct).ConfigureAwait(false);
+                await RemoveAsync(s, service.Id, ct);
             }
         }
     }
@@ -177,7 +177,7 @@ internal static partial class RunCommand
     {
         try
         {
-            await s.Control.RemoveServiceAsync(new() { ServiceId = serviceId }, cancellationToken: ct).ConfigureAwait(false);
+            await s.Control.RemoveServiceAsync(new() { ServiceId = serviceId }, cancellationToken: ct);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
         {

@@ -39,18 +39,18 @@ internal static class ScreenFlags
     /// <summary>Shows a task's windows until it ends, or cannot be shown any more.</summary>
     public static async Task<ViewerEnd> ShowAsync(Session s, UserDisplay display, SwarmTask task, CancellationToken ct)
     {
-        bool compresses = await CompressesAsync(s, task, ct).ConfigureAwait(false);
-        bool isFar = await IsFarAsync(s, task, ct).ConfigureAwait(false);
+        bool compresses = await CompressesAsync(s, task, ct);
+        bool isFar = await IsFarAsync(s, task, ct);
         using var viewer = new DisplayViewer(s, display, task.Id, s.Flags.GetValue(TakeOver), compresses, isFar);
-        return await viewer.RunAsync(ct).ConfigureAwait(false);
+        return await viewer.RunAsync(ct);
     }
 
     /// <summary>Shows a task's display in a browser until it is cancelled.</summary>
     public static async Task ShowInBrowserAsync(Session s, SwarmTask task, CancellationToken ct)
     {
-        bool compresses = await CompressesAsync(s, task, ct).ConfigureAwait(false);
+        bool compresses = await CompressesAsync(s, task, ct);
         var page = new BrowserPage(s, task.Id, ObjectNames.ServiceAndSlot(task), compresses, !s.Flags.GetValue(NoClipboard));
-        await page.RunAsync(ct).ConfigureAwait(false);
+        await page.RunAsync(ct);
     }
 
     // A program waits some hundred times for the screen before its window is there.
@@ -61,7 +61,7 @@ internal static class ScreenFlags
         for (int i = 0; i < 2; i++)
         {
             long start = s.Time.GetTimestamp();
-            node = (await s.Control.GetNodeAsync(new() { NodeId = task.NodeId }, cancellationToken: ct).ConfigureAwait(false)).Node;
+            node = (await s.Control.GetNodeAsync(new() { NodeId = task.NodeId }, cancellationToken: ct)).Node;
             shortest = s.Time.GetElapsedTime(start) is var elapsed && elapsed < shortest ? elapsed : shortest;
         }
         bool isFar = shortest > LongRoundTrip;
@@ -78,5 +78,5 @@ internal static class ScreenFlags
     private static async Task<bool> CompressesAsync(Session s, SwarmTask task, CancellationToken ct) => s.Has(Compress)
         ? s.Flags.GetValue(Compress)
         : SshConnection.IsFor(s.Connection.Socket)
-            || await s.Names.NodeAsync(task.NodeId, ct).ConfigureAwait(false) != Environment.MachineName;
+            || await s.Names.NodeAsync(task.NodeId, ct) != Environment.MachineName;
 }

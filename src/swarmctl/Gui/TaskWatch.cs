@@ -15,7 +15,7 @@ internal static class TaskWatch
     {
         try
         {
-            return (await s.Control.GetTaskAsync(new() { TaskId = id }, cancellationToken: ct).ConfigureAwait(false)).Task;
+            return (await s.Control.GetTaskAsync(new() { TaskId = id }, cancellationToken: ct)).Task;
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
         {
@@ -30,7 +30,7 @@ internal static class TaskWatch
         DateTimeOffset begun = s.Now;
         while (true)
         {
-            SwarmTask? task = await TasksAsync(s, serviceId, ct).ConfigureAwait(false) is [var first, ..] ? first : null;
+            SwarmTask? task = await TasksAsync(s, serviceId, ct) is [var first, ..] ? first : null;
             if (task?.Status is { State: >= TaskState.Running })
             {
                 return task;
@@ -41,7 +41,7 @@ internal static class TaskWatch
                 said = reason;
                 s.Errors.WriteLine($"Waiting: {WireNames.Of(task!.Status.State)}, {reason}");
             }
-            await Task.Delay(Pause, s.Time, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, s.Time, ct);
         }
     }
 
@@ -50,7 +50,7 @@ internal static class TaskWatch
     {
         while (true)
         {
-            SwarmTask? next = (await TasksAsync(s, ended.ServiceId, ct).ConfigureAwait(false)).FirstOrDefault(
+            SwarmTask? next = (await TasksAsync(s, ended.ServiceId, ct)).FirstOrDefault(
                 t => t.Slot == ended.Slot && (t.Slot > 0 || t.NodeId == ended.NodeId) && t.DesiredState <= TaskState.Running);
             if (next is null)
             {
@@ -64,7 +64,7 @@ internal static class TaskWatch
             {
                 return null;
             }
-            await Task.Delay(Pause, s.Time, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, s.Time, ct);
         }
     }
 
@@ -73,12 +73,12 @@ internal static class TaskWatch
     {
         while (true)
         {
-            SwarmTask? task = await FindAsync(s, id, ct).ConfigureAwait(false);
+            SwarmTask? task = await FindAsync(s, id, ct);
             if (task?.Status is not { State: <= TaskState.Running })
             {
                 return task;
             }
-            await Task.Delay(Pause, s.Time, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, s.Time, ct);
         }
     }
 
@@ -93,7 +93,7 @@ internal static class TaskWatch
         {
             try
             {
-                if ((await FindAsync(s, id, ct).ConfigureAwait(false))?.Status is not { State: <= TaskState.Running })
+                if ((await FindAsync(s, id, ct))?.Status is not { State: <= TaskState.Running })
                 {
                     return true;
                 }
@@ -103,7 +103,7 @@ internal static class TaskWatch
             {
                 // The manager here answers, and none leads.
             }
-            await Task.Delay(Pause, s.Time, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, s.Time, ct);
         }
         return false;
     }
@@ -114,6 +114,5 @@ internal static class TaskWatch
 
     /// <summary>The tasks of a service.</summary>
     public static async Task<IReadOnlyList<SwarmTask>> TasksAsync(Session s, string serviceId, CancellationToken ct) =>
-        (await s.Control.ListTasksAsync(new() { Filters = new() { ServiceIds = { serviceId } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Tasks;
+        (await s.Control.ListTasksAsync(new() { Filters = new() { ServiceIds = { serviceId } } }, cancellationToken: ct)).Tasks;
 }

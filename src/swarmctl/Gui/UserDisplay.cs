@@ -28,7 +28,6 @@ internal sealed class UserDisplay : IDisposable
     /// <param name="around">Has the variables that say where it is.</param>
     /// <param name="isTrusted">Whether the task's programs may do everything on the screen.</param>
     /// <param name="sharesClipboard">Whether they may use the clipboard.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="UserException">There is none, or it refuses; the message says what to do.</exception>
     public static async Task<UserDisplay> OpenAsync(CommandEnvironment around, bool isTrusted, bool sharesClipboard, CancellationToken ct)
     {
@@ -52,14 +51,14 @@ internal sealed class UserDisplay : IDisposable
             : Path.Combine(around.Variable("HOME") ?? "", ".Xauthority");
         byte[]? cookie = File.Exists(cookieFile)
             ? AuthorityFile.CookieFor(
-                await File.ReadAllBytesAsync(cookieFile, ct).ConfigureAwait(false), Dns.GetHostName(), address.Number)
+                await File.ReadAllBytesAsync(cookieFile, ct), Dns.GetHostName(), address.Number)
             : null;
         var display = new UserDisplay(name, address, cookieFile, cookie);
-        (NetworkStream stream, byte[] answer) = await display.ConnectAsync(new ClientHello(false, "", default), ct).ConfigureAwait(false);
+        (NetworkStream stream, byte[] answer) = await display.ConnectAsync(new ClientHello(false, "", default), ct);
         var server = ServerHello.Parse(answer, isBigEndian: false);
         if (server.Refusal is { } reason)
         {
-            await stream.DisposeAsync().ConfigureAwait(false);
+            await stream.DisposeAsync();
             throw new UserException(display.WhyRefused(reason));
         }
         display.Own = new OwnResources(server.IdMask);
@@ -69,7 +68,7 @@ internal sealed class UserDisplay : IDisposable
         }
         else
         {
-            await stream.DisposeAsync().ConfigureAwait(false);
+            await stream.DisposeAsync();
         }
         return display;
     }
@@ -79,21 +78,21 @@ internal sealed class UserDisplay : IDisposable
     /// <exception cref="UserException">The server cannot be reached.</exception>
     public async Task<(NetworkStream Stream, byte[] Answer)> ConnectAsync(ClientHello program, CancellationToken ct)
     {
-        var stream = new NetworkStream(await ReachAsync(ct).ConfigureAwait(false), ownsSocket: true);
+        var stream = new NetworkStream(await ReachAsync(ct), ownsSocket: true);
         try
         {
             ClientHello hello = _cookie is null ? program : program with { AuthName = ClientHello.CookieName, AuthData = _cookie };
-            await stream.WriteAsync(hello.ToBytes(), ct).ConfigureAwait(false);
+            await stream.WriteAsync(hello.ToBytes(), ct);
             byte[] header = new byte[ServerHello.HeaderBytes];
-            await stream.ReadExactlyAsync(header, ct).ConfigureAwait(false);
+            await stream.ReadExactlyAsync(header, ct);
             byte[] answer = new byte[ServerHello.LengthOf(header, program.IsBigEndian)];
             header.CopyTo(answer, 0);
-            await stream.ReadExactlyAsync(answer.AsMemory(header.Length), ct).ConfigureAwait(false);
+            await stream.ReadExactlyAsync(answer.AsMemory(header.Length), ct);
             return (stream, answer);
         }
         catch (IOException e)
         {
-            await stream.DisposeAsync().ConfigureAwait(false);
+            await stream.DisposeAsync();
             throw new UserException($"the X server at {_name} closed the connection: {e.Message}");
         }
     }
@@ -111,10 +110,10 @@ internal sealed class UserDisplay : IDisposable
         {
             if (_address.Path is not null)
             {
-                return await UnixSocket.ConnectAsync(_address.Path, ct).ConfigureAwait(false);
+                return await UnixSocket.ConnectAsync(_address.Path, ct);
             }
             var tcp = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            await tcp.ConnectAsync(_address.Host!, _address.Port, ct).ConfigureAwait(false);
+            await tcp.ConnectAsync(_address.Host!, _address.Port, ct);
             return tcp;
         }
         catch (SocketException e)

@@ -73,7 +73,7 @@ internal static class NetworkCommands
         }
         spec.Ipam = Ipam(s);
         s.Output.WriteLine(
-            (await s.Control.CreateNetworkAsync(new() { Spec = spec }, cancellationToken: ct).ConfigureAwait(false)).Network.Id);
+            (await s.Control.CreateNetworkAsync(new() { Spec = spec }, cancellationToken: ct)).Network.Id);
     }
 
     private static IPAMOptions? Ipam(Session s)
@@ -114,7 +114,7 @@ internal static class NetworkCommands
     private static async Task ListAsync(Session s, CancellationToken ct)
     {
         Filters filters = Filter.Read(s);
-        List<Network> networks = [.. (await s.Control.ListNetworksAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Networks
+        List<Network> networks = [.. (await s.Control.ListNetworksAsync(new(), cancellationToken: ct)).Networks
             .Where(n => filters.Match(n.Id, n.Spec?.Annotations) && filters.Is("driver", DriverOf(n)))];
         if (s.Json)
         {
@@ -135,7 +135,7 @@ internal static class NetworkCommands
 
     private static async Task InspectAsync(Session s, CancellationToken ct)
     {
-        Network network = await s.NetworkAsync(s.One(Words, "network ID missing"), ct).ConfigureAwait(false);
+        Network network = await s.NetworkAsync(s.One(Words, "network ID missing"), ct);
         if (s.Json)
         {
             s.WriteJson(network);
@@ -146,8 +146,8 @@ internal static class NetworkCommands
 
     private static async Task<string> RemoveAsync(Session s, string name, CancellationToken ct)
     {
-        Network network = await s.NetworkAsync(name, ct).ConfigureAwait(false);
-        await s.Control.RemoveNetworkAsync(new() { NetworkId = network.Id }, cancellationToken: ct).ConfigureAwait(false);
+        Network network = await s.NetworkAsync(name, ct);
+        await s.Control.RemoveNetworkAsync(new() { NetworkId = network.Id }, cancellationToken: ct);
         return network.Id;
     }
 }

@@ -25,7 +25,7 @@ internal static class DrainCommand
     {
         TimeSpan? wait = FollowFlags.Read(s, Detach);
         var request = new DrainNodeRequest { Deadline = s.Has(Deadline) ? CommonFlags.Duration(s, Deadline) : null };
-        Node node = await s.NodeAsync(s.One(Words, "node ID missing"), ct).ConfigureAwait(false);
+        Node node = await s.NodeAsync(s.One(Words, "node ID missing"), ct);
         request.NodeId = node.Id;
         bool isDrained = node.Spec.Availability == NodeSpec.Types.Availability.Drain;
         if (isDrained && request.Deadline is null && wait is null)
@@ -33,7 +33,7 @@ internal static class DrainCommand
             throw new UserException(NodeCommands.AlreadySet);
         }
 
-        DrainNodeResponse drain = await DrainAsync(s, request, isDrained, ct).ConfigureAwait(false);
+        DrainNodeResponse drain = await DrainAsync(s, request, isDrained, ct);
         string name = ObjectNames.Of(node);
         foreach (TiedTask tied in drain.TiedTasks)
         {
@@ -48,8 +48,8 @@ internal static class DrainCommand
 
         if (wait is { } timeout)
         {
-            IEnumerable<MovedTask> moves = await MovesAsync(s, node.Id, drain, ct).ConfigureAwait(false);
-            await new MoveProgress(s, moves).FollowAsync(timeout, $"{OneLine.Of(name)} is drained", ct).ConfigureAwait(false);
+            IEnumerable<MovedTask> moves = await MovesAsync(s, node.Id, drain, ct);
+            await new MoveProgress(s, moves).FollowAsync(timeout, $"{OneLine.Of(name)} is drained", ct);
         }
     }
 
@@ -57,8 +57,7 @@ internal static class DrainCommand
     {
         HashSet<string> tied = [.. drain.TiedTasks.Select(static t => t.TaskId)];
         return
-            from task in (await s.Control.ListTasksAsync(new() { Filters = new() { NodeIds = { nodeId } } }, cancellationToken: ct)
-                .ConfigureAwait(false)).Tasks
+            from task in (await s.Control.ListTasksAsync(new() { Filters = new() { NodeIds = { nodeId } } }, cancellationToken: ct)).Tasks
             where MovedTask.IsLive(task) || (drain.StartedAt is { } since && task.Meta.UpdatedAt >= since)
             let onlyStops = tied.Contains(task.Id) || task.Slot == 0 || task.JobIteration is not null
             select new MovedTask(task, onlyStops ? MoveKind.Stop : MoveKind.Drain, drain.StartedAt);
@@ -69,7 +68,7 @@ internal static class DrainCommand
     {
         try
         {
-            return await new Moves.MovesClient(s.Connection.Invoker).DrainNodeAsync(request, cancellationToken: ct).ConfigureAwait(false);
+            return await new Moves.MovesClient(s.Connection.Invoker).DrainNodeAsync(request, cancellationToken: ct);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
@@ -82,8 +81,7 @@ internal static class DrainCommand
         }
         if (!isDrained)
         {
-            await NodeCommands.ChangeAsync(s, request.NodeId, static n => n.Availability = NodeSpec.Types.Availability.Drain, ct)
-                .ConfigureAwait(false);
+            await NodeCommands.ChangeAsync(s, request.NodeId, static n => n.Availability = NodeSpec.Types.Availability.Drain, ct);
         }
         return new();
     }

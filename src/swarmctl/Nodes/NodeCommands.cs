@@ -60,7 +60,7 @@ internal static class NodeCommands
                 Memberships = { filters.Choices<NodeSpec.Types.Membership>("membership") },
             },
         };
-        List<Node> nodes = [.. (await s.Control.ListNodesAsync(request, cancellationToken: ct).ConfigureAwait(false)).Nodes
+        List<Node> nodes = [.. (await s.Control.ListNodesAsync(request, cancellationToken: ct)).Nodes
             .Where(n => filters.Match(n.Id, NameOf(n)) && filters.Labels("label", n.Description?.Engine?.Labels)
                 && filters.Labels("node.label", n.Spec?.Annotations?.Labels))
             .OrderBy(n => n.Id, StringComparer.Ordinal)];
@@ -106,40 +106,39 @@ internal static class NodeCommands
                 names,
                 async name => within.NodeIds.Add(
                     name == "self"
-                        ? await ThisNodeAsync(s, ct).ConfigureAwait(false)
-                        : (await s.NodeAsync(name, ct).ConfigureAwait(false)).Id)).ConfigureAwait(false);
+                        ? await ThisNodeAsync(s, ct)
+                        : (await s.NodeAsync(name, ct)).Id));
         }
         else
         {
-            within.NodeIds.Add(await ThisNodeAsync(s, ct).ConfigureAwait(false));
+            within.NodeIds.Add(await ThisNodeAsync(s, ct));
         }
         if (within.NodeIds.Count > 0)
         {
-            await TaskHistory.WriteAsync(s, await TaskQuery.FindAsync(s, filters, within, ct).ConfigureAwait(false), ct)
-                .ConfigureAwait(false);
+            await TaskHistory.WriteAsync(s, await TaskQuery.FindAsync(s, filters, within, ct), ct);
         }
     }
 
     private static async Task<string> ThisNodeAsync(Session s, CancellationToken ct) =>
-        await ControlConnection.NodeIdAsync(s.Connection.Socket, ct).ConfigureAwait(false)
+        await ControlConnection.NodeIdAsync(s.Connection.Socket, ct)
             ?? throw new UserException(
                 $"{s.Connection.Socket} does not say which node it belongs to; name the node: swarmctl node ps NODE");
 
     private static async Task InspectAsync(Session s, CancellationToken ct)
     {
-        Node node = await s.NodeAsync(s.One(Words, "node ID missing"), ct).ConfigureAwait(false);
+        Node node = await s.NodeAsync(s.One(Words, "node ID missing"), ct);
         if (s.Json)
         {
             s.WriteJson(node);
             return;
         }
         RepeatedField<SwarmTask> tasks = (await s.Control
-            .ListTasksAsync(new() { Filters = new() { NodeIds = { node.Id } } }, cancellationToken: ct).ConfigureAwait(false)).Tasks;
-        s.Output.Write(NodeSummary.Of(node, await HealthAsync(s, node.Id, ct).ConfigureAwait(false)));
+            .ListTasksAsync(new() { Filters = new() { NodeIds = { node.Id } } }, cancellationToken: ct)).Tasks;
+        s.Output.Write(NodeSummary.Of(node, await HealthAsync(s, node.Id, ct)));
         if (tasks.Count > 0)
         {
             s.Output.WriteLine();
-            await TaskTable.WriteAsync(s, tasks, s.Flags.GetValue(AllTasks), ct).ConfigureAwait(false);
+            await TaskTable.WriteAsync(s, tasks, s.Flags.GetValue(AllTasks), ct);
         }
     }
 
@@ -149,7 +148,7 @@ internal static class NodeCommands
         try
         {
             return await new NodeHealth.NodeHealthClient(s.Connection.Invoker)
-                .ShowAsync(new() { NodeId = nodeId }, cancellationToken: ct).ConfigureAwait(false);
+                .ShowAsync(new() { NodeId = nodeId }, cancellationToken: ct);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
@@ -182,9 +181,9 @@ internal static class NodeCommands
                     NodeId = node.Id,
                     NodeVersion = node.Meta?.Version,
                     Spec = spec,
-                }, cancellationToken: ct).ConfigureAwait(false)).Node;
+                }, cancellationToken: ct)).Node;
             },
-            node => node.Spec.Equals(wanted)).ConfigureAwait(false);
+            node => node.Spec.Equals(wanted));
     }
 
     private static void Relabel(Session s, NodeSpec spec)
@@ -195,9 +194,8 @@ internal static class NodeCommands
 
     private static async Task<string> RemoveAsync(Session s, string name, CancellationToken ct)
     {
-        Node node = await s.NodeAsync(name, ct).ConfigureAwait(false);
-        await s.Control.RemoveNodeAsync(new() { NodeId = node.Id, Force = s.Flags.GetValue(Force) }, cancellationToken: ct)
-            .ConfigureAwait(false);
+        Node node = await s.NodeAsync(name, ct);
+        await s.Control.RemoveNodeAsync(new() { NodeId = node.Id, Force = s.Flags.GetValue(Force) }, cancellationToken: ct);
         return node.Id;
     }
 }

@@ -8,7 +8,6 @@ namespace Swarmctl.Nodes;
 /// <summary>A node as <c>node inspect</c> shows it.</summary>
 internal static class NodeSummary
 {
-    /// <param name="node">The node.</param>
     /// <param name="health">What is wrong with its machine, as far as managers were told.</param>
     public static TabText Of(Node node, ShowNodeHealthResponse health)
     {

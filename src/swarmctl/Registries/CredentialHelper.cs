@@ -34,11 +34,11 @@ internal static class CredentialHelper
             limit.CancelAfter(Patience);
             try
             {
-                await helper.StandardInput.WriteLineAsync(server.AsMemory(), limit.Token).ConfigureAwait(false);
+                await helper.StandardInput.WriteLineAsync(server.AsMemory(), limit.Token);
                 helper.StandardInput.Close();
                 char[] answer = new char[MaxAnswer];
-                int length = await helper.StandardOutput.ReadBlockAsync(answer.AsMemory(), limit.Token).ConfigureAwait(false);
-                await helper.WaitForExitAsync(limit.Token).ConfigureAwait(false);
+                int length = await helper.StandardOutput.ReadBlockAsync(answer.AsMemory(), limit.Token);
+                await helper.WaitForExitAsync(limit.Token);
                 if (helper.ExitCode != 0)
                 {
                     return null;

@@ -46,14 +46,13 @@ internal sealed class DockerLogins
 
     /// <summary>The login for a registry; null if the user has none.</summary>
     /// <param name="domain">The registry's host, as in image names.</param>
-    /// <param name="ct">Cancels the call.</param>
     public async Task<RegistryLogin?> FindAsync(string domain, CancellationToken ct)
     {
         string server = domain == "docker.io" ? DockerHub : domain;
         string helper = Text(Member(Member(_config, "credHelpers"), HostOf(server))) is { Length: > 0 } own
             ? own
             : Text(Member(_config, "credsStore"));
-        if (helper.Length > 0 && await CredentialHelper.AskAsync(helper, server, _searchPath, ct).ConfigureAwait(false) is { } kept)
+        if (helper.Length > 0 && await CredentialHelper.AskAsync(helper, server, _searchPath, ct) is { } kept)
         {
             return RegistryLogin.Of(server, kept.User, kept.Secret, "");
         }

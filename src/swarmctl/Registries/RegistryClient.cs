@@ -45,7 +45,7 @@ internal sealed partial class RegistryClient : IDisposable
                 using var client = new RegistryClient(addresses[i], image, login);
                 try
                 {
-                    return await client.DigestAsync(ct).ConfigureAwait(false);
+                    return await client.DigestAsync(ct);
                 }
                 catch (HttpRequestException e)
                     when (e.HttpRequestError == HttpRequestError.SecureConnectionError && i + 1 < addresses.Length)
@@ -80,7 +80,7 @@ internal sealed partial class RegistryClient : IDisposable
     private async Task<string> DigestAsync(CancellationToken ct)
     {
         // Docker Hub does not count HEAD as a pull.
-        using HttpResponseMessage head = await ManifestAsync(HttpMethod.Head, ct).ConfigureAwait(false);
+        using HttpResponseMessage head = await ManifestAsync(HttpMethod.Head, ct);
         if (head.Headers.TryGetValues("Docker-Content-Digest", out IEnumerable<string>? values))
         {
             string digest = values.First();
@@ -90,9 +90,9 @@ internal sealed partial class RegistryClient : IDisposable
         }
 
         // The header is optional. A web server that is no registry lacks it, too.
-        using HttpResponseMessage manifest = await ManifestAsync(HttpMethod.Get, ct).ConfigureAwait(false);
+        using HttpResponseMessage manifest = await ManifestAsync(HttpMethod.Get, ct);
         return manifest.Content.Headers.ContentType?.MediaType is { } type && ManifestTypes.Split(", ").Contains(type)
-            ? "sha256:" + Convert.ToHexStringLower(SHA256.HashData(await manifest.Content.ReadAsByteArrayAsync(ct).ConfigureAwait(false)))
+            ? "sha256:" + Convert.ToHexStringLower(SHA256.HashData(await manifest.Content.ReadAsByteArrayAsync(ct)))
             : throw new RegistryException($"the response of {_image.Domain} is not an image manifest");
     }
 
@@ -101,7 +101,7 @@ internal sealed partial class RegistryClient : IDisposable
         using var request = new HttpRequestMessage(method, new Uri(_registry, $"v2/{_image.Path}/manifests/{_image.Tag ?? "latest"}"));
         request.Headers.Add("Accept", ManifestTypes);
         request.Headers.Authorization = _authorization;
-        HttpResponseMessage response = await _http.SendAsync(request, ct).ConfigureAwait(false);
+        HttpResponseMessage response = await _http.SendAsync(request, ct);
         if (response.IsSuccessStatusCode)
         {
             return response;
@@ -112,10 +112,10 @@ internal sealed partial class RegistryClient : IDisposable
             if (response.StatusCode == HttpStatusCode.Unauthorized && _authorization is null
                 && request.RequestUri!.Authority == _registry.Authority)
             {
-                _authorization = await AuthorizeAsync(response.Headers.WwwAuthenticate, ct).ConfigureAwait(false);
+                _authorization = await AuthorizeAsync(response.Headers.WwwAuthenticate, ct);
                 if (_authorization is not null)
                 {
-                    return await ManifestAsync(method, ct).ConfigureAwait(false);
+                    return await ManifestAsync(method, ct);
                 }
             }
             throw Refusal(response.StatusCode);
@@ -139,9 +139,9 @@ internal sealed partial class RegistryClient : IDisposable
 
         // A redirect drops the Authorization header, but would send a body with the identity token to the next host.
         using HttpClient http = NewHttpClient(followsRedirects: request.Content is null);
-        using HttpResponseMessage response = await http.SendAsync(request, ct).ConfigureAwait(false);
+        using HttpResponseMessage response = await http.SendAsync(request, ct);
         return response.IsSuccessStatusCode
-            ? new("Bearer", TokenIn(await response.Content.ReadAsByteArrayAsync(ct).ConfigureAwait(false)))
+            ? new("Bearer", TokenIn(await response.Content.ReadAsByteArrayAsync(ct)))
             : throw Refusal(response.StatusCode);
     }
 

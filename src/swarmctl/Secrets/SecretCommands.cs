@@ -58,15 +58,15 @@ internal static class SecretCommands
         }
         else
         {
-            spec.Data = ByteString.CopyFrom(await DataFlag.ReadAsync(s, File, ct).ConfigureAwait(false));
+            spec.Data = ByteString.CopyFrom(await DataFlag.ReadAsync(s, File, ct));
         }
         s.Output.WriteLine(
-            (await s.Control.CreateSecretAsync(new() { Spec = spec }, cancellationToken: ct).ConfigureAwait(false)).Secret.Id);
+            (await s.Control.CreateSecretAsync(new() { Spec = spec }, cancellationToken: ct)).Secret.Id);
     }
 
     private static async Task InspectAsync(Session s, CancellationToken ct)
     {
-        Secret secret = await s.SecretAsync(s.One(Words, "inspect command takes a single secret ID or name"), ct).ConfigureAwait(false);
+        Secret secret = await s.SecretAsync(s.One(Words, "inspect command takes a single secret ID or name"), ct);
         if (s.Json)
         {
             s.WriteJson(secret);
@@ -78,7 +78,7 @@ internal static class SecretCommands
     private static async Task ListAsync(Session s, CancellationToken ct)
     {
         Filters filters = Filter.Read(s);
-        List<Secret> secrets = [.. (await s.Control.ListSecretsAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Secrets
+        List<Secret> secrets = [.. (await s.Control.ListSecretsAsync(new(), cancellationToken: ct)).Secrets
             .Where(x => filters.Match(x.Id, x.Spec?.Annotations))
             .OrderByDescending(x => x.Meta?.CreatedAt?.ToDateTimeOffset())];
         if (s.Json)
@@ -100,8 +100,8 @@ internal static class SecretCommands
 
     private static async Task<string> RemoveAsync(Session s, string name, CancellationToken ct)
     {
-        Secret secret = await s.SecretAsync(name, ct).ConfigureAwait(false);
-        await s.Control.RemoveSecretAsync(new() { SecretId = secret.Id }, cancellationToken: ct).ConfigureAwait(false);
+        Secret secret = await s.SecretAsync(name, ct);
+        await s.Control.RemoveSecretAsync(new() { SecretId = secret.Id }, cancellationToken: ct);
         return secret.Id;
     }
 }

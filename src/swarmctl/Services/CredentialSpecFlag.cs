@@ -23,7 +23,7 @@ internal static class CredentialSpecFlag
             container.Configs.Remove(old);
         }
         Privileges privileges = container.Privileges ?? new();
-        privileges.CredentialSpec = await ReadAsync(s, container, s.Text(F.CredentialSpec, ""), ct).ConfigureAwait(false);
+        privileges.CredentialSpec = await ReadAsync(s, container, s.Text(F.CredentialSpec, ""), ct);
         container.Privileges = privileges.Equals(new()) ? null : privileges;
     }
 
@@ -39,7 +39,7 @@ internal static class CredentialSpecFlag
             case ["registry", { Length: > 0 } key]:
                 return new() { Registry = key };
             case ["config", { Length: > 0 } name]:
-                Config config = await s.ConfigAsync(name, ct).ConfigureAwait(false);
+                Config config = await s.ConfigAsync(name, ct);
                 container.Configs.Add(
                     new ConfigReference { ConfigId = config.Id, ConfigName = config.Spec.Annotations.Name, Runtime = new() });
                 return new() { Config = config.Id };

@@ -18,8 +18,8 @@ internal static class HistoryCommand
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
-        Service service = await s.ServiceAsync(s.One(Words, "service ID missing"), ct).ConfigureAwait(false);
-        HistoryRows history = await ReadAsync(s, service.Id, ct).ConfigureAwait(false);
+        Service service = await s.ServiceAsync(s.One(Words, "service ID missing"), ct);
+        HistoryRows history = await ReadAsync(s, service.Id, ct);
         if (s.Json)
         {
             s.WriteJson(history);
@@ -47,7 +47,7 @@ internal static class HistoryCommand
         try
         {
             return await new Lists.ListsClient(s.Connection.Invoker)
-                .HistoryAsync(new() { ServiceId = serviceId, Limit = Paging.MaxLimit }, cancellationToken: ct).ConfigureAwait(false);
+                .HistoryAsync(new() { ServiceId = serviceId, Limit = Paging.MaxLimit }, cancellationToken: ct);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {

@@ -8,7 +8,6 @@ using Swarmctl.Sketches;
 namespace Swarmctl.Services;
 
 /// <summary>Pins the tag of <c>--image</c> to its digest, so that all tasks of a service run the same build.</summary>
-/// <param name="s">The run of the command.</param>
 internal sealed class ImagePin(Session s)
 {
     /// <summary>The environment variable that makes <c>--no-resolve-image</c> the default.</summary>
@@ -34,7 +33,7 @@ internal sealed class ImagePin(Session s)
         string tagged = image.Tag is null ? container!.Image + ":latest" : container!.Image;
         try
         {
-            container.Image = $"{tagged}@{await (_digest ??= ResolveAsync(image, ct)).ConfigureAwait(false)}";
+            container.Image = $"{tagged}@{await (_digest ??= ResolveAsync(image, ct))}";
         }
         catch (RegistryException e)
         {
@@ -60,7 +59,7 @@ internal sealed class ImagePin(Session s)
         {
             using var loginTimer = new CancellationTokenSource(Timeout, s.Time);
             using var loginLimit = CancellationTokenSource.CreateLinkedTokenSource(ct, loginTimer.Token);
-            login = await DockerLogins.Read(s.Around).FindAsync(image.Domain, loginLimit.Token).ConfigureAwait(false);
+            login = await DockerLogins.Read(s.Around).FindAsync(image.Domain, loginLimit.Token);
         }
         catch (Exception e) when (e is UserException || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {
@@ -71,7 +70,7 @@ internal sealed class ImagePin(Session s)
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
         try
         {
-            return await RegistryClient.DigestAsync(image, login, either.Token).ConfigureAwait(false);
+            return await RegistryClient.DigestAsync(image, login, either.Token);
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {

@@ -15,23 +15,23 @@ internal static class NetworkFlags
         {
             List<NetworkAttachmentConfig> before = [.. networks];
             networks.Clear();
-            await AddAsync(s, networks, F.Network.All, ct).ConfigureAwait(false);
+            await AddAsync(s, networks, F.Network.All, ct);
             var dropped = new List<string>();
             foreach (NetworkAttachmentConfig gone in before.Where(b => !networks.Any(n => n.Target == b.Target)))
             {
-                dropped.Add(await s.Names.NetworkAsync(gone.Target, ct).ConfigureAwait(false));
+                dropped.Add(await s.Names.NetworkAsync(gone.Target, ct));
             }
             F.Network.WarnOfDropped(s, dropped);
         }
         foreach (string name in s.Values(F.Network.Remove))
         {
-            string id = (await s.NetworkAsync(name, ct).ConfigureAwait(false)).Id;
+            string id = (await s.NetworkAsync(name, ct)).Id;
             foreach (NetworkAttachmentConfig gone in networks.Where(n => n.Target == id || n.Target == name).ToList())
             {
                 networks.Remove(gone);
             }
         }
-        await AddAsync(s, networks, F.Network.Add, ct).ConfigureAwait(false);
+        await AddAsync(s, networks, F.Network.Add, ct);
     }
 
     private static async Task AddAsync(Session s, IList<NetworkAttachmentConfig> networks, Option flag, CancellationToken ct)
@@ -43,7 +43,7 @@ internal static class NetworkFlags
                 ? CsvLine.Split(given, flag.Name)
                 : fields.Where(f => f.Key == "name").Select(f => f.Value))
             {
-                var network = new NetworkAttachmentConfig { Target = (await s.NetworkAsync(name, ct).ConfigureAwait(false)).Id };
+                var network = new NetworkAttachmentConfig { Target = (await s.NetworkAsync(name, ct)).Id };
                 foreach ((string key, string value) in fields ?? [])
                 {
                     if (key == "alias")

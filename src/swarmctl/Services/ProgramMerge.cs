@@ -24,13 +24,13 @@ internal static class ProgramMerge
         ProcessSpec? process = ProcessRuntime.TryUnpack(task) ?? (asksForProcess ? new ProcessSpec() : null);
         if (process is not null)
         {
-            await MergeAsync(s, task, process, ct).ConfigureAwait(false);
+            await MergeAsync(s, task, process, ct);
         }
         else if (task.RuntimeCase is TaskSpec.RuntimeOneofCase.None or TaskSpec.RuntimeOneofCase.Container)
         {
-            await MergeAsync(s, task.Container ??= new(), ct).ConfigureAwait(false);
+            await MergeAsync(s, task.Container ??= new(), ct);
             ContainerMerge.Merge(s, task.Container);
-            await CredentialSpecFlag.MergeAsync(s, task.Container, ct).ConfigureAwait(false);
+            await CredentialSpecFlag.MergeAsync(s, task.Container, ct);
         }
     }
 
@@ -41,7 +41,7 @@ internal static class ProgramMerge
             throw new UserException($"{unfit.Name} applies only to containers, not to tasks with --runtime process");
         }
         ContainerSpec settings = ProcessForm.ToContainer(process);
-        await MergeAsync(s, settings, ct).ConfigureAwait(false);
+        await MergeAsync(s, settings, ct);
         process.Take(settings);
         task.Generic = ProcessRuntime.Pack(process);
 
@@ -81,7 +81,7 @@ internal static class ProgramMerge
             u => u.Name,
             keyOfRemoved: ListFlags.NameOf);
         CapabilityFlags.Merge(s, program.CapabilityAdd, program.CapabilityDrop);
-        await ReferenceFlags.MergeAsync(s, program.Secrets, program.Configs, ct).ConfigureAwait(false);
+        await ReferenceFlags.MergeAsync(s, program.Secrets, program.Configs, ct);
     }
 
     private static void Set(Session s, Option<string[]> flag, Google.Protobuf.Collections.RepeatedField<string> words)

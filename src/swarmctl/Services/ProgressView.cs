@@ -31,10 +31,8 @@ internal enum SlotState
 internal sealed record SlotProgress(string Name, string Text, SlotState State, SwarmTask Task);
 
 /// <summary>The state of a service at one moment, as the manager reports it.</summary>
-/// <param name="Service">The service.</param>
 /// <param name="Tasks">All tasks of the service.</param>
 /// <param name="UpToDate">The ids of the tasks that match the current spec.</param>
-/// <param name="Nodes">The nodes.</param>
 internal sealed record ServiceSnapshot(
     Service Service, IReadOnlyCollection<SwarmTask> Tasks, IReadOnlySet<string> UpToDate, IReadOnlyCollection<Node> Nodes);
 

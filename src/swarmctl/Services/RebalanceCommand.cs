@@ -28,9 +28,9 @@ internal static class RebalanceCommand
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
         TimeSpan? wait = FollowFlags.Read(s, Detach);
-        Service service = await s.ServiceAsync(s.One(Words, "service ID missing"), ct).ConfigureAwait(false);
+        Service service = await s.ServiceAsync(s.One(Words, "service ID missing"), ct);
         string name = service.Spec.Annotations.Name;
-        RebalanceServiceResponse plan = await RequestAsync(s, service.Id, ct).ConfigureAwait(false);
+        RebalanceServiceResponse plan = await RequestAsync(s, service.Id, ct);
         if (s.Json)
         {
             s.WriteJson(plan);
@@ -41,7 +41,7 @@ internal static class RebalanceCommand
         }
         else
         {
-            await WriteTableAsync(s, plan, ct).ConfigureAwait(false);
+            await WriteTableAsync(s, plan, ct);
         }
 
         if (wait is { } timeout && plan.StartedAt is { } since)
@@ -49,10 +49,10 @@ internal static class RebalanceCommand
             HashSet<string> ids = [.. plan.Moves.Select(static m => m.TaskId)];
             var ofService = new ListTasksRequest { Filters = new() { ServiceIds = { service.Id } } };
             IEnumerable<MovedTask> moves =
-                from task in (await s.Control.ListTasksAsync(ofService, cancellationToken: ct).ConfigureAwait(false)).Tasks
+                from task in (await s.Control.ListTasksAsync(ofService, cancellationToken: ct)).Tasks
                 where ids.Contains(task.Id)
                 select new MovedTask(task, MoveKind.Rebalance, since);
-            await new MoveProgress(s, moves).FollowAsync(timeout, $"{name} is rebalanced", ct).ConfigureAwait(false);
+            await new MoveProgress(s, moves).FollowAsync(timeout, $"{name} is rebalanced", ct);
         }
     }
 
@@ -61,8 +61,7 @@ internal static class RebalanceCommand
         try
         {
             return await new Moves.MovesClient(s.Connection.Invoker)
-                .RebalanceServiceAsync(new() { ServiceId = serviceId, DryRun = s.Flags.GetValue(DryRun) }, cancellationToken: ct)
-                .ConfigureAwait(false);
+                .RebalanceServiceAsync(new() { ServiceId = serviceId, DryRun = s.Flags.GetValue(DryRun) }, cancellationToken: ct);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
@@ -73,7 +72,7 @@ internal static class RebalanceCommand
 
     private static async Task WriteTableAsync(Session s, RebalanceServiceResponse plan, CancellationToken ct)
     {
-        var names = (await s.Control.ListNodesAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Nodes
+        var names = (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes
             .ToDictionary(static n => n.Id, static n => OneLine.Of(ObjectNames.Of(n)));
         TabText table = TabText.ForList().Header("Task", "From", "To");
         foreach (PlannedMove move in plan.Moves)

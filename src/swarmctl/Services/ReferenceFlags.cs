@@ -23,8 +23,7 @@ internal static class ReferenceFlags
         Remove(configs, s, F.RmConfig, r => r.ConfigName);
         foreach ((string name, FileTarget file) in Read(s, F.Secret).Concat(Read(s, F.AddSecret)).ToList())
         {
-            Secret? found = (await s.Control.ListSecretsAsync(new() { Filters = new() { Names = { name } } }, cancellationToken: ct)
-                .ConfigureAwait(false)).Secrets.FirstOrDefault();
+            Secret? found = (await s.Control.ListSecretsAsync(new() { Filters = new() { Names = { name } } }, cancellationToken: ct)).Secrets.FirstOrDefault();
             var reference = new SecretReference
             {
                 SecretId = found?.Id ?? throw new UserException($"secret not found: {name}"),
@@ -35,8 +34,7 @@ internal static class ReferenceFlags
         }
         foreach ((string name, FileTarget file) in Read(s, F.Config).Concat(Read(s, F.AddConfig)).ToList())
         {
-            Config? found = (await s.Control.ListConfigsAsync(new() { Filters = new() { Names = { name } } }, cancellationToken: ct)
-                .ConfigureAwait(false)).Configs.FirstOrDefault();
+            Config? found = (await s.Control.ListConfigsAsync(new() { Filters = new() { Names = { name } } }, cancellationToken: ct)).Configs.FirstOrDefault();
             var reference = new ConfigReference
             {
                 ConfigId = found?.Id ?? throw new UserException($"config not found: {name}"),

@@ -15,10 +15,8 @@ internal static class RoomWarning
     /// A warning if some tasks will have no room. Null if all have, or if the manager cannot tell: Docker's cannot, and a command does not
     /// fail or wait for long because of a warning.
     /// </summary>
-    /// <param name="s">The run of the command.</param>
     /// <param name="service">The service that is to change; null for a new one.</param>
     /// <param name="spec">Its new spec.</param>
-    /// <param name="ct">Cancels the call.</param>
     public static async Task<string?> FindAsync(Session s, Service? service, ServiceSpec spec, CancellationToken ct)
     {
         // A command that waits for the service ends with the reason itself.
@@ -34,7 +32,7 @@ internal static class RoomWarning
             return Text(
                 spec.Annotations.Name,
                 await WhyCommands.Client(s).WillFitAsync(
-                    new() { Spec = spec, ServiceId = service?.Id ?? "" }, cancellationToken: either.Token).ConfigureAwait(false));
+                    new() { Spec = spec, ServiceId = service?.Id ?? "" }, cancellationToken: either.Token));
         }
         catch (RpcException)
         {

@@ -35,10 +35,10 @@ internal static class ScaleCommand
         var scaled = new List<Service>();
         await s.EachAsync(wanted.Keys, async name =>
         {
-            scaled.Add(await ServiceChange.MakeAsync(s, name, spec => Scale(s, spec, name, wanted[name]), ct).ConfigureAwait(false));
+            scaled.Add(await ServiceChange.MakeAsync(s, name, spec => Scale(s, spec, name, wanted[name]), ct));
             s.Output.WriteLine($"{name} scaled to {wanted[name]}");
-        }).ConfigureAwait(false);
-        await ServiceProgress.FollowAsync(s, scaled, wait, ct).ConfigureAwait(false);
+        });
+        await ServiceProgress.FollowAsync(s, scaled, wait, ct);
     }
 
     private static Task Scale(Session s, ServiceSpec spec, string name, ulong replicas)

@@ -7,10 +7,8 @@ namespace Swarmctl.Services;
 internal static class ServiceChange
 {
     /// <summary>Changes the spec; returns the unchanged service if the spec stays the same.</summary>
-    /// <param name="s">The run of the command.</param>
     /// <param name="name">The name or id that the user gave.</param>
     /// <param name="change">Changes a copy of the spec.</param>
-    /// <param name="ct">Cancels the call.</param>
     public static Task<Service> MakeAsync(Session s, string name, Func<ServiceSpec, Task> change, CancellationToken ct)
     {
         ServiceSpec? wanted = null;
@@ -20,13 +18,13 @@ internal static class ServiceChange
             async service =>
             {
                 wanted = service.Spec.Clone();
-                await change(wanted).ConfigureAwait(false);
+                await change(wanted);
                 if (wanted.Equals(service.Spec))
                 {
                     return service;
                 }
-                string? warning = await RoomWarning.FindAsync(s, service, wanted, ct).ConfigureAwait(false);
-                Service changed = await SendAsync(s, service, wanted, UpdateServiceRequest.Types.Rollback.None, ct).ConfigureAwait(false);
+                string? warning = await RoomWarning.FindAsync(s, service, wanted, ct);
+                Service changed = await SendAsync(s, service, wanted, UpdateServiceRequest.Types.Rollback.None, ct);
                 if (warning is not null)
                 {
                     s.Around.Warn(warning);
@@ -53,6 +51,6 @@ internal static class ServiceChange
             Spec = spec,
             Rollback = rollback,
         };
-        return (await s.Control.UpdateServiceAsync(request, cancellationToken: ct).ConfigureAwait(false)).Service;
+        return (await s.Control.UpdateServiceAsync(request, cancellationToken: ct)).Service;
     }
 }

@@ -50,16 +50,16 @@ internal static class ServiceCommands
 
         // SwarmKit's own command line always sends a restart policy, too.
         var spec = new ServiceSpec { Task = new() { Restart = SpecMerge.NewRestartPolicy() } };
-        await SpecMerge.MergeAsync(s, spec, ct).ConfigureAwait(false);
-        await new ImagePin(s).ApplyAsync(spec.Task.Container, present: null, ct).ConfigureAwait(false);
-        string? warning = await RoomWarning.FindAsync(s, null, spec, ct).ConfigureAwait(false);
-        Service service = (await s.Control.CreateServiceAsync(new() { Spec = spec }, cancellationToken: ct).ConfigureAwait(false)).Service;
+        await SpecMerge.MergeAsync(s, spec, ct);
+        await new ImagePin(s).ApplyAsync(spec.Task.Container, present: null, ct);
+        string? warning = await RoomWarning.FindAsync(s, null, spec, ct);
+        Service service = (await s.Control.CreateServiceAsync(new() { Spec = spec }, cancellationToken: ct)).Service;
         if (warning is not null)
         {
             s.Around.Warn(warning);
         }
         s.Output.WriteLine(service.Id);
-        await ServiceProgress.FollowAsync(s, [service], wait, ct).ConfigureAwait(false);
+        await ServiceProgress.FollowAsync(s, [service], wait, ct);
     }
 
     private static async Task UpdateAsync(Session s, CancellationToken ct)
@@ -74,8 +74,8 @@ internal static class ServiceCommands
             async spec =>
             {
                 ServiceSpec before = spec.Clone();
-                await SpecMerge.MergeAsync(s, spec, ct).ConfigureAwait(false);
-                await pin.ApplyAsync(spec.Task.Container, before.Task?.Container?.Image, ct).ConfigureAwait(false);
+                await SpecMerge.MergeAsync(s, spec, ct);
+                await pin.ApplyAsync(spec.Task.Container, before.Task?.Container?.Image, ct);
                 if (!rollback && spec.Equals(before) && !ServiceFlags.ChangesEntries(s))
                 {
                     throw new UserException("no changes detected");
@@ -86,28 +86,28 @@ internal static class ServiceCommands
                         "--rollback restores the spec before the last update and cannot be combined with other changes");
                 }
             },
-            ct).ConfigureAwait(false);
+            ct);
         if (rollback)
         {
-            updated = await ServiceChange.RollBackAsync(s, updated.Id, ct).ConfigureAwait(false);
+            updated = await ServiceChange.RollBackAsync(s, updated.Id, ct);
         }
         s.Output.WriteLine(updated.Id);
-        await ServiceProgress.FollowAsync(s, [updated], wait, ct).ConfigureAwait(false);
+        await ServiceProgress.FollowAsync(s, [updated], wait, ct);
     }
 
     private static async Task RollBackAsync(Session s, CancellationToken ct)
     {
         TimeSpan? wait = FollowFlags.Read(s);
-        Service service = await ServiceChange.RollBackAsync(s, s.One(Words, "service ID missing"), ct).ConfigureAwait(false);
+        Service service = await ServiceChange.RollBackAsync(s, s.One(Words, "service ID missing"), ct);
         s.Output.WriteLine(service.Id);
-        await ServiceProgress.FollowAsync(s, [service], wait, ct).ConfigureAwait(false);
+        await ServiceProgress.FollowAsync(s, [service], wait, ct);
     }
 
     private static async Task ListAsync(Session s, CancellationToken ct)
     {
         Filters filters = Filter.Read(s);
         List<ServiceSpec.ModeOneofCase> modes = [.. filters.Choices<ServiceSpec.ModeOneofCase>("mode")];
-        List<Service> services = [.. (await s.Control.ListServicesAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Services
+        List<Service> services = [.. (await s.Control.ListServicesAsync(new(), cancellationToken: ct)).Services
             .Where(x => filters.Match(x.Id, x.Spec?.Annotations) && (modes.Count == 0 || modes.Contains(x.Spec?.ModeCase ?? default)))
             .OrderBy(x => x.Spec?.Annotations?.Name, StringComparer.Ordinal)];
         if (s.Json)
@@ -121,9 +121,9 @@ internal static class ServiceCommands
             return;
         }
         ILookup<string, SwarmTask> tasks =
-            (await s.Control.ListTasksAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Tasks.ToLookup(t => t.ServiceId);
-        DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
-        Dictionary<string, ulong> crashes = await UnstableServices.ReadAsync(s, "", ct).ConfigureAwait(false);
+            (await s.Control.ListTasksAsync(new(), cancellationToken: ct)).Tasks.ToLookup(t => t.ServiceId);
+        DownNodes down = await DownNodes.ReadAsync(s, ct);
+        Dictionary<string, ulong> crashes = await UnstableServices.ReadAsync(s, "", ct);
         TabText table = TabText.ForList().Header("ID", "Name", "Image", "Replicas");
         foreach (Service x in services)
         {
@@ -135,21 +135,21 @@ internal static class ServiceCommands
 
     private static async Task InspectAsync(Session s, CancellationToken ct)
     {
-        Service service = await s.ServiceAsync(s.One(Words, "service ID missing"), ct).ConfigureAwait(false);
+        Service service = await s.ServiceAsync(s.One(Words, "service ID missing"), ct);
         if (s.Json)
         {
             s.WriteJson(service);
             return;
         }
         RepeatedField<SwarmTask> tasks = (await s.Control
-            .ListTasksAsync(new() { Filters = new() { ServiceIds = { service.Id } } }, cancellationToken: ct).ConfigureAwait(false)).Tasks;
-        DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
-        ulong crashes = (await UnstableServices.ReadAsync(s, service.Id, ct).ConfigureAwait(false)).GetValueOrDefault(service.Id);
+            .ListTasksAsync(new() { Filters = new() { ServiceIds = { service.Id } } }, cancellationToken: ct)).Tasks;
+        DownNodes down = await DownNodes.ReadAsync(s, ct);
+        ulong crashes = (await UnstableServices.ReadAsync(s, service.Id, ct)).GetValueOrDefault(service.Id);
         s.Output.Write(ServiceSummary.Of(service, ServiceCount.Of(service, tasks, down, crashes), s.Now));
         if (tasks.Count > 0)
         {
             s.Output.WriteLine();
-            await TaskTable.WriteAsync(s, tasks, s.Flags.GetValue(AllTasks), ct).ConfigureAwait(false);
+            await TaskTable.WriteAsync(s, tasks, s.Flags.GetValue(AllTasks), ct);
         }
     }
 
@@ -159,18 +159,17 @@ internal static class ServiceCommands
         var within = new ListTasksRequest.Types.Filters();
         await s.EachAsync(
             s.Some(Words, "service ID missing"),
-            async name => within.ServiceIds.Add((await s.ServiceAsync(name, ct).ConfigureAwait(false)).Id)).ConfigureAwait(false);
+            async name => within.ServiceIds.Add((await s.ServiceAsync(name, ct)).Id));
         if (within.ServiceIds.Count > 0)
         {
-            await TaskHistory.WriteAsync(s, await TaskQuery.FindAsync(s, filters, within, ct).ConfigureAwait(false), ct)
-                .ConfigureAwait(false);
+            await TaskHistory.WriteAsync(s, await TaskQuery.FindAsync(s, filters, within, ct), ct);
         }
     }
 
     private static async Task<string> RemoveAsync(Session s, string name, CancellationToken ct)
     {
-        Service service = await s.ServiceAsync(name, ct).ConfigureAwait(false);
-        await s.Control.RemoveServiceAsync(new() { ServiceId = service.Id }, cancellationToken: ct).ConfigureAwait(false);
+        Service service = await s.ServiceAsync(name, ct);
+        await s.Control.RemoveServiceAsync(new() { ServiceId = service.Id }, cancellationToken: ct);
         return service.Id;
     }
 }

@@ -7,7 +7,6 @@ namespace Swarmctl.Services;
 internal static class ServiceCount
 {
     /// <summary>The count in the form of lists: <c>2/3</c>, <c>global 2/3</c>, or <c>2/3 (1 lost)</c>.</summary>
-    /// <param name="service">The service.</param>
     /// <param name="tasks">All its tasks.</param>
     /// <param name="down">The nodes that are down.</param>
     /// <param name="crashes">The crashes that make the service unstable; 0 if it is not.</param>

@@ -35,7 +35,7 @@ internal static class ServiceLogs
         var selector = new LogSelector();
         foreach (string name in s.Some(Words, "missing service IDs"))
         {
-            selector.ServiceIds.Add((await s.ServiceAsync(name, ct).ConfigureAwait(false)).Id);
+            selector.ServiceIds.Add((await s.ServiceAsync(name, ct)).Id);
         }
         return selector;
     });
@@ -47,9 +47,9 @@ internal static class ServiceLogs
         foreach (string name in s.Some(TaskWords, "task ID missing"))
         {
             ListTasksResponse named = await s.Control.ListTasksAsync(
-                new() { Filters = new() { NamePrefixes = { name + "." } } }, cancellationToken: ct).ConfigureAwait(false);
+                new() { Filters = new() { NamePrefixes = { name + "." } } }, cancellationToken: ct);
             selector.TaskIds.Add(
-                named.Tasks.Count > 0 ? named.Tasks.Select(t => t.Id) : [(await s.TaskAsync(name, ct).ConfigureAwait(false)).Id]);
+                named.Tasks.Count > 0 ? named.Tasks.Select(t => t.Id) : [(await s.TaskAsync(name, ct)).Id]);
         }
         return selector;
     });
@@ -60,7 +60,7 @@ internal static class ServiceLogs
         CommandFactory.Make(
             "logs",
             description,
-            async (s, ct) => await RunAsync(s, await select(s, ct).ConfigureAwait(false), ct).ConfigureAwait(false),
+            async (s, ct) => await RunAsync(s, await select(s, ct), ct),
             words, Follow, Tail, Since, Timestamps, Raw).Alias("log");
 
     private static async Task RunAsync(Session s, LogSelector selector, CancellationToken ct)
@@ -83,8 +83,7 @@ internal static class ServiceLogs
         var lines = new LogLines();
         try
         {
-            await ReadAsync(call.ResponseStream, lines, options.Follow ? s.Time : null, taken => WriteAsync(s, taken, ct), ct)
-                .ConfigureAwait(false);
+            await ReadAsync(call.ResponseStream, lines, options.Follow ? s.Time : null, taken => WriteAsync(s, taken, ct), ct);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Cancelled && ct.IsCancellationRequested)
         {
@@ -93,7 +92,7 @@ internal static class ServiceLogs
         finally
         {
             // The connection broke off: the lines received until then are still printed.
-            await WriteAsync(s, ct.IsCancellationRequested ? [] : lines.TakeAll(), CancellationToken.None).ConfigureAwait(false);
+            await WriteAsync(s, ct.IsCancellationRequested ? [] : lines.TakeAll(), CancellationToken.None);
         }
     }
 
@@ -137,12 +136,12 @@ internal static class ServiceLogs
         while (true)
         {
             Task<bool> next = from.MoveNext(ct);
-            if (pause is not null && (pause.IsCompleted || await Task.WhenAny(next, pause).ConfigureAwait(false) == pause))
+            if (pause is not null && (pause.IsCompleted || await Task.WhenAny(next, pause) == pause))
             {
-                await write(lines.TakeComplete()).ConfigureAwait(false);
+                await write(lines.TakeComplete());
                 pause = null;
             }
-            if (!await next.ConfigureAwait(false))
+            if (!await next)
             {
                 return;
             }
@@ -150,7 +149,7 @@ internal static class ServiceLogs
             {
                 lines.Add(message);
             }
-            await write(lines.TakeExcess()).ConfigureAwait(false);
+            await write(lines.TakeExcess());
             pause ??= followed is null ? null : Task.Delay(Pause, followed, ct);
         }
     }
@@ -165,26 +164,26 @@ internal static class ServiceLogs
             TextWriter to = line.Stream == LogStream.Stderr ? s.Errors : s.Output;
             if (last is not null && to != last)
             {
-                await last.FlushAsync(ct).ConfigureAwait(false);
+                await last.FlushAsync(ct);
             }
             last = to;
             if (timestamps)
             {
-                await to.WriteAsync($"{TimeOf(line.Time)} ").ConfigureAwait(false);
+                await to.WriteAsync($"{TimeOf(line.Time)} ");
             }
             if (!raw)
             {
-                string task = await s.Names.TaskAsync(line.Context.TaskId, ct).ConfigureAwait(false);
-                string node = await s.Names.NodeAsync(line.Context.NodeId, ct).ConfigureAwait(false);
-                await to.WriteAsync($"{task}@{node}❯ ").ConfigureAwait(false);
+                string task = await s.Names.TaskAsync(line.Context.TaskId, ct);
+                string node = await s.Names.NodeAsync(line.Context.NodeId, ct);
+                await to.WriteAsync($"{task}@{node}❯ ");
             }
-            await WriteBytesAsync(to, line.Bytes, ct).ConfigureAwait(false);
+            await WriteBytesAsync(to, line.Bytes, ct);
             if (!raw && (line.Bytes.IsEmpty || line.Bytes.Span[^1] != (byte)'\n'))
             {
-                await to.WriteAsync('\n').ConfigureAwait(false);
+                await to.WriteAsync('\n');
             }
         }
-        await s.Output.FlushAsync(ct).ConfigureAwait(false);
+        await s.Output.FlushAsync(ct);
     }
 
     /// <summary>Writes bytes unchanged, because logs are not always text.</summary>
@@ -192,11 +191,11 @@ internal static class ServiceLogs
     {
         if (to is StreamWriter writer && !Utf8.IsValid(bytes.Span))
         {
-            await writer.FlushAsync(ct).ConfigureAwait(false);
-            await writer.BaseStream.WriteAsync(bytes, ct).ConfigureAwait(false);
+            await writer.FlushAsync(ct);
+            await writer.BaseStream.WriteAsync(bytes, ct);
             return;
         }
-        await to.WriteAsync(Encoding.UTF8.GetString(bytes.Span)).ConfigureAwait(false);
+        await to.WriteAsync(Encoding.UTF8.GetString(bytes.Span));
     }
 
     private static string TimeOf(Timestamp? time) =>

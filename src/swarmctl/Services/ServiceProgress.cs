@@ -27,7 +27,6 @@ internal static class ServiceProgress
     // The explanation is optional, so the command does not wait long for it.
     private static readonly TimeSpan ExplanationTimeout = TimeSpan.FromSeconds(5);
 
-    /// <param name="s">The run of the command.</param>
     /// <param name="asked">The services as the manager returned them after the change.</param>
     /// <param name="timeout">How long to wait; null to return at once.</param>
     /// <param name="ct">Cancels the waiting.</param>
@@ -38,12 +37,12 @@ internal static class ServiceProgress
             return;
         }
         List<Followed> all = [.. asked.Select(service => new Followed(service))];
-        await s.Output.FlushAsync(ct).ConfigureAwait(false);
+        await s.Output.FlushAsync(ct);
         using var limit = new CancellationTokenSource(time, s.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
         try
         {
-            await ShowAsync(s, all, both.Token).ConfigureAwait(false);
+            await ShowAsync(s, all, both.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -51,7 +50,7 @@ internal static class ServiceProgress
         }
         foreach (Followed one in all)
         {
-            await ConcludeAsync(s, one, time, ct).ConfigureAwait(false);
+            await ConcludeAsync(s, one, time, ct);
         }
     }
 
@@ -59,7 +58,7 @@ internal static class ServiceProgress
     {
         if (!s.Around.IsTerminal())
         {
-            await PollAsync(s, all, () => all.ForEach(one => WriteChanges(s, one, all.Count > 1)), ct).ConfigureAwait(false);
+            await PollAsync(s, all, () => all.ForEach(one => WriteChanges(s, one, all.Count > 1)), ct);
             return;
         }
         await AnsiConsole.Live(new Text("")).StartAsync(live => PollAsync(
@@ -70,7 +69,7 @@ internal static class ServiceProgress
                 live.UpdateTarget(Render(all));
                 live.Refresh();
             },
-            ct)).ConfigureAwait(false);
+            ct));
     }
 
     private static async Task PollAsync(Session s, List<Followed> all, Action show, CancellationToken ct)
@@ -83,7 +82,7 @@ internal static class ServiceProgress
             {
                 foreach (Followed one in all.Where(x => x.IsOpen))
                 {
-                    ServiceSnapshot snapshot = await LookAsync(s, one, ct).ConfigureAwait(false);
+                    ServiceSnapshot snapshot = await LookAsync(s, one, ct);
                     one.Verdict = ServiceVerdict.Of(one.Asked, snapshot, answered = s.Now, one.Verdict);
                 }
             }
@@ -92,25 +91,25 @@ internal static class ServiceProgress
                 continue;
             }
             show();
-            await s.Output.FlushAsync(ct).ConfigureAwait(false);
+            await s.Output.FlushAsync(ct);
         }
-        while (all.Exists(x => x.IsOpen) && await timer.WaitForNextTickAsync(ct).ConfigureAwait(false));
+        while (all.Exists(x => x.IsOpen) && await timer.WaitForNextTickAsync(ct));
     }
 
     private static async Task<ServiceSnapshot> LookAsync(Session s, Followed one, CancellationToken ct)
     {
         string id = one.Asked.Id;
-        Service service = (await s.Control.GetServiceAsync(new() { ServiceId = id }, cancellationToken: ct).ConfigureAwait(false)).Service;
+        Service service = (await s.Control.GetServiceAsync(new() { ServiceId = id }, cancellationToken: ct)).Service;
         RepeatedField<SwarmTask> tasks = (await s.Control
-            .ListTasksAsync(new() { Filters = new() { ServiceIds = { id } } }, cancellationToken: ct).ConfigureAwait(false)).Tasks;
+            .ListTasksAsync(new() { Filters = new() { ServiceIds = { id } } }, cancellationToken: ct)).Tasks;
 
         // Only the manager knows which tasks it will replace; for example, a task that meets the new constraints stays.
         RepeatedField<SwarmTask> upToDate = (await s.Control.ListTasksAsync(
-            new() { Filters = new() { ServiceIds = { id }, UpToDate = true } }, cancellationToken: ct).ConfigureAwait(false)).Tasks;
+            new() { Filters = new() { ServiceIds = { id }, UpToDate = true } }, cancellationToken: ct)).Tasks;
         bool global = service.Spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob;
         if (global || s.Now - one.Nodes.ReadAt >= NodesInterval)
         {
-            one.Nodes = ((await s.Control.ListNodesAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Nodes, s.Now);
+            one.Nodes = ((await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes, s.Now);
         }
         return new(service, tasks, upToDate.Select(t => t.Id).ToHashSet(), one.Nodes.All);
     }
@@ -123,14 +122,14 @@ internal static class ServiceProgress
                 s.Output.WriteLine($"{one.Name} has converged: {good.Reason}");
                 break;
             case { Outcome: Outcome.Failed } bad:
-                s.Fail($"{one.Name}: {await ExplainAsync(s, one.Asked.Id, bad.Reason, bad.Detail, ct).ConfigureAwait(false)}");
+                s.Fail($"{one.Name}: {await ExplainAsync(s, one.Asked.Id, bad.Reason, bad.Detail, ct)}");
                 break;
             case var open:
                 string after = $"not converged after {GoDuration.Format(timeout)}";
                 s.Fail(open is null
                     ? $"{one.Name}: {after}: the manager did not answer"
                     : $"{one.Name}: "
-                    + $"{await ExplainAsync(s, one.Asked.Id, $"{after}, {open.Reason}", open.Detail, ct).ConfigureAwait(false)}");
+                    + $"{await ExplainAsync(s, one.Asked.Id, $"{after}, {open.Reason}", open.Detail, ct)}");
                 break;
         }
     }
@@ -143,7 +142,7 @@ internal static class ServiceProgress
         try
         {
             ServiceExplanation why = (await WhyCommands.Client(s)
-                .WhyServiceAsync(new() { Service = id, WithOutput = true }, cancellationToken: both.Token).ConfigureAwait(false)).Service;
+                .WhyServiceAsync(new() { Service = id, WithOutput = true }, cancellationToken: both.Token)).Service;
             if (why.Reasons.FirstOrDefault(r => r.Kind is not (Reason.Types.Kind.Updating or Reason.Types.Kind.RollingBack)) is { } reason)
             {
                 detail = reason.Summary + (reason.Output is [.., var last] ? $"; its last output: {last}" : "")

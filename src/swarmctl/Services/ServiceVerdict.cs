@@ -33,7 +33,6 @@ internal sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string
     /// <summary>Decides for one moment.</summary>
     /// <param name="asked">The service as the manager returned it after the change.</param>
     /// <param name="snapshot">Its current state.</param>
-    /// <param name="now">The current time.</param>
     /// <param name="before">The previous verdict, if there is one.</param>
     public static ServiceVerdict Of(Service asked, ServiceSnapshot snapshot, DateTimeOffset now, ServiceVerdict? before)
     {

@@ -20,10 +20,10 @@ internal static class SpecMerge
         spec.Annotations.Name = s.Text(F.Name, spec.Annotations.Name);
         MergeLabels(s, spec.Annotations);
         ModeMerge.Merge(s, spec);
-        await ProgramMerge.MergeAsync(s, task, ct).ConfigureAwait(false);
+        await ProgramMerge.MergeAsync(s, task, ct);
         if (s.Flags.GetValue(F.WithRegistryAuth))
         {
-            await AddLoginAsync(s, task.Container, ct).ConfigureAwait(false);
+            await AddLoginAsync(s, task.Container, ct);
         }
         else if (ImageReference.TryParse(before.Task?.Container?.Image, out ImageReference? from)
             && ImageReference.TryParse(task.Container?.Image, out ImageReference? to) && from.Domain != to.Domain)
@@ -33,14 +33,14 @@ internal static class SpecMerge
         }
         task.Resources = ResourceFlags.Merge(s, task.Resources);
         spec.Endpoint = PortMerge.Merge(s, spec.Endpoint);
-        await NetworkFlags.MergeAsync(s, task.Networks, ct).ConfigureAwait(false);
+        await NetworkFlags.MergeAsync(s, task.Networks, ct);
         MergeRestart(s, spec);
         spec.Update = F.Update.Merge(s, spec.Update);
         spec.Rollback = F.Rollback.Merge(s, spec.Rollback);
         task.Placement = PlacementMerge.Merge(s, task.Placement);
         GuiFlag.Merge(s, spec);
         task.LogDriver = CommonFlags.LogDriver(s, F.LogDriver, F.LogOpt, task.LogDriver);
-        await WarnAsync(s, before, spec, ct).ConfigureAwait(false);
+        await WarnAsync(s, before, spec, ct);
     }
 
     /// <summary>A policy that always restarts. The default value on the wire would mean never.</summary>
@@ -99,7 +99,7 @@ internal static class SpecMerge
             return; // the manager's error says what is wrong
         }
         var logins = DockerLogins.Read(s.Around);
-        if (await logins.FindAsync(image.Domain, ct).ConfigureAwait(false) is { } login)
+        if (await logins.FindAsync(image.Domain, ct) is { } login)
         {
             container.PullOptions = new() { RegistryAuth = login.ToEngineHeader() };
         }
@@ -116,7 +116,7 @@ internal static class SpecMerge
         // An update that replaces tasks meets the problem at once, and RoomWarning reports it.
         bool isNewOrKeepsTasks = before.ModeCase == ServiceSpec.ModeOneofCase.None || Equals(before.Task, after.Task);
         IReadOnlyList<Node> nodes = ServiceAdvice.DependsOnNodes(after) && !after.Equals(before) && isNewOrKeepsTasks
-            ? (await s.Control.ListNodesAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Nodes
+            ? (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes
             : [];
         foreach (string advice in ServiceAdvice.Of(after, nodes).Except(ServiceAdvice.Of(before, nodes))
             .Concat(VolumeAdvice.Of(before, after)))

@@ -9,7 +9,6 @@ namespace Swarmctl.Services;
 internal static class UnstableServices
 {
     /// <summary>Returns the number of crashes by service id. Docker's managers and earlier releases do not count them.</summary>
-    /// <param name="s">The run of the command.</param>
     /// <param name="serviceId">The only service of interest; empty for all.</param>
     /// <param name="ct">Cancels the calls.</param>
     public static async Task<Dictionary<string, ulong>> ReadAsync(Session s, string serviceId, CancellationToken ct)
@@ -22,7 +21,7 @@ internal static class UnstableServices
             ServiceRows page;
             do
             {
-                page = await lists.ServicesAsync(request, cancellationToken: ct).ConfigureAwait(false);
+                page = await lists.ServicesAsync(request, cancellationToken: ct);
                 foreach (ServiceRow row in page.Rows)
                 {
                     crashes[row.Id] = row.Crashes;

@@ -9,11 +9,9 @@ internal static class RecordFetch
     private const int PartitionBytes = 1024 * 1024;
 
     /// <summary>Asks once for each partition of a topic, for a command that reads them to their ends.</summary>
-    /// <param name="run">The run of the command.</param>
     /// <param name="topic">The partitions to read, with their leaders.</param>
     /// <param name="next">From which offset on to read each.</param>
     /// <param name="ends">The ends that are known.</param>
-    /// <param name="ct">Cancels the call.</param>
     /// <exception cref="IOException">A partition cannot be read to its end at the moment: ask for the topic again.</exception>
     public static async IAsyncEnumerable<FetchedPartition> ReadEachAsync(
         StreamsRun run, MetadataTopic topic, Dictionary<int, long> next, FoundOffsets ends, [EnumeratorCancellation] CancellationToken ct)
@@ -37,11 +35,9 @@ internal static class RecordFetch
     }
 
     /// <summary>Asks each leader once, and leaves out the partitions without one.</summary>
-    /// <param name="run">The run of the command.</param>
     /// <param name="topic">The topic, with its leaders.</param>
     /// <param name="next">The partitions to read, and from which offset on.</param>
     /// <param name="waits">Whether to wait a moment if there are no records yet.</param>
-    /// <param name="ct">Cancels the call.</param>
     /// <exception cref="IOException">A broker is away, or has stopped leading a partition: ask for the topic again.</exception>
     public static async IAsyncEnumerable<FetchedPartition> ReadAsync(
         StreamsRun run, MetadataTopic topic, Dictionary<int, long> next, bool waits, [EnumeratorCancellation] CancellationToken ct)

@@ -5,7 +5,6 @@ using Skep.Kafka;
 namespace Swarmctl.Streams;
 
 /// <summary>A user and a password, with which connections to brokers begin.</summary>
-/// <param name="User">The user.</param>
 /// <param name="Password">The password. By SCRAM it does not travel.</param>
 internal sealed record SaslLogin(string User, string Password)
 {
@@ -18,7 +17,6 @@ internal sealed record SaslLogin(string User, string Password)
     /// <summary>Logs in on a connection.</summary>
     /// <param name="broker">The connection.</param>
     /// <param name="isPrivate">Whether nobody on the network can read it.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="UserException">The broker refuses the login.</exception>
     public async Task RunAsync(BrokerConnection broker, bool isPrivate, CancellationToken ct)
     {

@@ -166,7 +166,6 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
 
     /// <summary>Describes topics.</summary>
     /// <param name="topics">Their names; null for all.</param>
-    /// <param name="ct">Cancels the call.</param>
     public async Task<MetadataResponse> MetadataAsync(string[]? topics, CancellationToken ct)
     {
         MetadataResponse answer = await AskAsync<MetadataResponse>(

@@ -32,7 +32,6 @@ internal sealed record TopicMoves(Dictionary<int, OngoingReassignment> ByPartiti
     };
 
     /// <summary>Says of a partition from where to where it moves, why, how far it is and what it waits for.</summary>
-    /// <param name="partition">The partition.</param>
     /// <param name="sizeOn">Its size on a broker; null if the broker does not answer.</param>
     public string Explain(MetadataPartition partition, Func<int, long?> sizeOn)
     {

@@ -123,7 +123,6 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
             : 1;
     }
 
-    /// <param name="partition">The partition.</param>
     /// <param name="moves">What the managers say.</param>
     /// <param name="minInSync">The topic's min.insync.replicas; null if the managers' findings cover leaders and that minimum.</param>
     private IEnumerable<string> Explain(MetadataPartition partition, TopicMoves moves, int? minInSync)

@@ -31,9 +31,8 @@ internal static class CopyCommand
                 $"{(from.Task is null ? "neither path is" : "both paths are")} in a task: one of them must be TASK:PATH, and the other a "
                 + "path on this machine");
         }
-        SwarmTask task = await RunningTask.FindAsync(s, from.Task ?? to.Task!, ct).ConfigureAwait(false);
-        await (from.Task is null ? SendAsync(s, from.Path, task.Id, to.Path, ct) : ReceiveAsync(s, task.Id, from.Path, to.Path, ct))
-            .ConfigureAwait(false);
+        SwarmTask task = await RunningTask.FindAsync(s, from.Task ?? to.Task!, ct);
+        await (from.Task is null ? SendAsync(s, from.Path, task.Id, to.Path, ct) : ReceiveAsync(s, task.Id, from.Path, to.Path, ct));
     }
 
     // A colon after a slash belongs to a file's name.
@@ -51,21 +50,21 @@ internal static class CopyCommand
     private static async Task ReceiveAsync(Session s, string taskId, string path, string to, CancellationToken ct)
     {
         using TaskChannel channel = await TaskChannel.OpenAsync(
-            s, new() { TaskId = taskId, Copy = new() { Path = path }, Compress = true }, ct).ConfigureAwait(false);
+            s, new() { TaskId = taskId, Copy = new() { Path = path }, Compress = true }, ct);
         await using Stream archive = channel.Decompressed();
         try
         {
             if (to == Archive)
             {
                 await using Stream output = s.Around.KeyOutput();
-                await archive.CopyToAsync(output, ct).ConfigureAwait(false);
+                await archive.CopyToAsync(output, ct);
             }
             else
             {
-                await TaskArchive.UnpackAsync(archive, to, ct).ConfigureAwait(false);
+                await TaskArchive.UnpackAsync(archive, to, ct);
             }
             // The archive may end before the connection does, which says whether it was whole.
-            await archive.CopyToAsync(Stream.Null, ct).ConfigureAwait(false);
+            await archive.CopyToAsync(Stream.Null, ct);
         }
         catch (Exception e) when (e is InvalidDataException or UserException && channel.Error.Length > 0)
         {
@@ -89,8 +88,8 @@ internal static class CopyCommand
             NonUtf8Names.CheckSource(from);
         }
         using TaskChannel channel = await TaskChannel.OpenAsync(
-            s, new() { TaskId = taskId, Copy = new() { Path = path, IntoTask = true } }, ct).ConfigureAwait(false);
-        PathInfo there = await channel.PathInfoAsync(ct).ConfigureAwait(false);
+            s, new() { TaskId = taskId, Copy = new() { Path = path, IntoTask = true } }, ct);
+        PathInfo there = await channel.PathInfoAsync(ct);
         if (!there.IsFolder && (from == Archive || (there.Exists && Directory.Exists(from))))
         {
             throw new UserException($"{path} is {(there.Exists ? "a file" : "not there")}: an archive or a folder needs a folder to go to");
@@ -99,11 +98,11 @@ internal static class CopyCommand
             ? channel.SendAllAsync(s.Around.OpenInput(), ct)
             : TaskArchive.PackAsync(from, there.IsFolder ? null : Path.GetFileName(Path.TrimEndingDirectorySeparator(path)), channel, ct);
         // The task's side ends the connection when it has everything, or cannot go on.
-        await channel.Output.CopyToAsync(Stream.Null, ct).ConfigureAwait(false);
+        await channel.Output.CopyToAsync(Stream.Null, ct);
         if (channel.Error.Length > 0)
         {
             throw new UserException(channel.Error);
         }
-        await sending.ConfigureAwait(false);
+        await sending;
     }
 }

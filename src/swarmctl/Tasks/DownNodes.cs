@@ -10,7 +10,7 @@ internal sealed class DownNodes(IEnumerable<Node> nodes)
     private readonly Dictionary<string, Node> _down = nodes.Where(LostTasks.IsDown).ToDictionary(static n => n.Id);
 
     public static async Task<DownNodes> ReadAsync(Session s, CancellationToken ct) =>
-        new(await s.Names.AllNodesAsync(ct).ConfigureAwait(false));
+        new(await s.Names.AllNodesAsync(ct));
 
     public bool IsLost(SwarmTask task) => LostTasks.IsLost(task, _down.GetValueOrDefault(task.NodeId));
 

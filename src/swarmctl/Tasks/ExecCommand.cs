@@ -42,7 +42,7 @@ internal static class ExecCommand
         }
 
         bool isTerminal = s.Has(Terminal) ? s.Flags.GetValue(Terminal) : s.Around.InputIsTerminal() && s.Around.IsTerminal();
-        SwarmTask task = await RunningTask.FindAsync(s, words[0], ct).ConfigureAwait(false);
+        SwarmTask task = await RunningTask.FindAsync(s, words[0], ct);
         var exec = new ExecRequest
         {
             Command = { words[1..] },
@@ -54,7 +54,7 @@ internal static class ExecCommand
         using AsyncDuplexStreamingCall<ClientFrame, TaskFrame> call = new TaskConnections.TaskConnectionsClient(s.Connection.Invoker)
             .Exec(cancellationToken: ct);
         using var input = new InputSender(call.RequestStream);
-        await input.SendAsync(new ClientFrame { Request = new() { TaskId = task.Id, Exec = exec } }).ConfigureAwait(false);
+        await input.SendAsync(new ClientFrame { Request = new() { TaskId = task.Id, Exec = exec } });
         using RawTerminal? raw = isTerminal && s.Around.InputIsTerminal() ? RawTerminal.Enter() : null;
         using PosixSignalRegistration? resized = isTerminal
             ? PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => input.Post(new ClientFrame { Resized = RawTerminal.Size() }))
@@ -62,7 +62,7 @@ internal static class ExecCommand
         using PosixSignalRegistration? ended = isTerminal ? null : PassOn(PosixSignal.SIGTERM, "SIGTERM", input);
         using PosixSignalRegistration? interrupted = isTerminal ? null : PassOn(PosixSignal.SIGINT, "SIGINT", input);
         _ = FeedAsync(s.Around.OpenInput(), input);
-        ConnectionEnd end = await ReadAsync(s, call.ResponseStream, ct).ConfigureAwait(false);
+        ConnectionEnd end = await ReadAsync(s, call.ResponseStream, ct);
         if (end.Error.Length > 0)
         {
             raw?.Dispose();
@@ -75,7 +75,7 @@ internal static class ExecCommand
     private static async Task<ConnectionEnd> ReadAsync(Session s, IAsyncStreamReader<TaskFrame> answers, CancellationToken ct)
     {
         using Stream output = s.Around.KeyOutput(), errors = s.Around.ErrorOutput();
-        while (await answers.MoveNext(ct).ConfigureAwait(false))
+        while (await answers.MoveNext(ct))
         {
             TaskFrame frame = answers.Current;
             if (frame.FrameCase == TaskFrame.FrameOneofCase.End)
@@ -86,8 +86,8 @@ internal static class ExecCommand
             (Stream to, ByteString data) = frame.FrameCase == TaskFrame.FrameOneofCase.Errors
                 ? (errors, frame.Errors)
                 : (output, frame.Output);
-            await to.WriteAsync(data.Memory, ct).ConfigureAwait(false);
-            await to.FlushAsync(ct).ConfigureAwait(false);
+            await to.WriteAsync(data.Memory, ct);
+            await to.FlushAsync(ct);
         }
 
         throw new UserException("the connection to the task broke: the command may still run for a moment; run it again");
@@ -110,12 +110,12 @@ internal static class ExecCommand
         try
         {
             int read;
-            while ((read = await from.ReadAsync(piece).ConfigureAwait(false)) > 0)
+            while ((read = await from.ReadAsync(piece)) > 0)
             {
-                await input.SendAsync(new ClientFrame { Input = ByteString.CopyFrom(piece, 0, read) }).ConfigureAwait(false);
+                await input.SendAsync(new ClientFrame { Input = ByteString.CopyFrom(piece, 0, read) });
             }
 
-            await input.SendAsync(new ClientFrame { InputEnded = true }).ConfigureAwait(false);
+            await input.SendAsync(new ClientFrame { InputEnded = true });
         }
         catch (Exception e) when (e is RpcException or IOException or ObjectDisposedException)
         {
@@ -130,10 +130,10 @@ internal static class ExecCommand
 
         public async Task SendAsync(ClientFrame frame)
         {
-            await _turn.WaitAsync().ConfigureAwait(false);
+            await _turn.WaitAsync();
             try
             {
-                await to.WriteAsync(frame).ConfigureAwait(false);
+                await to.WriteAsync(frame);
             }
             finally
             {

@@ -24,11 +24,11 @@ internal sealed class FollowedTask(Session s, string name, SwarmTask first)
     public async Task<string> IdAsync(CancellationToken ct)
     {
         SwarmTask known = Volatile.Read(ref _current);
-        if (_isId || await RunsAsync(known.Id, ct).ConfigureAwait(false))
+        if (_isId || await RunsAsync(known.Id, ct))
         {
             return known.Id;
         }
-        SwarmTask next = await ReplacementAsync(known, ct).ConfigureAwait(false);
+        SwarmTask next = await ReplacementAsync(known, ct);
         if (Interlocked.Exchange(ref _current, next).Id != next.Id)
         {
             s.Errors.WriteLine($"{ObjectNames.ServiceAndSlot(known)} was replaced; new connections go to task {next.Id}");
@@ -42,7 +42,7 @@ internal sealed class FollowedTask(Session s, string name, SwarmTask first)
     {
         try
         {
-            return Runs((await s.Control.GetTaskAsync(new() { TaskId = id }, cancellationToken: ct).ConfigureAwait(false)).Task);
+            return Runs((await s.Control.GetTaskAsync(new() { TaskId = id }, cancellationToken: ct)).Task);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
         {
@@ -59,9 +59,9 @@ internal sealed class FollowedTask(Session s, string name, SwarmTask first)
             try
             {
                 // The same slot comes first, since the service may have more replicas by now. The name also finds a re-created service.
-                ListTasksResponse listed = await s.Control.ListTasksAsync(request, cancellationToken: ct).ConfigureAwait(false);
+                ListTasksResponse listed = await s.Control.ListTasksAsync(request, cancellationToken: ct);
                 return listed.Tasks.FirstOrDefault(t => Runs(t) && t.Slot == former.Slot && (t.Slot > 0 || t.NodeId == former.NodeId))
-                    ?? await RunningTask.FindAsync(s, name, ct).ConfigureAwait(false);
+                    ?? await RunningTask.FindAsync(s, name, ct);
             }
             catch (UserException e)
             {
@@ -70,7 +70,7 @@ internal sealed class FollowedTask(Session s, string name, SwarmTask first)
                     throw new UserException($"{name} got no new task within {ReplacementTimeout.TotalSeconds:0} s: {e.Message}");
                 }
             }
-            await Task.Delay(Pause, s.Time, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, s.Time, ct);
         }
     }
 }

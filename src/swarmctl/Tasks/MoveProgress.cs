@@ -23,7 +23,7 @@ internal sealed class MoveProgress(Session s, IEnumerable<MovedTask> moves)
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
         try
         {
-            await PollAsync(both.Token).ConfigureAwait(false);
+            await PollAsync(both.Token);
         }
         catch (Exception e) when (e is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled }
             && limit.IsCancellationRequested)
@@ -46,17 +46,17 @@ internal sealed class MoveProgress(Session s, IEnumerable<MovedTask> moves)
         {
             try
             {
-                await CheckAsync(ct).ConfigureAwait(false);
+                await CheckAsync(ct);
                 lastResponse = s.Now;
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable && s.Now - lastResponse < ManagerTimeout)
             {
                 // The next poll may find a leader.
             }
-            await s.Output.FlushAsync(ct).ConfigureAwait(false);
+            await s.Output.FlushAsync(ct);
             if (_open.Count > 0)
             {
-                await timer.WaitForNextTickAsync(ct).ConfigureAwait(false);
+                await timer.WaitForNextTickAsync(ct);
             }
         }
     }
@@ -67,11 +67,10 @@ internal sealed class MoveProgress(Session s, IEnumerable<MovedTask> moves)
         List<string> nodeIds = [.. _open.Keys.Select(static m => m.Task.NodeId).Distinct()];
         List<string> serviceIds =
             [.. _open.Keys.Where(static m => m.Kind != MoveKind.Stop).Select(static m => m.Task.ServiceId).Distinct()];
-        var nodes = (await s.Control.ListNodesAsync(new() { Filters = new() { IdPrefixes = { nodeIds } } }, cancellationToken: ct)
-            .ConfigureAwait(false)).Nodes.ToDictionary(static n => n.Id);
-        var moved = (await ListAsync(new() { NodeIds = { nodeIds } }, ct).ConfigureAwait(false)).ToDictionary(static t => t.Id);
+        var nodes = (await s.Control.ListNodesAsync(new() { Filters = new() { IdPrefixes = { nodeIds } } }, cancellationToken: ct)).Nodes.ToDictionary(static n => n.Id);
+        var moved = (await ListAsync(new() { NodeIds = { nodeIds } }, ct)).ToDictionary(static t => t.Id);
         ILookup<(string, ulong), SwarmTask> slots =
-            (serviceIds.Count == 0 ? [] : await ListAsync(new() { ServiceIds = { serviceIds } }, ct).ConfigureAwait(false))
+            (serviceIds.Count == 0 ? [] : await ListAsync(new() { ServiceIds = { serviceIds } }, ct))
             .ToLookup(static t => (t.ServiceId, t.Slot));
 
         foreach ((MovedTask move, string printed) in _open.ToList())
@@ -98,7 +97,7 @@ internal sealed class MoveProgress(Session s, IEnumerable<MovedTask> moves)
     }
 
     private async Task<IEnumerable<SwarmTask>> ListAsync(ListTasksRequest.Types.Filters filters, CancellationToken ct) =>
-        (await s.Control.ListTasksAsync(new() { Filters = filters }, cancellationToken: ct).ConfigureAwait(false)).Tasks;
+        (await s.Control.ListTasksAsync(new() { Filters = filters }, cancellationToken: ct)).Tasks;
 
     private void Write(string line) => (s.Json ? s.Errors : s.Output).WriteLine(line);
 }

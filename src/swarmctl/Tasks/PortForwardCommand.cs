@@ -22,8 +22,8 @@ internal static class PortForwardCommand
         }
 
         (int Local, int Port)[] ports = [.. words[1..].Select(Parse)];
-        var task = new FollowedTask(s, words[0], await RunningTask.FindAsync(s, words[0], ct).ConfigureAwait(false));
-        await Task.WhenAll(ports.Select(p => ListenAsync(s, task, p.Local, p.Port, ct))).ConfigureAwait(false);
+        var task = new FollowedTask(s, words[0], await RunningTask.FindAsync(s, words[0], ct));
+        await Task.WhenAll(ports.Select(p => ListenAsync(s, task, p.Local, p.Port, ct)));
     }
 
     private static (int Local, int Port) Parse(string word)
@@ -41,17 +41,17 @@ internal static class PortForwardCommand
         using TcpListener listener = LoopbackPort.Listen(local, $"{local + 1}:{port}");
         s.Output.WriteLine($"Forwarding {listener.LocalEndpoint} to port {port}; interrupt to end");
         s.Output.Flush();
-        await LoopbackPort.ServeAsync(s, listener, client => CarryAsync(s, client, task, port, ct), ct).ConfigureAwait(false);
+        await LoopbackPort.ServeAsync(s, listener, client => CarryAsync(s, client, task, port, ct), ct);
     }
 
     private static async Task CarryAsync(Session s, TcpClient client, FollowedTask task, int port, CancellationToken ct)
     {
-        string taskId = await task.IdAsync(ct).ConfigureAwait(false);
+        string taskId = await task.IdAsync(ct);
         NetworkStream stream = client.GetStream();
         using TaskChannel channel = await TaskChannel.OpenAsync(
-            s, new() { TaskId = taskId, Port = new() { Port = (uint)port } }, ct).ConfigureAwait(false);
+            s, new() { TaskId = taskId, Port = new() { Port = (uint)port } }, ct);
         Task sending = channel.SendAllAsync(stream, ct);
-        await channel.Output.CopyToAsync(stream, ct).ConfigureAwait(false);
+        await channel.Output.CopyToAsync(stream, ct);
         if (channel.Error.Length > 0)
         {
             s.Errors.WriteLine("Error: " + channel.Error);

@@ -25,13 +25,12 @@ internal static class RunningTask
         foreach (ListTasksRequest.Types.Filters way in ways)
         {
             way.DesiredStates.Add(TaskState.Running);
-            RepeatedField<SwarmTask> found = (await s.Control.ListTasksAsync(new() { Filters = way }, cancellationToken: ct)
-                .ConfigureAwait(false)).Tasks;
+            RepeatedField<SwarmTask> found = (await s.Control.ListTasksAsync(new() { Filters = way }, cancellationToken: ct)).Tasks;
             List<SwarmTask> running = [.. found.Where(static t => t.Status?.State == TaskState.Running)];
             if (running.Count > 1)
             {
                 // A lost task keeps its slot until its replacement has a node.
-                DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
+                DownNodes down = await DownNodes.ReadAsync(s, ct);
                 running = running.TrueForAll(down.IsLost) ? running : running.FindAll(down.IsRunning);
             }
 
@@ -49,7 +48,7 @@ internal static class RunningTask
         }
 
         // What does not run is looked for as 'task inspect' does, so that the error says what there is.
-        SwarmTask other = await s.TaskAsync(input, ct).ConfigureAwait(false);
+        SwarmTask other = await s.TaskAsync(input, ct);
         throw new UserException(
             $"task {input} does not run: it is {WireNames.Of(other.Status?.State ?? default)}; 'swarmctl task why {other.Id}' says more");
     }

@@ -22,7 +22,7 @@ internal sealed class TarHeaderRecorder(Stream archive) : ReadOnlyStream
     {
         _headers.ResetWrittenCount();
         _isRecording = true;
-        TarEntry? entry = await reader.GetNextEntryAsync(copyData: false, ct).ConfigureAwait(false);
+        TarEntry? entry = await reader.GetNextEntryAsync(copyData: false, ct);
         _isRecording = false;
         return entry;
     }
@@ -38,7 +38,7 @@ internal sealed class TarHeaderRecorder(Stream archive) : ReadOnlyStream
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        int read = await archive.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        int read = await archive.ReadAsync(buffer, cancellationToken);
         return Record(buffer.Span[..read]);
     }
 

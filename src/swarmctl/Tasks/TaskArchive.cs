@@ -27,31 +27,30 @@ internal static class TaskArchive
         try
         {
             await using var archive = new TarWriter(pipe.Writer.AsStream(), TarEntryFormat.Pax);
-            await AddAsync(archive, full, root, ct).ConfigureAwait(false);
+            await AddAsync(archive, full, root, ct);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new UserException(e.Message);
         }
-        await pipe.Writer.CompleteAsync().ConfigureAwait(false);
-        await sending.ConfigureAwait(false);
+        await pipe.Writer.CompleteAsync();
+        await sending;
 
         async Task SendAsync()
         {
             try
             {
-                await channel.SendAllAsync(pipe.Reader.AsStream(), ct).ConfigureAwait(false);
+                await channel.SendAllAsync(pipe.Reader.AsStream(), ct);
             }
             finally
             {
                 // Whoever still writes need not wait for a reader.
-                await pipe.Reader.CompleteAsync().ConfigureAwait(false);
+                await pipe.Reader.CompleteAsync();
             }
         }
     }
 
     /// <summary>Unpacks what comes from a task. Nothing is written outside the destination, whatever the archive says.</summary>
-    /// <param name="archive">The archive.</param>
     /// <param name="to">A folder that is there, or the new name of the file or folder that comes.</param>
     /// <param name="ct">Cancels the copy.</param>
     /// <exception cref="UserException">The destination does not suit, an entry would leave it, or a name is not UTF-8.</exception>
@@ -71,12 +70,12 @@ internal static class TaskArchive
         await using var reader = new TarReader(headers, leaveOpen: true);
         try
         {
-            while (await headers.NextAsync(reader, ct).ConfigureAwait(false) is { } entry)
+            while (await headers.NextAsync(reader, ct) is { } entry)
             {
                 if (!headers.IsIntact(entry.Name) || !headers.IsIntact(entry.LinkName))
                 {
                     skipped.Add(entry.Name);
-                    await (entry.DataStream ?? Stream.Null).CopyToAsync(Stream.Null, ct).ConfigureAwait(false);
+                    await (entry.DataStream ?? Stream.Null).CopyToAsync(Stream.Null, ct);
                     continue;
                 }
                 string[] parts = PartsOf(entry.Name);
@@ -92,7 +91,7 @@ internal static class TaskArchive
                 }
                 else
                 {
-                    await WriteAsync(entry, path, target, ct).ConfigureAwait(false);
+                    await WriteAsync(entry, path, target, ct);
                 }
             }
             foreach ((string path, TarEntry entry) in links)
@@ -122,12 +121,12 @@ internal static class TaskArchive
         bool isFolder = Directory.Exists(path) && new FileInfo(path).LinkTarget is null;
         if (name != Content)
         {
-            await archive.WriteEntryAsync(path, name, ct).ConfigureAwait(false); // the destination keeps its own mode and owner
+            await archive.WriteEntryAsync(path, name, ct); // the destination keeps its own mode and owner
         }
         string[] entries = isFolder ? [.. Directory.EnumerateFileSystemEntries(path).Order(StringComparer.Ordinal)] : [];
         foreach (string entry in entries)
         {
-            await AddAsync(archive, entry, $"{name}/{Path.GetFileName(entry)}", ct).ConfigureAwait(false);
+            await AddAsync(archive, entry, $"{name}/{Path.GetFileName(entry)}", ct);
         }
     }
 
@@ -141,7 +140,7 @@ internal static class TaskArchive
         else if (entry.EntryType is TarEntryType.RegularFile or TarEntryType.V7RegularFile or TarEntryType.ContiguousFile)
         {
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            await ReplaceAsync(entry, path, ct).ConfigureAwait(false);
+            await ReplaceAsync(entry, path, ct);
         }
     }
 
@@ -151,14 +150,14 @@ internal static class TaskArchive
         if (new FileInfo(path).LinkTarget is null && FileStatus.Of(path) is { Type: not FileType.Regular })
         {
             // A device or a pipe is written to, never replaced.
-            await entry.ExtractToFileAsync(path, overwrite: true, ct).ConfigureAwait(false);
+            await entry.ExtractToFileAsync(path, overwrite: true, ct);
             return;
         }
 
         string partial = Path.Combine(Path.GetDirectoryName(path)!, $".swarmctl-{Path.GetRandomFileName()}");
         try
         {
-            await entry.ExtractToFileAsync(partial, overwrite: false, ct).ConfigureAwait(false);
+            await entry.ExtractToFileAsync(partial, overwrite: false, ct);
             if (new FileInfo(partial).Length != entry.Length)
             {
                 throw new IOException($"the copy ended in the middle of {entry.Name}");

@@ -47,7 +47,7 @@ internal sealed class TaskChannel : IDisposable
         var channel = new TaskChannel(closing, call);
         try
         {
-            await call.RequestStream.WriteAsync(new ClientFrame { Request = request }, ct).ConfigureAwait(false);
+            await call.RequestStream.WriteAsync(new ClientFrame { Request = request }, ct);
             return channel;
         }
         catch
@@ -62,7 +62,7 @@ internal sealed class TaskChannel : IDisposable
 
     /// <summary>What the task's node says about a path, as the first answer to a request to copy files there.</summary>
     public async Task<PathInfo> PathInfoAsync(CancellationToken ct) =>
-        await _call.ResponseStream.MoveNext(ct).ConfigureAwait(false) && _call.ResponseStream.Current is { File: { } file }
+        await _call.ResponseStream.MoveNext(ct) && _call.ResponseStream.Current is { File: { } file }
             ? file
             : throw new UserException(_call.ResponseStream.Current?.End?.Error ?? "the connection to the task broke; try again");
 
@@ -78,11 +78,11 @@ internal sealed class TaskChannel : IDisposable
     {
         byte[] piece = new byte[PieceBytes];
         int read;
-        while ((read = await from.ReadAsync(piece, ct).ConfigureAwait(false)) > 0)
+        while ((read = await from.ReadAsync(piece, ct)) > 0)
         {
-            await SendAsync(piece.AsMemory(0, read), ct).ConfigureAwait(false);
+            await SendAsync(piece.AsMemory(0, read), ct);
         }
-        await EndInputAsync(ct).ConfigureAwait(false);
+        await EndInputAsync(ct);
     }
 
     /// <summary>Ends the connection, also one that nothing has answered yet.</summary>
@@ -113,7 +113,7 @@ internal sealed class TaskChannel : IDisposable
         {
             while (_piece.IsEmpty && !_hasEnded)
             {
-                if (!await frames.MoveNext(closing).ConfigureAwait(false))
+                if (!await frames.MoveNext(closing))
                 {
                     (_hasEnded, IsBroken, Error) = (true, true, "the connection to the task broke; try again");
                 }

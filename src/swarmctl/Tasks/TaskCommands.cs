@@ -30,7 +30,7 @@ internal static class TaskCommands
     {
         Filters filters = Filter.Read(s);
         bool all = s.Flags.GetValue(AllTasks) || filters.Of("desired-state").Any();
-        IEnumerable<SwarmTask> tasks = (await TaskQuery.FindAsync(s, filters, new(), ct).ConfigureAwait(false))
+        IEnumerable<SwarmTask> tasks = (await TaskQuery.FindAsync(s, filters, new(), ct))
             .Where(t => all || TaskTable.IsToRun(t))
             .OrderBy(t => t.Id, StringComparer.Ordinal);
         if (s.Json)
@@ -43,8 +43,8 @@ internal static class TaskCommands
             tasks.ToList().ForEach(t => s.Output.WriteLine(t.Id));
             return;
         }
-        await s.Names.LearnNodesAsync(ct).ConfigureAwait(false);
-        DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
+        await s.Names.LearnNodesAsync(ct);
+        DownNodes down = await DownNodes.ReadAsync(s, ct);
         TabText table = TabText.ForList().Header("ID", "Service", "Desired State", "Last State", "Node");
         foreach (SwarmTask task in tasks)
         {
@@ -57,37 +57,37 @@ internal static class TaskCommands
                 service,
                 WireNames.Of(task.DesiredState),
                 TaskTable.LastState(task, down, s.Now),
-                await s.Names.NodeAsync(task.NodeId, ct).ConfigureAwait(false)));
+                await s.Names.NodeAsync(task.NodeId, ct)));
         }
         s.Output.Write(table);
     }
 
     private static async Task InspectAsync(Session s, CancellationToken ct)
     {
-        SwarmTask task = await s.TaskAsync(s.One(Words, "task ID missing"), ct).ConfigureAwait(false);
+        SwarmTask task = await s.TaskAsync(s.One(Words, "task ID missing"), ct);
         if (s.Json)
         {
             s.WriteJson(task);
             return;
         }
         RepeatedField<SwarmTask> siblings = task.ServiceId.Length == 0 ? [] : (await s.Control.ListTasksAsync(
-            new() { Filters = new() { ServiceIds = { task.ServiceId } } }, cancellationToken: ct).ConfigureAwait(false)).Tasks;
+            new() { Filters = new() { ServiceIds = { task.ServiceId } } }, cancellationToken: ct)).Tasks;
         List<SwarmTask> parents = [.. siblings.Where(t => t.Slot == task.Slot && (task.Slot != 0 || t.NodeId == task.NodeId))];
         s.Output.Write(TaskSummary.Of(
             task,
-            await s.Names.ServiceAsync(task.ServiceId, ct).ConfigureAwait(false),
-            await s.Names.NodeAsync(task.NodeId, ct).ConfigureAwait(false)));
+            await s.Names.ServiceAsync(task.ServiceId, ct),
+            await s.Names.NodeAsync(task.NodeId, ct)));
         if (parents.Count > 0)
         {
             s.Output.WriteLine("\n===> Task Parents");
-            await TaskTable.WriteAsync(s, parents, all: true, ct).ConfigureAwait(false);
+            await TaskTable.WriteAsync(s, parents, all: true, ct);
         }
     }
 
     private static async Task<string> RemoveAsync(Session s, string name, CancellationToken ct)
     {
-        SwarmTask task = await s.TaskAsync(name, ct).ConfigureAwait(false);
-        await s.Control.RemoveTaskAsync(new() { TaskId = task.Id }, cancellationToken: ct).ConfigureAwait(false);
+        SwarmTask task = await s.TaskAsync(name, ct);
+        await s.Control.RemoveTaskAsync(new() { TaskId = task.Id }, cancellationToken: ct);
         return task.Id;
     }
 }

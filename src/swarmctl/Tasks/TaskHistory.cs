@@ -30,8 +30,8 @@ internal static class TaskHistory
             places.ForEach(place => place.ToList().ForEach(t => s.Output.WriteLine(t.Id)));
             return;
         }
-        await s.Names.LearnNodesAsync(ct).ConfigureAwait(false);
-        DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
+        await s.Names.LearnNodesAsync(ct);
+        DownNodes down = await DownNodes.ReadAsync(s, ct);
         TabText table = TabText.ForList().Header("ID", "Name", "Image", "Node", "Desired State", "Last State", "Error");
         foreach (IGrouping<(string?, string, ulong, string), SwarmTask> place in places)
         {
@@ -43,7 +43,7 @@ internal static class TaskHistory
                     task.Id,
                     indent + ObjectNames.ServiceAndSlot(task),
                     RuntimeText.Image(task.Spec),
-                    await s.Names.NodeAsync(task.NodeId, ct).ConfigureAwait(false),
+                    await s.Names.NodeAsync(task.NodeId, ct),
                     WireNames.Of(task.DesiredState),
                     TaskTable.LastState(task, down, s.Now),
                     down.IsLost(task) ? "its node is down" : OneLine.Of(task.Status?.Err ?? "")));

@@ -8,23 +8,21 @@ namespace Swarmctl.Tasks;
 /// <summary>Asks the manager for the tasks that match the filters of a list.</summary>
 internal static class TaskQuery
 {
-    /// <param name="s">The run of the command.</param>
     /// <param name="filters">The filters that the user gave.</param>
     /// <param name="within">The filters that the command itself adds.</param>
-    /// <param name="ct">Cancels the call.</param>
     public static async Task<IEnumerable<SwarmTask>> FindAsync(
         Session s, Filters filters, ListTasksRequest.Types.Filters within, CancellationToken ct)
     {
         within.DesiredStates.Add(filters.Choices<TaskState>("desired-state"));
         foreach (string service in filters.Of("service"))
         {
-            within.ServiceIds.Add((await s.ServiceAsync(service, ct).ConfigureAwait(false)).Id);
+            within.ServiceIds.Add((await s.ServiceAsync(service, ct)).Id);
         }
         foreach (string node in filters.Of("node"))
         {
-            within.NodeIds.Add((await s.NodeAsync(node, ct).ConfigureAwait(false)).Id);
+            within.NodeIds.Add((await s.NodeAsync(node, ct)).Id);
         }
-        return (await s.Control.ListTasksAsync(new() { Filters = within }, cancellationToken: ct).ConfigureAwait(false)).Tasks
+        return (await s.Control.ListTasksAsync(new() { Filters = within }, cancellationToken: ct)).Tasks
             .Where(t => filters.Match(t.Id, ObjectNames.Of(t)) && filters.Labels("label", t.ServiceAnnotations?.Labels));
     }
 }

@@ -10,8 +10,8 @@ internal static class TaskTable
 {
     public static async Task WriteAsync(Session s, IEnumerable<SwarmTask> tasks, bool all, CancellationToken ct)
     {
-        await s.Names.LearnNodesAsync(ct).ConfigureAwait(false);
-        DownNodes down = await DownNodes.ReadAsync(s, ct).ConfigureAwait(false);
+        await s.Names.LearnNodesAsync(ct);
+        DownNodes down = await DownNodes.ReadAsync(s, ct);
         var table = new TabText(4, 4);
         table.Header("Task ID", "Service", "Slot", "Image", "Desired State", "Last State", "Node");
         foreach (SwarmTask task in tasks.OrderBy(t => t.Slot).ThenByDescending(t => t.Meta?.CreatedAt?.ToDateTimeOffset()))
@@ -26,7 +26,7 @@ internal static class TaskTable
                     RuntimeText.Image(task.Spec),
                     WireNames.Of(task.DesiredState),
                     LastState(task, down, s.Now),
-                    await s.Names.NodeAsync(task.NodeId, ct).ConfigureAwait(false)));
+                    await s.Names.NodeAsync(task.NodeId, ct)));
             }
         }
         s.Output.Write(table);

@@ -40,7 +40,7 @@ internal static class VolumeCommands
         var request = new ListLocalVolumesRequest();
         do
         {
-            ListLocalVolumesResponse page = await CallAsync(s, c => c.ListAsync(request, cancellationToken: ct)).ConfigureAwait(false);
+            ListLocalVolumesResponse page = await CallAsync(s, c => c.ListAsync(request, cancellationToken: ct));
             volumes.AddRange(page.Volumes);
             request.After = page.Next;
         }
@@ -69,7 +69,7 @@ internal static class VolumeCommands
     private static async Task InspectAsync(Session s, CancellationToken ct)
     {
         var request = new InspectLocalVolumeRequest { Name = s.One(Name, NameMissing) };
-        LocalVolume volume = await CallAsync(s, c => c.InspectAsync(request, cancellationToken: ct)).ConfigureAwait(false);
+        LocalVolume volume = await CallAsync(s, c => c.InspectAsync(request, cancellationToken: ct));
         if (s.Json)
         {
             s.WriteJson(volume);
@@ -94,9 +94,9 @@ internal static class VolumeCommands
         {
             Name = s.One(Name, NameMissing),
             Node = NodeIn(s, ReleasedNode),
-            To = s.Has(To) ? (await s.NodeAsync(NodeIn(s, To), ct).ConfigureAwait(false)).Id : "",
+            To = s.Has(To) ? (await s.NodeAsync(NodeIn(s, To), ct)).Id : "",
         };
-        LocalVolume volume = await CallAsync(s, c => c.ReleaseAsync(request, cancellationToken: ct)).ConfigureAwait(false);
+        LocalVolume volume = await CallAsync(s, c => c.ReleaseAsync(request, cancellationToken: ct));
         s.Output.WriteLine(s.Json ? JsonText.Of(volume) : volume.Name);
         foreach (LocalVolumeCopy copy in volume.Copies.Where(static c => c is { Released: true, NodeState: not "removed" }))
         {
@@ -108,7 +108,7 @@ internal static class VolumeCommands
     private static async Task<string> RemoveAsync(Session s, string name, CancellationToken ct)
     {
         var request = new RemoveLocalVolumeRequest { Name = name, Node = NodeIn(s, RemovedNode), Force = s.Flags.GetValue(Force) };
-        RemoveLocalVolumeResponse response = await CallAsync(s, c => c.RemoveAsync(request, cancellationToken: ct)).ConfigureAwait(false);
+        RemoveLocalVolumeResponse response = await CallAsync(s, c => c.RemoveAsync(request, cancellationToken: ct));
         foreach (string warning in response.Warnings)
         {
             s.Around.Warn(warning);
@@ -129,7 +129,7 @@ internal static class VolumeCommands
     {
         try
         {
-            return await call(new(s.Connection.Invoker)).ConfigureAwait(false);
+            return await call(new(s.Connection.Invoker));
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {

@@ -37,7 +37,7 @@ internal static class ConsoleCommand
     {
         try
         {
-            await ServeAsync(s, ct).ConfigureAwait(false);
+            await ServeAsync(s, ct);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
@@ -59,14 +59,14 @@ internal static class ConsoleCommand
             await ShowLinkAsync(
                 s,
                 served.Length > 0 ? served : throw new UserException("no manager runs with --console: start one so, or leave out --link"),
-                ct).ConfigureAwait(false);
+                ct);
             return;
         }
         using TcpListener listener = LoopbackPort.Listen((int)port, "--port 8081");
-        await ShowLinkAsync(s, $"http://{listener.LocalEndpoint}", ct).ConfigureAwait(false);
+        await ShowLinkAsync(s, $"http://{listener.LocalEndpoint}", ct);
         s.Errors.WriteLine("Open this link in a browser: it logs in once, with all rights. Interrupt to end.");
         ulong run = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
-        await LoopbackPort.ServeAsync(s, listener, browser => CarryAsync(tunnel, run, browser, ct), ct).ConfigureAwait(false);
+        await LoopbackPort.ServeAsync(s, listener, browser => CarryAsync(tunnel, run, browser, ct), ct);
     }
 
     private static async Task ShowLinkAsync(Session s, string console, CancellationToken ct)
@@ -93,23 +93,23 @@ internal static class ConsoleCommand
     {
         NetworkStream stream = browser.GetStream();
         using AsyncDuplexStreamingCall<TunnelBytes, TunnelBytes> call = tunnel.Open(cancellationToken: ct);
-        await Task.WhenAny(SendAsync(), ReceiveAsync()).Unwrap().ConfigureAwait(false);
+        await Task.WhenAny(SendAsync(), ReceiveAsync()).Unwrap();
 
         async Task SendAsync()
         {
-            await call.RequestStream.WriteAsync(new() { Run = run }, ct).ConfigureAwait(false);
+            await call.RequestStream.WriteAsync(new() { Run = run }, ct);
             byte[] piece = new byte[PieceBytes];
-            while (await stream.ReadAsync(piece, ct).ConfigureAwait(false) is > 0 and var count)
+            while (await stream.ReadAsync(piece, ct) is > 0 and var count)
             {
-                await call.RequestStream.WriteAsync(new() { Data = ByteString.CopyFrom(piece, 0, count) }, ct).ConfigureAwait(false);
+                await call.RequestStream.WriteAsync(new() { Data = ByteString.CopyFrom(piece, 0, count) }, ct);
             }
         }
 
         async Task ReceiveAsync()
         {
-            while (await call.ResponseStream.MoveNext(ct).ConfigureAwait(false))
+            while (await call.ResponseStream.MoveNext(ct))
             {
-                await stream.WriteAsync(call.ResponseStream.Current.Data.Memory, ct).ConfigureAwait(false);
+                await stream.WriteAsync(call.ResponseStream.Current.Data.Memory, ct);
             }
         }
     }

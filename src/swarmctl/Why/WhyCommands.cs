@@ -12,7 +12,7 @@ internal static class WhyCommands
     public static Func<Session, CancellationToken, Task> TaskAsync(Argument<string[]> words) => async (s, ct) =>
     {
         var request = new WhyTaskRequest { TaskId = s.One(words, "task ID missing"), WithOutput = true };
-        WhyTaskResponse answer = await Client(s).WhyTaskAsync(request, cancellationToken: ct).ConfigureAwait(false);
+        WhyTaskResponse answer = await Client(s).WhyTaskAsync(request, cancellationToken: ct);
         if (s.Json)
         {
             s.WriteJson(answer.Task);
@@ -24,7 +24,7 @@ internal static class WhyCommands
     public static Func<Session, CancellationToken, Task> ServiceAsync(Argument<string[]> words) => async (s, ct) =>
     {
         var request = new WhyServiceRequest { Service = s.One(words, "service ID missing"), WithOutput = true };
-        ServiceExplanation service = (await Client(s).WhyServiceAsync(request, cancellationToken: ct).ConfigureAwait(false)).Service;
+        ServiceExplanation service = (await Client(s).WhyServiceAsync(request, cancellationToken: ct)).Service;
         if (s.Json)
         {
             s.WriteJson(service);

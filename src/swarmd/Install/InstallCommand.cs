@@ -40,13 +40,13 @@ internal static class InstallCommand
         NodeOptions options = Check(settings);
         RefuseOtherCluster(before, given, options);
         var service = DaemonService.OfThisMachine(options.StateDirectory);
-        bool runs = await service.RunsAsync(ct).ConfigureAwait(false);
-        await CheckMachineAsync(options, ct).ConfigureAwait(false);
+        bool runs = await service.RunsAsync(ct);
+        await CheckMachineAsync(options, ct);
         (string programs, bool changed) = InstalledPrograms.Place();
         Say("programs", $"{programs}: {string.Join(", ", InstalledPrograms.Names)}");
         if (before.Length == 0 && options.ControlGroup is null)
         {
-            await MakeGroupAsync(ct).ConfigureAwait(false);
+            await MakeGroupAsync(ct);
             settings += $"control-api-group = \"{Group}\"\n";
             options = options with { ControlGroup = Group };
         }
@@ -56,13 +56,13 @@ internal static class InstallCommand
             changed = true;
         }
         Say("settings", SettingsFile.FilePath);
-        changed |= await service.DefineAsync(programs, ct).ConfigureAwait(false);
+        changed |= await service.DefineAsync(programs, ct);
         if (changed || !runs)
         {
-            await StartAsync(service, programs, runs && before.Length > 0 && settings != before ? before : null, ct).ConfigureAwait(false);
+            await StartAsync(service, programs, runs && before.Length > 0 && settings != before ? before : null, ct);
         }
         Say("service", $"{service.Name} {(runs && !changed ? "runs already; nothing has changed" : "serves")}");
-        await TellNextStepsAsync(options, ct).ConfigureAwait(false);
+        await TellNextStepsAsync(options, ct);
     }
 
     /// <summary>Refuses a user who is not root.</summary>
@@ -117,12 +117,12 @@ internal static class InstallCommand
     {
         try
         {
-            await service.StartAsync(programs, ct).ConfigureAwait(false);
+            await service.StartAsync(programs, ct);
         }
         catch (NodeStartException e) when (former is not null)
         {
             SettingsFile.Write(former);
-            await service.StartAsync(programs, ct).ConfigureAwait(false);
+            await service.StartAsync(programs, ct);
             throw new NodeStartException(
                 $"swarmd did not start with the new settings, and runs with the former ones again: {e.Message}", e);
         }
@@ -130,12 +130,12 @@ internal static class InstallCommand
 
     private static async Task CheckMachineAsync(NodeOptions options, CancellationToken ct)
     {
-        IReadOnlyList<CheckResult> results = await PreflightRun.RunAsync(options, options.IgnoredChecks, ct).ConfigureAwait(false);
+        IReadOnlyList<CheckResult> results = await PreflightRun.RunAsync(options, options.IgnoredChecks, ct);
         // A network may lose a packet, and the daemon itself would have tried again.
         for (int i = 1; i < Attempts && results.Any(static r => r.Level == CheckLevel.Error); i++)
         {
-            await Task.Delay(Pause, ct).ConfigureAwait(false);
-            results = await PreflightRun.RunAsync(options, options.IgnoredChecks, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, ct);
+            results = await PreflightRun.RunAsync(options, options.IgnoredChecks, ct);
         }
         foreach (CheckResult result in results.Where(static r => r.Level != CheckLevel.Ok))
         {
@@ -152,14 +152,14 @@ internal static class InstallCommand
 
     private static async Task MakeGroupAsync(CancellationToken ct)
     {
-        await SystemCommand.RunAsync("groupadd", ["--system", "--force", Group], ct).ConfigureAwait(false);
+        await SystemCommand.RunAsync("groupadd", ["--system", "--force", Group], ct);
         Say("group", $"{Group}: its members may use swarmctl here without sudo (sudo usermod -aG {Group} NAME, then log in again)");
     }
 
     private static async Task TellNextStepsAsync(NodeOptions options, CancellationToken ct)
     {
         Console.WriteLine();
-        if (await OwnCluster.AskAsync(options, ct).ConfigureAwait(false) is not { } own)
+        if (await OwnCluster.AskAsync(options, ct) is not { } own)
         {
             Console.WriteLine(
                 File.Exists(options.ControlSocket)

@@ -28,7 +28,7 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
 
     public override async Task StartAsync(string programs, CancellationToken ct)
     {
-        await StopAsync(ct).ConfigureAwait(false);
+        await StopAsync(ct);
         string folder = Directory.CreateTempSubdirectory("swarmd-start-").FullName;
         try
         {
@@ -49,7 +49,7 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
                 Environment = { [ReadyNotice.SocketVariable] = path },
             };
             using Process daemon = Process.Start(start)!;
-            await WaitAsync(daemon, ready, before, ct).ConfigureAwait(false);
+            await WaitAsync(daemon, ready, before, ct);
         }
         finally
         {
@@ -71,13 +71,13 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
                 throw new NodeStartException(
                     $"swarmd (process {still}) has not ended within {StopWithin.TotalSeconds:0} s after SIGTERM; {LogFile} may say why");
             }
-            await Task.Delay(Pause, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, ct);
         }
     }
 
     public override async Task RemoveAsync(CancellationToken ct)
     {
-        await StopAsync(ct).ConfigureAwait(false);
+        await StopAsync(ct);
         File.Delete(LogFile);
     }
 
@@ -89,8 +89,8 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
         Task<int> told = ready.ReceiveAsync(notice, patience.Token).AsTask();
         try
         {
-            if (await Task.WhenAny(told, daemon.WaitForExitAsync(patience.Token)).ConfigureAwait(false) == told
-                && Encoding.UTF8.GetString(notice, 0, await told.ConfigureAwait(false)).StartsWith(
+            if (await Task.WhenAny(told, daemon.WaitForExitAsync(patience.Token)) == told
+                && Encoding.UTF8.GetString(notice, 0, await told).StartsWith(
                     ReadyNotice.Ready, StringComparison.Ordinal))
             {
                 return;

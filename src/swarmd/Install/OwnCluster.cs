@@ -28,7 +28,7 @@ internal sealed record OwnCluster(Cluster Cluster, string Address)
             HttpHandler = new SocketsHttpHandler
             {
                 ConnectCallback = async (_, token) => new NetworkStream(
-                    await UnixSocket.ConnectAsync(options.ControlSocket, token).ConfigureAwait(false), ownsSocket: true),
+                    await UnixSocket.ConnectAsync(options.ControlSocket, token), ownsSocket: true),
             },
             DisposeHttpClient = true,
         });
@@ -38,9 +38,9 @@ internal sealed record OwnCluster(Cluster Cluster, string Address)
             try
             {
                 ListClustersResponse clusters = await new Control.ControlClient(channel)
-                    .ListClustersAsync(new(), deadline: until, cancellationToken: ct).ConfigureAwait(false);
+                    .ListClustersAsync(new(), deadline: until, cancellationToken: ct);
                 ManagersStatus managers = await new Managers.ManagersClient(channel)
-                    .StatusAsync(new(), deadline: until, cancellationToken: ct).ConfigureAwait(false);
+                    .StatusAsync(new(), deadline: until, cancellationToken: ct);
                 if (clusters.Clusters is [var cluster, ..]
                     && managers.Members.FirstOrDefault(m => m.NodeId == managers.Leader) is { } leader)
                 {
@@ -55,7 +55,7 @@ internal sealed record OwnCluster(Cluster Cluster, string Address)
             {
                 return null;
             }
-            await Task.Delay(Pause, ct).ConfigureAwait(false);
+            await Task.Delay(Pause, ct);
         }
         return null;
     }

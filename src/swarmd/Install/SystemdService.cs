@@ -39,41 +39,40 @@ internal sealed class SystemdService(Func<string, string[], CancellationToken, T
         {
             WholeFile.Write(OwnUnit, Encoding.UTF8.GetBytes(text), WholeFile.Public);
         }
-        await SystemctlAsync(["daemon-reload"], ct).ConfigureAwait(false);
+        await SystemctlAsync(["daemon-reload"], ct);
         return changes;
     }
 
     public override async Task<bool> RunsAsync(CancellationToken ct) =>
-        (await run("systemctl", ["is-active", "--quiet", Unit], ct).ConfigureAwait(false)).ExitCode == 0;
+        (await run("systemctl", ["is-active", "--quiet", Unit], ct)).ExitCode == 0;
 
     public override async Task StartAsync(string programs, CancellationToken ct)
     {
-        bool wasEnabled = await ShowAsync("UnitFileState", ct).ConfigureAwait(false) == "enabled";
-        await SystemctlAsync(["enable", "--quiet", Unit], ct).ConfigureAwait(false);
-        await SystemctlAsync(["stop", Unit], ct).ConfigureAwait(false);
+        bool wasEnabled = await ShowAsync("UnitFileState", ct) == "enabled";
+        await SystemctlAsync(["enable", "--quiet", Unit], ct);
+        await SystemctlAsync(["stop", Unit], ct);
         // Until the new start begins, systemd would report the state and the restarts of an earlier attempt. The command fails for a unit
         // that is not loaded, which has neither.
-        _ = await run("systemctl", ["reset-failed", Unit], ct).ConfigureAwait(false);
+        _ = await run("systemctl", ["reset-failed", Unit], ct);
         string since = FormattableString.Invariant($"--since=@{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() / 1000m:0.000}");
-        await SystemctlAsync(["start", "--no-block", Unit], ct).ConfigureAwait(false);
+        await SystemctlAsync(["start", "--no-block", Unit], ct);
         long began = Stopwatch.GetTimestamp();
-        while (await ShowAsync("ActiveState", ct).ConfigureAwait(false) is var state and not "active")
+        while (await ShowAsync("ActiveState", ct) is var state and not "active")
         {
             // The unit starts a daemon again that has ended.
-            bool hasFailed = state == "failed" || await ShowAsync("NRestarts", ct).ConfigureAwait(false) is not ("0" or "");
+            bool hasFailed = state == "failed" || await ShowAsync("NRestarts", ct) is not ("0" or "");
             if (!hasFailed && Stopwatch.GetElapsedTime(began) < StartWithin)
             {
-                await Task.Delay(Pause, ct).ConfigureAwait(false);
+                await Task.Delay(Pause, ct);
                 continue;
             }
-            string said = (await run("journalctl", ["-u", Unit, since, "-n", "20", "-o", "cat", "--no-pager"], ct)
-                .ConfigureAwait(false)).Output;
+            string said = (await run("journalctl", ["-u", Unit, since, "-n", "20", "-o", "cat", "--no-pager"], ct)).Output;
             string what = hasFailed ? "swarmd does not start"
                 : $"swarmd does not serve after {StartWithin.TotalMinutes:0} minutes, and goes on trying";
             if (hasFailed && !wasEnabled)
             {
                 // A first installation that failed must not keep restarting, nor start with the machine.
-                await SystemctlAsync(["disable", "--now", "--quiet", Unit], ct).ConfigureAwait(false);
+                await SystemctlAsync(["disable", "--now", "--quiet", Unit], ct);
                 what += ", and its service stays disabled";
             }
             throw new NodeStartException($"{what}. It said last:\n{said}\nAll of it: journalctl -u swarmd");
@@ -82,17 +81,17 @@ internal sealed class SystemdService(Func<string, string[], CancellationToken, T
 
     public override async Task RemoveAsync(CancellationToken ct)
     {
-        _ = await run("systemctl", ["disable", "--now", "--quiet", Unit], ct).ConfigureAwait(false);
+        _ = await run("systemctl", ["disable", "--now", "--quiet", Unit], ct);
         File.Delete(OwnUnit);
-        await SystemctlAsync(["daemon-reload"], ct).ConfigureAwait(false);
+        await SystemctlAsync(["daemon-reload"], ct);
     }
 
     private async Task<string> ShowAsync(string property, CancellationToken ct) =>
-        (await run("systemctl", ["show", "--value", "--property", property, Unit], ct).ConfigureAwait(false)).Output;
+        (await run("systemctl", ["show", "--value", "--property", property, Unit], ct)).Output;
 
     private async Task SystemctlAsync(string[] arguments, CancellationToken ct)
     {
-        if (await run("systemctl", arguments, ct).ConfigureAwait(false) is (not 0, var output))
+        if (await run("systemctl", arguments, ct) is (not 0, var output))
         {
             throw new NodeStartException($"`systemctl {string.Join(' ', arguments)}` failed: {output}");
         }

@@ -42,9 +42,9 @@ internal static class UninstallCommand
         NodeOptions options = DaemonCommand.Options(ConfigFile.Parse(DaemonCommand.Make(), ["--config", SettingsFile.FilePath]));
         bool delete = IsToDelete(given, options.StateDirectory);
 
-        await DaemonService.OfThisMachine(options.StateDirectory).RemoveAsync(ct).ConfigureAwait(false);
+        await DaemonService.OfThisMachine(options.StateDirectory).RemoveAsync(ct);
         Console.WriteLine("The service is stopped and removed.");
-        await NodeTasks.RemoveAllAsync(options, NullLoggerFactory.Instance, TimeProvider.System, ct).ConfigureAwait(false);
+        await NodeTasks.RemoveAllAsync(options, NullLoggerFactory.Instance, TimeProvider.System, ct);
         Console.WriteLine("The node's tasks have ended.");
         if (delete)
         {

@@ -54,7 +54,6 @@ internal sealed class FaultReport(SkepCluster cluster, string topic)
     }
 
     /// <summary>Waits until a metric of a daemon is as wanted.</summary>
-    /// <param name="daemon">The daemon.</param>
     /// <param name="series">The metric's name, and labels that it must have: <c>name{a="b",c="d"}</c>.</param>
     /// <param name="wanted">Gets the value; null if there is no such series.</param>
     public Task MeasuresAsync(Daemon daemon, string series, Func<double?, bool> wanted)

@@ -14,7 +14,6 @@ internal static class KafkaScripts
     public static Task<string> ConfluentAsync(string[] arguments, params string[] wrapper) => PythonAsync(
         "confluent.py", "python3-confluent-kafka:/usr/lib/python3/dist-packages/confluent_kafka/__init__.py", arguments, wrapper);
 
-    /// <param name="script">The script.</param>
     /// <param name="package">Debian's package with the client, and a file that is in it.</param>
     /// <param name="arguments">What the script is told.</param>
     /// <param name="wrapper">What starts it.</param>

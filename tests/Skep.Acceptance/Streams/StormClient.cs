@@ -12,7 +12,6 @@ internal sealed class StormClient(Process process) : IAsyncDisposable
     public string State => process.HasExited ? $"the client has exited with {process.ExitCode}" : "the client runs";
 
     /// <param name="servers">The brokers.</param>
-    /// <param name="topic">The topic.</param>
     /// <param name="wrapper">What runs the client in a network namespace.</param>
     public static async Task<StormClient> StartAsync(string servers, string topic, params string[] wrapper)
     {

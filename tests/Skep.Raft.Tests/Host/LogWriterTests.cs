@@ -27,7 +27,7 @@ public sealed class LogWriterTests
 
     private static async Task<string?> CloseAsync(LogWriter writer)
     {
-        await writer.DisposeAsync().ConfigureAwait(false);
+        await writer.DisposeAsync();
         return Thread.CurrentThread.Name;
     }
 }

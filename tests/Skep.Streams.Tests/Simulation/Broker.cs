@@ -65,7 +65,6 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
     }
 
     /// <summary>The managers have answered the start; the epoch goes to the disk before anything is served.</summary>
-    /// <param name="epoch">The broker's epoch.</param>
     /// <param name="version">The partition's version at the start. An older state may have made this broker the leader.</param>
     public void Register(long epoch, int version)
     {

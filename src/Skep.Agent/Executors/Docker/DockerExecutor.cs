@@ -25,7 +25,6 @@ public sealed class DockerExecutor : IExecutor
     /// <summary>Creates the executor without contacting the engine, which need not be running.</summary>
     public DockerExecutor(DockerExecutorOptions options, ILogger<DockerExecutor> logger)
     {
-        ArgumentNullException.ThrowIfNull(options);
         _logger = logger;
         options = options with { StateDirectory = Path.GetFullPath(options.StateDirectory) };
         var engine = new EngineClient(options);
@@ -64,10 +63,8 @@ public sealed class DockerExecutor : IExecutor
         }
     }
 
-    /// <inheritdoc/>
     public bool Handles(SwarmTask task) => task?.Spec?.RuntimeCase == TaskSpec.RuntimeOneofCase.Container;
 
-    /// <inheritdoc/>
     public async Task<NodeDescription> DescribeAsync(CancellationToken ct)
     {
         SystemInfoResponse info = await Ask((c, token) => c.System.GetSystemInfoAsync(token), ct);
@@ -96,13 +93,10 @@ public sealed class DockerExecutor : IExecutor
         return description;
     }
 
-    /// <inheritdoc/>
     public Task ConfigureAsync(Node node, CancellationToken ct) => Task.CompletedTask;
 
-    /// <inheritdoc/>
     public async Task RemoveOrphansAsync(IReadOnlySet<string> knownTaskIds, CancellationToken ct)
     {
-        ArgumentNullException.ThrowIfNull(knownTaskIds);
         bool IsKnown(string id) => knownTaskIds.Contains(id) || _begun is not { } begun || begun.ContainsKey(id);
         var filters = new Dictionary<string, IDictionary<string, bool>>
         {
@@ -118,18 +112,14 @@ public sealed class DockerExecutor : IExecutor
         _begun = null;
     }
 
-    /// <inheritdoc/>
     public Task RemoveVolumeAsync(string name, CancellationToken ct) => EngineVolumes.RemoveAsync(_services, name, ct);
 
-    /// <inheritdoc/>
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {
-        ArgumentNullException.ThrowIfNull(task);
         _begun?.TryAdd(task.Id, 0);
         return new DockerController(task, dependencies, _services);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _services.Events.DisposeAsync();

@@ -176,7 +176,6 @@ internal sealed class EngineClient : IDisposable
     /// <summary>Sends a slow request without a body. It exists because the client library omits numbers that are 0 from queries.</summary>
     /// <param name="path">The path and query after the version.</param>
     /// <param name="timeout">The time limit.</param>
-    /// <param name="ct">Cancels the wait.</param>
     public Task PostAsync(string path, TimeSpan timeout, CancellationToken ct) => CallUnboundedAsync(
         async (_, token) =>
         {

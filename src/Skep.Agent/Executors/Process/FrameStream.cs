@@ -17,7 +17,6 @@ internal sealed class FrameStream(Socket socket) : IDisposable
 
     /// <summary>Introduces the agent to the supervisor, and returns the supervisor's answer.</summary>
     /// <param name="watch">Whether to receive every change of every task.</param>
-    /// <param name="ct">Cancels the call.</param>
     /// <exception cref="SupervisorUnavailableException">The supervisor uses another protocol version.</exception>
     public async Task<Welcome> GreetAsync(bool watch, CancellationToken ct)
     {

@@ -21,7 +21,6 @@ public sealed class ProcessExecutor : IExecutor
 
     /// <summary>Creates the executor; the supervisor is started with the first task.</summary>
     /// <param name="options">The settings.</param>
-    /// <param name="loggers">Receives log messages.</param>
     public ProcessExecutor(ProcessExecutorOptions options, ILoggerFactory loggers)
     {
         _options = options;
@@ -31,7 +30,6 @@ public sealed class ProcessExecutor : IExecutor
             loggers.CreateLogger<ProcessExecutor>()));
     }
 
-    /// <inheritdoc/>
     public bool Handles(SwarmTask task) => task.Spec?.Generic?.Kind == NodeTraits.ProcessRuntime;
 
     /// <summary>Returns the runtime, without an engine; the node adds platform and resources.</summary>
@@ -43,7 +41,6 @@ public sealed class ProcessExecutor : IExecutor
     /// <summary>Does nothing: processes of the host do not depend on the node's object.</summary>
     public Task ConfigureAsync(Node node, CancellationToken ct) => Task.CompletedTask;
 
-    /// <inheritdoc/>
     public async Task RemoveOrphansAsync(IReadOnlySet<string> knownTaskIds, CancellationToken ct)
     {
         bool IsKnown(string id) => knownTaskIds.Contains(id) || _begun is not { } begun || begun.ContainsKey(id);
@@ -59,10 +56,8 @@ public sealed class ProcessExecutor : IExecutor
         _begun = null;
     }
 
-    /// <inheritdoc/>
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {
-        ArgumentNullException.ThrowIfNull(task);
         _begun?.TryAdd(task.Id, 0);
         return new ProcessController(task, dependencies, _options, _supervisor, _homes);
     }

@@ -76,7 +76,6 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
     /// <param name="taskId">The task.</param>
     /// <param name="signal">0 for the task's own stop signal.</param>
     /// <param name="graceMs">A negative number for the task's own grace period.</param>
-    /// <param name="ct">Cancels the wait.</param>
     public async Task StopAsync(string taskId, int signal, long graceMs, CancellationToken ct)
     {
         try

@@ -10,7 +10,6 @@ namespace Skep.Agent.Executors.Process;
 /// <param name="stateDir">The node's state directory; each has one supervisor.</param>
 /// <param name="program">The path of `swarmd-supervisor`.</param>
 /// <param name="idle">How long a supervisor without tasks and connections continues to run.</param>
-/// <param name="log">Receives log messages.</param>
 internal sealed partial class SupervisorLauncher(string stateDir, string program, TimeSpan idle, ILogger log)
 {
     private static readonly TimeSpan StartWithin = TimeSpan.FromSeconds(10);

@@ -38,7 +38,6 @@ public sealed record InterfaceConfig(IReadOnlyList<LinkAddress> Addresses)
 }
 
 /// <summary>An address with the prefix length of its subnet.</summary>
-/// <param name="Address">The address.</param>
 /// <param name="PrefixBits">The prefix length, 0 to 32 for IPv4, or to 128 for IPv6.</param>
 public sealed record LinkAddress(IpAddr Address, int PrefixBits)
 {
@@ -89,7 +88,6 @@ public enum BalanceMode
 /// <param name="Port">The port that clients connect to.</param>
 /// <param name="Protocol"><see cref="IpProtocol.Tcp"/> or <see cref="IpProtocol.Udp"/>.</param>
 /// <param name="Mode">How packets reach backends.</param>
-/// <param name="Backends">The backends.</param>
 public sealed record ServiceConfig(
     string Name, IpAddr Address, ushort Port, byte Protocol, BalanceMode Mode, IReadOnlyList<BackendConfig> Backends);
 

@@ -17,7 +17,6 @@ internal sealed class NeighborProber(IReadOnlyList<MacAddress> ports)
     /// <param name="left">How many neighbours are still to be checked; this method decreases it.</param>
     /// <param name="table">The table with the neighbours.</param>
     /// <param name="pool">Provides the buffer for the request.</param>
-    /// <param name="nowMs">The current time.</param>
     /// <param name="packet">The request.</param>
     /// <param name="port">The port to send it through.</param>
     public bool TryNext(ref int left, BalancerTable table, PacketPool pool, long nowMs, out Packet packet, out int port)

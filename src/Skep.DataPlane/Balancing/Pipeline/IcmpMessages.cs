@@ -23,7 +23,6 @@ internal sealed class IcmpMessages
     /// <param name="h">Its headers.</param>
     /// <param name="ours">The address of the port where it arrived, and from which the message is sent.</param>
     /// <param name="mtuBytes">The maximum size.</param>
-    /// <param name="nowMs">The current time.</param>
     /// <returns>
     /// False if no message should be sent: the packet may be fragmented, or another message was sent in this millisecond.
     /// </returns>

@@ -43,7 +43,6 @@ public sealed unsafe class AfPacketPort : IPort
     /// <exception cref="IOException">The device cannot be opened; the message says what failed, and what is needed.</exception>
     public static IReadOnlyList<AfPacketPort> OpenFor(string device, IReadOnlyList<PacketPool> pools)
     {
-        ArgumentNullException.ThrowIfNull(pools);
         List<AfPacketPort> ports = [];
         try
         {
@@ -65,28 +64,20 @@ public sealed unsafe class AfPacketPort : IPort
         }
     }
 
-    /// <inheritdoc />
     public string Name { get; }
 
-    /// <inheritdoc />
     public MacAddress Mac => _socket.Mac;
 
-    /// <inheritdoc />
     public int MtuBytes => _socket.MtuBytes;
 
-    /// <inheritdoc />
     public int WaitDescriptor => _socket.Descriptor;
 
-    /// <inheritdoc />
     public PacketPool Pool => _pool;
 
-    /// <inheritdoc />
     public PortCounters Counters { get; } = new();
 
-    /// <inheritdoc />
     public long ReadMissed() => _socket.ReadMissed();
 
-    /// <inheritdoc />
     public int Receive(Span<Packet> burst)
     {
         int count = 0;
@@ -116,7 +107,6 @@ public sealed unsafe class AfPacketPort : IPort
         return count;
     }
 
-    /// <inheritdoc />
     public int Send(ReadOnlySpan<Packet> burst)
     {
         int count = 0;
@@ -143,7 +133,6 @@ public sealed unsafe class AfPacketPort : IPort
         return count;
     }
 
-    /// <inheritdoc />
     public void Return(ReadOnlySpan<Packet> burst) => _pool.Return(burst);
 
     // Returns false if the frame was lost or gives no packet now. A large frame stays open until all its segments have been returned.
@@ -209,6 +198,5 @@ public sealed unsafe class AfPacketPort : IPort
         BinaryPrimitives.WriteUInt16BigEndian(frame[(addresses + 2)..], tag);
     }
 
-    /// <inheritdoc />
     public void Dispose() => _socket.Dispose();
 }

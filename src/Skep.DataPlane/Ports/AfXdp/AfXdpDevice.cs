@@ -20,7 +20,6 @@ public sealed class AfXdpDevice : IDisposable
     /// <exception cref="IOException">The device cannot be opened; the message says what failed, and what is needed.</exception>
     public AfXdpDevice(string device, IReadOnlyList<PacketPool> pools, AfXdpOptions? options = null)
     {
-        ArgumentNullException.ThrowIfNull(pools);
         ArgumentOutOfRangeException.ThrowIfZero(pools.Count, nameof(pools));
         (Name, Pools, Options) = (device, [.. pools], options ?? new AfXdpOptions());
         foreach (PacketPool pool in pools)

@@ -42,7 +42,6 @@ public sealed class AfXdpPort : IPort
     }
 
     /// <summary>Creates the port for one of a device's queues. Dispose it before the device.</summary>
-    /// <param name="device">The device.</param>
     /// <param name="queue">The index of the queue among those that the device was opened with.</param>
     /// <exception cref="ArgumentOutOfRangeException">The device was opened with fewer queues.</exception>
     /// <exception cref="IOException">The queue cannot be opened; the message says what failed, and what is needed.</exception>
@@ -73,22 +72,16 @@ public sealed class AfXdpPort : IPort
         }
     }
 
-    /// <inheritdoc />
     public string Name => _device.Name;
 
-    /// <inheritdoc />
     public MacAddress Mac => _device.Mac;
 
-    /// <inheritdoc />
     public int MtuBytes => _device.MtuBytes;
 
-    /// <inheritdoc />
     public int WaitDescriptor => _socket.Descriptor;
 
-    /// <inheritdoc />
     public PacketPool Pool => _pool;
 
-    /// <inheritdoc />
     public PortCounters Counters { get; } = new();
 
     /// <summary>Whether the device itself reads and writes the pool's buffers.</summary>
@@ -100,10 +93,8 @@ public sealed class AfXdpPort : IPort
     /// <summary>Returns the number of lost frames. This is a system call, so do not use it for each burst.</summary>
     public XdpLosses ReadLosses() => _socket.ReadLosses();
 
-    /// <inheritdoc />
     public long ReadMissed() => ReadLosses().Missed;
 
-    /// <inheritdoc />
     public int Receive(Span<Packet> burst)
     {
         Complete();
@@ -137,7 +128,6 @@ public sealed class AfXdpPort : IPort
         return count;
     }
 
-    /// <inheritdoc />
     public int Send(ReadOnlySpan<Packet> burst)
     {
         Complete();
@@ -157,7 +147,6 @@ public sealed class AfXdpPort : IPort
         return count;
     }
 
-    /// <inheritdoc />
     public void Return(ReadOnlySpan<Packet> burst) => _pool.Return(burst);
 
     // Returns the buffers of sent frames to the pool.

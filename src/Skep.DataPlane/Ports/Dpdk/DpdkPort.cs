@@ -54,29 +54,21 @@ public sealed unsafe class DpdkPort : IPort
     /// <summary>The device, with its link and its statistics.</summary>
     public DpdkDevice Device { get; }
 
-    /// <inheritdoc />
     public string Name { get; }
 
-    /// <inheritdoc />
     public MacAddress Mac => Device.Mac;
 
-    /// <inheritdoc />
     public int MtuBytes => Device.MtuBytes;
 
-    /// <inheritdoc />
     public int WaitDescriptor => -1;
 
-    /// <inheritdoc />
     public PacketPool Pool => _pool;
 
-    /// <inheritdoc />
     public PortCounters Counters { get; } = new();
 
-    /// <inheritdoc />
     /// <remarks>The device counts for all queues together, so only the port of the first queue returns the number.</remarks>
     public long ReadMissed() => _queue == 0 && Device.IsOpen ? Device.Statistics.Missed + Device.Statistics.NoBuffers : 0;
 
-    /// <inheritdoc />
     public int Receive(Span<Packet> burst)
     {
         RequireOpen();
@@ -95,7 +87,6 @@ public sealed unsafe class DpdkPort : IPort
         }
     }
 
-    /// <inheritdoc />
     public int Send(ReadOnlySpan<Packet> burst)
     {
         RequireOpen();
@@ -113,7 +104,6 @@ public sealed unsafe class DpdkPort : IPort
         }
     }
 
-    /// <inheritdoc />
     public void Return(ReadOnlySpan<Packet> burst) => _pool.Return(burst);
 
     // Handles the rest of a burst that contains unusual frames. Frames that are not in a single buffer, or leave no room for an answer, are

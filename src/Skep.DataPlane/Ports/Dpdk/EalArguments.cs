@@ -7,7 +7,6 @@ internal static class EalArguments
     public static string FilePrefix => $"skep{Environment.ProcessId}";
 
     /// <summary>Makes the arguments.</summary>
-    /// <param name="options">The options.</param>
     /// <param name="core">
     /// The core for EAL's main lcore, which does nothing after the start. Workers run on the cores of their threads.
     /// </param>

@@ -48,10 +48,8 @@ public sealed unsafe class MbufPool : PacketPool
         }
     }
 
-    /// <inheritdoc />
     public override int Available => _pool == null ? 0 : (int)Pools.Available(_pool);
 
-    /// <inheritdoc />
     public override bool IsEmpty
     {
         get
@@ -68,7 +66,6 @@ public sealed unsafe class MbufPool : PacketPool
     /// <summary>DPDK's pool.</summary>
     internal Mempool* Native => _pool;
 
-    /// <inheritdoc />
     public override bool TryRent(int lengthBytes, out Packet packet)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)lengthBytes, (uint)BufferBytes, nameof(lengthBytes));
@@ -84,7 +81,6 @@ public sealed unsafe class MbufPool : PacketPool
         return true;
     }
 
-    /// <inheritdoc />
     public override void Return(Packet packet)
     {
         BufferHeader* mbuf = packet.Header;

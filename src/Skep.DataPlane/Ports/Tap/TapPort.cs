@@ -74,7 +74,6 @@ public sealed unsafe class TapPort : IPort
     /// <exception cref="IOException">The device cannot be created; the message says what failed.</exception>
     public static IReadOnlyList<TapPort> OpenFor(string name, MacAddress mac, IReadOnlyList<PacketPool> pools)
     {
-        ArgumentNullException.ThrowIfNull(pools);
         ushort flags = (ushort)(TapWithoutHeader | (pools.Count > 1 ? ManyQueues : 0));
         List<TapPort> queues = [];
         try
@@ -93,22 +92,16 @@ public sealed unsafe class TapPort : IPort
         }
     }
 
-    /// <inheritdoc />
     public string Name { get; }
 
-    /// <inheritdoc />
     public MacAddress Mac { get; }
 
-    /// <inheritdoc />
     public int WaitDescriptor => _fd;
 
-    /// <inheritdoc />
     public PacketPool Pool => _pool;
 
-    /// <inheritdoc />
     public PortCounters Counters { get; } = new();
 
-    /// <inheritdoc />
     public int Receive(Span<Packet> burst)
     {
         int count = 0;
@@ -131,7 +124,6 @@ public sealed unsafe class TapPort : IPort
         return count;
     }
 
-    /// <inheritdoc />
     public int Send(ReadOnlySpan<Packet> burst)
     {
         int count = 0;
@@ -151,7 +143,6 @@ public sealed unsafe class TapPort : IPort
         return count;
     }
 
-    /// <inheritdoc />
     public void Return(ReadOnlySpan<Packet> burst) => _pool.Return(burst);
 
     private void Configure()
@@ -161,7 +152,6 @@ public sealed unsafe class TapPort : IPort
         NetDevice.BringUp(socket.Descriptor, Name);
     }
 
-    /// <inheritdoc />
     public void Dispose()
     {
         if (_fd >= 0)

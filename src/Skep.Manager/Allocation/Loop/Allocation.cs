@@ -22,7 +22,6 @@ internal abstract record Allocation
 /// <summary>The driver state, subnets and VXLAN ids of a network.</summary>
 internal sealed record NetworkAllocation(Network Seen, Network Result) : Allocation
 {
-    /// <inheritdoc/>
     public override bool TryWrite(WriteTransaction tx, Timestamp now)
     {
         if (!IsCurrent(tx, Seen))
@@ -37,7 +36,6 @@ internal sealed record NetworkAllocation(Network Seen, Network Result) : Allocat
 /// <summary>The ports and virtual addresses of a service.</summary>
 internal sealed record ServiceAllocation(Service Seen, Endpoint Endpoint) : Allocation
 {
-    /// <inheritdoc/>
     public override bool TryWrite(WriteTransaction tx, Timestamp now)
     {
         if (!IsCurrent(tx, Seen)
@@ -55,7 +53,6 @@ internal sealed record ServiceAllocation(Service Seen, Endpoint Endpoint) : Allo
 /// <summary>The addresses of a node on the networks that its tasks use.</summary>
 internal sealed record NodeAllocation(Node Seen, IReadOnlyList<NetworkAttachment> Attachments) : Allocation
 {
-    /// <inheritdoc/>
     public override bool TryWrite(WriteTransaction tx, Timestamp now)
     {
         if (!IsCurrent(tx, Seen))
@@ -76,7 +73,6 @@ internal sealed record TaskAllocation(SwarmTask Seen, IReadOnlyList<NetworkAttac
     /// <summary>SwarmKit's text for this state.</summary>
     public const string Message = "pending task scheduling";
 
-    /// <inheritdoc/>
     public override bool TryWrite(WriteTransaction tx, Timestamp now)
     {
         if (!IsCurrent(tx, Seen))
@@ -118,7 +114,6 @@ internal sealed record TaskAllocation(SwarmTask Seen, IReadOnlyList<NetworkAttac
 /// <summary>A task that stays in NEW, with the reason.</summary>
 internal sealed record TaskRefusal(SwarmTask Seen, string Why) : Allocation
 {
-    /// <inheritdoc/>
     public override bool TryWrite(WriteTransaction tx, Timestamp now)
     {
         if (!IsCurrent(tx, Seen))

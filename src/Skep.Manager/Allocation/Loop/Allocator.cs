@@ -11,14 +11,13 @@ namespace Skep.Manager.Allocation;
 /// </summary>
 internal sealed partial class Allocator(ClusterStore store, TimeProvider time, ILogger<Allocator> logger) : ManagerLoop(time, logger)
 {
-    /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken ct)
     {
         (AllocatorCore core, StoreSubscription subscription) = store.LoadAndSubscribe(AllocatorCore.From);
         using (subscription)
         {
-            await AllocateAsync(core, ct).ConfigureAwait(false);
-            while (await subscription.Commits.WaitToReadAsync(ct).ConfigureAwait(false))
+            await AllocateAsync(core, ct);
+            while (await subscription.Commits.WaitToReadAsync(ct))
             {
                 bool again = false;
                 while (subscription.Commits.TryRead(out StoreCommit? commit))
@@ -30,7 +29,7 @@ internal sealed partial class Allocator(ClusterStore store, TimeProvider time, I
                 }
                 if (again)
                 {
-                    await AllocateAsync(core, ct).ConfigureAwait(false);
+                    await AllocateAsync(core, ct);
                 }
             }
         }
@@ -56,7 +55,7 @@ internal sealed partial class Allocator(ClusterStore store, TimeProvider time, I
                     stale++;
                 }
             },
-            ct).ConfigureAwait(false);
+            ct);
         LogRound(Logger, allocations.Count, stale);
     }
 

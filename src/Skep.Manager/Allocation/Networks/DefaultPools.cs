@@ -22,7 +22,6 @@ public sealed record DefaultPools(IReadOnlyList<string> Pools, uint SubnetSize)
     /// <exception cref="FormatException">A value cannot be used; the message names it.</exception>
     public static DefaultPools Parse(IReadOnlyList<string> pools, uint? subnetSize, string poolFlag, string sizeFlag)
     {
-        ArgumentNullException.ThrowIfNull(pools);
         uint size = subnetSize ?? Usual.SubnetSize;
         if (size is 0 or > SmallestSubnet)
         {

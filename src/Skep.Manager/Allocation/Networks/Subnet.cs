@@ -58,7 +58,6 @@ internal readonly record struct Subnet(UInt128 First, int PrefixLength, bool IsV
     /// <summary>Converts an address of this subnet to text with the prefix length, the form for network interfaces.</summary>
     public string AddressWithPrefix(UInt128 number) => $"{Address(number)}/{PrefixLength}";
 
-    /// <inheritdoc/>
     public override string ToString() => AddressWithPrefix(First);
 
     private static UInt128 HostMask(int bits) => bits == 128 ? UInt128.MaxValue : (UInt128.One << bits) - 1;

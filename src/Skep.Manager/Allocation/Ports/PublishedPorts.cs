@@ -16,7 +16,6 @@ internal static class PublishedPorts
     /// Releases the service's ports and reserves those in its spec. A port that was assigned automatically stays the same.
     /// </summary>
     /// <param name="table">The ports of all services.</param>
-    /// <param name="service">The service.</param>
     /// <param name="nameOf">Returns the name of a service by its id.</param>
     /// <param name="error">Why a port cannot be assigned, in SwarmKit's words.</param>
     /// <returns>The ports, in the order of the spec. If there is an error, null, and nothing is reserved.</returns>

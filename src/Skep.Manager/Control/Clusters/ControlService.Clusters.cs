@@ -9,7 +9,6 @@ namespace Skep.Manager.Control;
 
 public sealed partial class ControlService
 {
-    /// <inheritdoc/>
     public override Task<GetClusterResponse> GetCluster(GetClusterRequest request, ServerCallContext context)
     {
         if (request.ClusterId.Length == 0)
@@ -20,7 +19,6 @@ public sealed partial class ControlService
         return Task.FromResult(new GetClusterResponse { Cluster = ClientView.Of(cluster) });
     }
 
-    /// <inheritdoc/>
     public override Task<ListClustersResponse> ListClusters(ListClustersRequest request, ServerCallContext context)
     {
         ListClustersRequest.Types.Filters? f = request.Filters;
@@ -38,7 +36,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override async Task<UpdateClusterResponse> UpdateCluster(UpdateClusterRequest request, ServerCallContext context)
     {
         if (request.ClusterId.Length == 0 || request.ClusterVersion is null)
@@ -59,7 +56,7 @@ public sealed partial class ControlService
                 RotateUnlockKey(cluster, request.Rotation ?? new());
                 tx.Update(cluster);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("cluster", ClusterObject.Name, request.ClusterId, "updated");
         return new UpdateClusterResponse { Cluster = ClientView.Of(cluster!) };
     }

@@ -9,7 +9,6 @@ namespace Skep.Manager.Control;
 
 public sealed partial class ControlService
 {
-    /// <inheritdoc/>
     public override Task<GetNetworkResponse> GetNetwork(GetNetworkRequest request, ServerCallContext context)
     {
         if (request.NetworkId.Length == 0)
@@ -22,7 +21,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override Task<ListNetworksResponse> ListNetworks(ListNetworksRequest request, ServerCallContext context)
     {
         ListNetworksRequest.Types.Filters? f = request.Filters;
@@ -39,7 +37,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override async Task<CreateNetworkResponse> CreateNetwork(CreateNetworkRequest request, ServerCallContext context)
     {
         NetworkRules.Check(request.Spec);
@@ -57,12 +54,11 @@ public sealed partial class ControlService
                 }
                 tx.Create(network);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("network", network.Spec.Annotations.Name, network.Id, "created");
         return new CreateNetworkResponse { Network = network };
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveNetworkResponse> RemoveNetwork(RemoveNetworkRequest request, ServerCallContext context)
     {
         if (request.NetworkId.Length == 0)
@@ -76,7 +72,7 @@ public sealed partial class ControlService
                 CheckRemoval(tx, network);
                 tx.Remove<Network>(network.Id);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("network", request.NetworkId, request.NetworkId, "removed");
         return new RemoveNetworkResponse();
     }

@@ -13,7 +13,6 @@ public sealed partial class ControlService
     // The transaction that removes a node also marks its tasks as orphaned; this is how many it has room for.
     private const int OrphansInOneTransaction = ClusterStore.MaxChanges - 8;
 
-    /// <inheritdoc/>
     public override Task<GetNodeResponse> GetNode(GetNodeRequest request, ServerCallContext context)
     {
         if (request.NodeId.Length == 0)
@@ -24,7 +23,6 @@ public sealed partial class ControlService
         return Task.FromResult(new GetNodeResponse { Node = WithManagerStatus(node) });
     }
 
-    /// <inheritdoc/>
     public override Task<ListNodesResponse> ListNodes(ListNodesRequest request, ServerCallContext context)
     {
         ListNodesRequest.Types.Filters? f = request.Filters;
@@ -45,7 +43,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override async Task<UpdateNodeResponse> UpdateNode(UpdateNodeRequest request, ServerCallContext context)
     {
         if (request.NodeId.Length == 0 || request.NodeVersion is null || request.Spec is null)
@@ -64,12 +61,11 @@ public sealed partial class ControlService
                 tx.Update(node);
                 StoredMoves.FollowAvailability(tx, stored, node, _time.GetUtcNow());
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("node", request.NodeId, request.NodeId, "updated");
         return new UpdateNodeResponse { Node = WithManagerStatus(node!) };
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveNodeResponse> RemoveNode(RemoveNodeRequest request, ServerCallContext context)
     {
         if (request.NodeId.Length == 0)
@@ -94,8 +90,8 @@ public sealed partial class ControlService
                 tx.Remove<Node>(node.Id);
                 StoredMoves.Drains.Remove(tx, node.Id);
             },
-            context).ConfigureAwait(false);
-        await _store.BatchAsync(orphans.Skip(OrphansInOneTransaction), Orphan).ConfigureAwait(false);
+            context);
+        await _store.BatchAsync(orphans.Skip(OrphansInOneTransaction), Orphan);
         LogChange("node", request.NodeId, request.NodeId, "removed");
         return new RemoveNodeResponse();
     }

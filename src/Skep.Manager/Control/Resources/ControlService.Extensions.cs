@@ -16,7 +16,6 @@ public sealed partial class ControlService
         "node", "task", "network", "cluster", "service", "secret", "config", "resource", "extension", "volume",
     };
 
-    /// <inheritdoc/>
     public override async Task<CreateExtensionResponse> CreateExtension(CreateExtensionRequest request, ServerCallContext context)
     {
         if (string.IsNullOrEmpty(request.Annotations?.Name))
@@ -33,12 +32,11 @@ public sealed partial class ControlService
                 }
                 tx.Create(extension);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("extension", extension.Annotations.Name, extension.Id, "created");
         return new CreateExtensionResponse { Extension = extension };
     }
 
-    /// <inheritdoc/>
     public override Task<GetExtensionResponse> GetExtension(GetExtensionRequest request, ServerCallContext context)
     {
         if (request.ExtensionId.Length == 0)
@@ -52,7 +50,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveExtensionResponse> RemoveExtension(RemoveExtensionRequest request, ServerCallContext context)
     {
         if (request.ExtensionId.Length == 0)
@@ -81,7 +78,7 @@ public sealed partial class ControlService
                 }
                 tx.Remove<Extension>(extension.Id);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("extension", request.ExtensionId, request.ExtensionId, "removed");
         return new RemoveExtensionResponse();
     }

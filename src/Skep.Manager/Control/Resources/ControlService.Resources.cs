@@ -8,7 +8,6 @@ namespace Skep.Manager.Control;
 
 public sealed partial class ControlService
 {
-    /// <inheritdoc/>
     public override async Task<CreateResourceResponse> CreateResource(CreateResourceRequest request, ServerCallContext context)
     {
         if (string.IsNullOrEmpty(request.Annotations?.Name))
@@ -39,12 +38,11 @@ public sealed partial class ControlService
                 }
                 tx.Create(resource);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("resource", resource.Annotations.Name, resource.Id, "created");
         return new CreateResourceResponse { Resource = resource };
     }
 
-    /// <inheritdoc/>
     public override Task<GetResourceResponse> GetResource(GetResourceRequest request, ServerCallContext context)
     {
         if (request.ResourceId.Length == 0)
@@ -57,7 +55,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override Task<ListResourcesResponse> ListResources(ListResourcesRequest request, ServerCallContext context)
     {
         ListResourcesRequest.Types.Filters? f = request.Filters;
@@ -73,7 +70,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override async Task<UpdateResourceResponse> UpdateResource(UpdateResourceRequest request, ServerCallContext context)
     {
         if (request.ResourceId.Length == 0 || request.ResourceVersion is null)
@@ -102,19 +98,18 @@ public sealed partial class ControlService
                     throw Refusal.Invalid(e.Message);
                 }
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("resource", resource!.Annotations.Name, resource.Id, "updated");
         return new UpdateResourceResponse { Resource = resource };
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveResourceResponse> RemoveResource(RemoveResourceRequest request, ServerCallContext context)
     {
         if (request.ResourceId.Length == 0)
         {
             throw Refusal.Invalid("resource ID must be present");
         }
-        await WriteAsync(tx => tx.Remove<Resource>(request.ResourceId), context).ConfigureAwait(false);
+        await WriteAsync(tx => tx.Remove<Resource>(request.ResourceId), context);
         LogChange("resource", request.ResourceId, request.ResourceId, "removed");
         return new RemoveResourceResponse();
     }

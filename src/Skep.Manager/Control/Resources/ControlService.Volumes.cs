@@ -9,7 +9,6 @@ namespace Skep.Manager.Control;
 /// </remarks>
 public sealed partial class ControlService
 {
-    /// <inheritdoc/>
     public override Task<CreateVolumeResponse> CreateVolume(CreateVolumeRequest request, ServerCallContext context)
     {
         if (request.Spec is not { } spec)
@@ -37,14 +36,12 @@ public sealed partial class ControlService
             + "a directory of the node");
     }
 
-    /// <inheritdoc/>
     public override Task<GetVolumeResponse> GetVolume(GetVolumeRequest request, ServerCallContext context) =>
         Task.FromResult(new GetVolumeResponse
         {
             Volume = _store.Read(view => view.Get<Volume>(request.VolumeId)) ?? throw VolumeNotFound(request.VolumeId),
         });
 
-    /// <inheritdoc/>
     public override Task<ListVolumesResponse> ListVolumes(ListVolumesRequest request, ServerCallContext context)
     {
         ListVolumesRequest.Types.Filters? f = request.Filters;
@@ -63,7 +60,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override Task<UpdateVolumeResponse> UpdateVolume(UpdateVolumeRequest request, ServerCallContext context)
     {
         if (request.VolumeId.Length == 0)
@@ -81,7 +77,6 @@ public sealed partial class ControlService
         throw NoVolume(request.VolumeId);
     }
 
-    /// <inheritdoc/>
     public override Task<RemoveVolumeResponse> RemoveVolume(RemoveVolumeRequest request, ServerCallContext context) =>
         throw NoVolume(request.VolumeId);
 

@@ -31,7 +31,6 @@ internal static class ReferenceRules
     }
 
     /// <summary>Checks references to configs.</summary>
-    /// <param name="references">The references.</param>
     /// <param name="credentialConfigId">
     /// The config that the credential spec names, which must be among the references for the runtime; may be empty.
     /// </param>

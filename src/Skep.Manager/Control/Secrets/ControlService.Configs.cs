@@ -11,7 +11,6 @@ public sealed partial class ControlService
     // The data of a config must be smaller than this (moby/swarmkit manager/controlapi/config.go since 2022).
     private const int ConfigLimitBytes = 1000 * 1024;
 
-    /// <inheritdoc/>
     public override Task<GetConfigResponse> GetConfig(GetConfigRequest request, ServerCallContext context)
     {
         if (request.ConfigId.Length == 0)
@@ -25,7 +24,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override Task<ListConfigsResponse> ListConfigs(ListConfigsRequest request, ServerCallContext context)
     {
         ListConfigsRequest.Types.Filters? f = request.Filters;
@@ -40,7 +38,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override async Task<CreateConfigResponse> CreateConfig(CreateConfigRequest request, ServerCallContext context)
     {
         CheckConfigSpec(request.Spec);
@@ -54,12 +51,11 @@ public sealed partial class ControlService
                 }
                 tx.Create(config);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("config", config.Spec.Annotations.Name, config.Id, "created");
         return new CreateConfigResponse { Config = config };
     }
 
-    /// <inheritdoc/>
     public override async Task<UpdateConfigResponse> UpdateConfig(UpdateConfigRequest request, ServerCallContext context)
     {
         if (request.ConfigId.Length == 0 || request.ConfigVersion is null || request.Spec is null)
@@ -81,12 +77,11 @@ public sealed partial class ControlService
                 config.Spec.Annotations.Labels.Add(request.Spec.Annotations.Labels);
                 tx.Update(config);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("config", config!.Spec.Annotations.Name, config.Id, "updated");
         return new UpdateConfigResponse { Config = config };
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveConfigResponse> RemoveConfig(RemoveConfigRequest request, ServerCallContext context)
     {
         if (request.ConfigId.Length == 0)
@@ -100,7 +95,7 @@ public sealed partial class ControlService
                 CheckUnused("config", config.Spec.Annotations.Name, ServiceReferences.UsingConfig(tx, config.Id));
                 tx.Remove<Config>(config.Id);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("config", request.ConfigId, request.ConfigId, "removed");
         return new RemoveConfigResponse();
     }

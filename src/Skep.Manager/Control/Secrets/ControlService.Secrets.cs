@@ -13,7 +13,6 @@ public sealed partial class ControlService
     // The data of a secret must be smaller than this (moby/swarmkit api/validation).
     private const int SecretLimitBytes = 500 * 1024;
 
-    /// <inheritdoc/>
     public override Task<GetSecretResponse> GetSecret(GetSecretRequest request, ServerCallContext context)
     {
         if (request.SecretId.Length == 0)
@@ -25,7 +24,6 @@ public sealed partial class ControlService
         return Task.FromResult(new GetSecretResponse { Secret = ClientView.Of(secret) });
     }
 
-    /// <inheritdoc/>
     public override Task<ListSecretsResponse> ListSecrets(ListSecretsRequest request, ServerCallContext context)
     {
         ListSecretsRequest.Types.Filters? f = request.Filters;
@@ -42,7 +40,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override async Task<CreateSecretResponse> CreateSecret(CreateSecretRequest request, ServerCallContext context)
     {
         CheckSecretSpec(request.Spec);
@@ -56,12 +53,11 @@ public sealed partial class ControlService
                 }
                 tx.Create(secret);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("secret", secret.Spec.Annotations.Name, secret.Id, "created");
         return new CreateSecretResponse { Secret = ClientView.Of(secret) };
     }
 
-    /// <inheritdoc/>
     public override async Task<UpdateSecretResponse> UpdateSecret(UpdateSecretRequest request, ServerCallContext context)
     {
         if (request.SecretId.Length == 0 || request.SecretVersion is null || request.Spec is null)
@@ -84,12 +80,11 @@ public sealed partial class ControlService
                 secret.Spec.Annotations.Labels.Add(request.Spec.Annotations.Labels);
                 tx.Update(secret);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("secret", secret!.Spec.Annotations.Name, secret.Id, "updated");
         return new UpdateSecretResponse { Secret = ClientView.Of(secret) };
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveSecretResponse> RemoveSecret(RemoveSecretRequest request, ServerCallContext context)
     {
         if (request.SecretId.Length == 0)
@@ -103,7 +98,7 @@ public sealed partial class ControlService
                 CheckUnused("secret", secret.Spec.Annotations.Name, ServiceReferences.UsingSecret(tx, secret.Id));
                 tx.Remove<Secret>(secret.Id);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("secret", request.SecretId, request.SecretId, "removed");
         return new RemoveSecretResponse();
     }

@@ -9,7 +9,6 @@ namespace Skep.Manager.Control;
 
 public sealed partial class ControlService
 {
-    /// <inheritdoc/>
     public override Task<GetServiceResponse> GetService(GetServiceRequest request, ServerCallContext context)
     {
         if (request.ServiceId.Length == 0)
@@ -25,7 +24,6 @@ public sealed partial class ControlService
         return Task.FromResult(new GetServiceResponse { Service = service });
     }
 
-    /// <inheritdoc/>
     public override Task<ListServicesResponse> ListServices(ListServicesRequest request, ServerCallContext context)
     {
         ListServicesRequest.Types.Filters? f = request.Filters;
@@ -43,7 +41,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override async Task<CreateServiceResponse> CreateService(CreateServiceRequest request, ServerCallContext context)
     {
         ServiceRules.Check(request.Spec);
@@ -68,12 +65,11 @@ public sealed partial class ControlService
                 PortConflicts.Check(tx, service.Spec.Endpoint, null);
                 tx.Create(service);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("service", service.Spec.Annotations.Name, service.Id, "created");
         return new CreateServiceResponse { Service = service };
     }
 
-    /// <inheritdoc/>
     public override async Task<UpdateServiceResponse> UpdateService(UpdateServiceRequest request, ServerCallContext context)
     {
         if (request.ServiceId.Length == 0 || request.ServiceVersion is null)
@@ -92,7 +88,7 @@ public sealed partial class ControlService
                 service.Meta.Version = request.ServiceVersion.Clone();
                 tx.Update(service);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange(
             "service",
             service!.Spec.Annotations.Name,
@@ -101,19 +97,17 @@ public sealed partial class ControlService
         return new UpdateServiceResponse { Service = service };
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveServiceResponse> RemoveService(RemoveServiceRequest request, ServerCallContext context)
     {
         if (request.ServiceId.Length == 0)
         {
             throw Refusal.Invalid();
         }
-        await WriteAsync(tx => tx.Remove<Service>(request.ServiceId), context).ConfigureAwait(false);
+        await WriteAsync(tx => tx.Remove<Service>(request.ServiceId), context);
         LogChange("service", request.ServiceId, request.ServiceId, "removed");
         return new RemoveServiceResponse();
     }
 
-    /// <inheritdoc/>
     public override Task<ListServiceStatusesResponse> ListServiceStatuses(ListServiceStatusesRequest request, ServerCallContext context) =>
         Task.FromResult(_store.Read(view => new ListServiceStatusesResponse
         {

@@ -8,7 +8,6 @@ namespace Skep.Manager.Control;
 
 public sealed partial class ControlService
 {
-    /// <inheritdoc/>
     public override Task<GetTaskResponse> GetTask(GetTaskRequest request, ServerCallContext context)
     {
         if (request.TaskId.Length == 0)
@@ -21,7 +20,6 @@ public sealed partial class ControlService
         });
     }
 
-    /// <inheritdoc/>
     public override Task<ListTasksResponse> ListTasks(ListTasksRequest request, ServerCallContext context)
     {
         ListTasksRequest.Types.Filters f = request.Filters ?? new();
@@ -38,7 +36,6 @@ public sealed partial class ControlService
         return Task.FromResult(new ListTasksResponse { Tasks = { tasks } });
     }
 
-    /// <inheritdoc/>
     public override async Task<RemoveTaskResponse> RemoveTask(RemoveTaskRequest request, ServerCallContext context)
     {
         if (request.TaskId.Length == 0)
@@ -54,7 +51,7 @@ public sealed partial class ControlService
                 }
                 tx.Remove<SwarmTask>(request.TaskId);
             },
-            context).ConfigureAwait(false);
+            context);
         LogChange("task", request.TaskId, request.TaskId, "removed");
         return new RemoveTaskResponse();
     }

@@ -8,8 +8,6 @@ internal static class ServiceUpdate
 {
     /// <summary>Returns the service with the new spec or the previous one; its current spec moves to previous_spec.</summary>
     /// <param name="stored">The service, which is not changed.</param>
-    /// <param name="request">The request.</param>
-    /// <param name="now">The current time.</param>
     public static Service Apply(Service stored, UpdateServiceRequest request, Timestamp now)
     {
         Service service = stored.Clone();

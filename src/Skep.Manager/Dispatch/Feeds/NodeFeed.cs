@@ -59,14 +59,14 @@ internal sealed class NodeFeed(FeedRouter owner, string nodeId, FeedInterest int
     }
 
     /// <summary>Waits for a change.</summary>
-    public async Task WaitAsync(CancellationToken ct) => await _changed.WaitAsync(ct).ConfigureAwait(false);
+    public async Task WaitAsync(CancellationToken ct) => await _changed.WaitAsync(ct);
 
     /// <summary>Waits until a batch is full or the time has passed.</summary>
     public async Task WaitFullAsync(TimeSpan longest, TimeProvider time, CancellationToken ct)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        await Task.WhenAny(Task.Delay(longest, time, either.Token), _full.WaitAsync(either.Token).AsTask()).ConfigureAwait(false);
-        await either.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAny(Task.Delay(longest, time, either.Token), _full.WaitAsync(either.Token).AsTask());
+        await either.CancelAsync();
         ct.ThrowIfCancellationRequested();
     }
 
@@ -83,6 +83,5 @@ internal sealed class NodeFeed(FeedRouter owner, string nodeId, FeedInterest int
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => owner.Close(this);
 }

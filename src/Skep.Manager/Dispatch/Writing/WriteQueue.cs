@@ -24,22 +24,22 @@ internal sealed partial class WriteQueue(ClusterStore store, int backlog, ILogge
         var receipt = new Receipt(changes.Count);
         foreach (Action<WriteTransaction> change in changes)
         {
-            await _queue.Writer.WriteAsync(new(change, receipt), ct).ConfigureAwait(false);
+            await _queue.Writer.WriteAsync(new(change, receipt), ct);
         }
-        await receipt.Task.WaitAsync(ct).ConfigureAwait(false);
+        await receipt.Task.WaitAsync(ct);
     }
 
     /// <summary>Writes queued changes until it is cancelled. It completes a write that is in progress.</summary>
     public async Task RunAsync(CancellationToken ct)
     {
         var batch = new List<Item>();
-        while (await _queue.Reader.WaitToReadAsync(ct).ConfigureAwait(false))
+        while (await _queue.Reader.WaitToReadAsync(ct))
         {
             while (batch.Count < backlog && _queue.Reader.TryRead(out Item item))
             {
                 batch.Add(item);
             }
-            await WriteAsync(batch).ConfigureAwait(false);
+            await WriteAsync(batch);
             batch.Clear();
         }
     }
@@ -57,7 +57,7 @@ internal sealed partial class WriteQueue(ClusterStore store, int backlog, ILogge
     {
         try
         {
-            await store.BatchAsync(batch, static (tx, item) => item.Change(tx), CancellationToken.None).ConfigureAwait(false);
+            await store.BatchAsync(batch, static (tx, item) => item.Change(tx), CancellationToken.None);
             batch.ForEach(item => item.Receipt.Succeed());
         }
         catch (StoreException e)
@@ -76,7 +76,7 @@ internal sealed partial class WriteQueue(ClusterStore store, int backlog, ILogge
             // reads the current object first.
             foreach (Item item in batch)
             {
-                await WriteAsync([item]).ConfigureAwait(false);
+                await WriteAsync([item]);
             }
         }
     }

@@ -17,17 +17,14 @@ internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) 
 
     private readonly HashSet<string> _dirtyNodes = new(StringComparer.Ordinal);
 
-    /// <inheritdoc/>
     public override DateTimeOffset? NextWake => _dirtyNodes.Count > 0 ? DateTimeOffset.MinValue : null;
 
-    /// <inheritdoc/>
     public override void Load(IStoreLists view)
     {
         _dirtyNodes.Clear();
         _dirtyNodes.UnionWith(view.List<Node>().Select(static n => n.Id));
     }
 
-    /// <inheritdoc/>
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)
@@ -40,7 +37,6 @@ internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) 
         }
     }
 
-    /// <inheritdoc/>
     public override async Task StepAsync(CancellationToken ct)
     {
         if (_dirtyNodes.Count == 0)
@@ -49,7 +45,7 @@ internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) 
         }
         List<string> rejected = [.. _dirtyNodes.SelectMany(NoLongerFitting).Select(static t => t.Id)];
         _dirtyNodes.Clear();
-        await store.BatchAsync(rejected, Reject, ct).ConfigureAwait(false);
+        await store.BatchAsync(rejected, Reject, ct);
     }
 
     private IEnumerable<SwarmTask> NoLongerFitting(string nodeId)

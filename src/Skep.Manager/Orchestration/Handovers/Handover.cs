@@ -10,8 +10,6 @@ namespace Skep.Manager.Orchestration;
 internal static class Handover
 {
     /// <summary>Creates the successor of a task. Other tasks of the slot, which are left from an earlier handover, stop.</summary>
-    /// <param name="plan">The plan.</param>
-    /// <param name="slot">The slot.</param>
     /// <param name="old">The task that continues to run meanwhile.</param>
     /// <param name="cause">Why it is replaced.</param>
     /// <param name="nodeId">The successor's node; empty to let the scheduler choose.</param>

@@ -14,7 +14,6 @@ internal sealed class DirtyCheck(Service service)
     private TaskRequirements? _requirements;
 
     /// <summary>Whether an update must replace the task.</summary>
-    /// <param name="task">The task.</param>
     /// <param name="node">The task's node, or null.</param>
     public bool IsDirty(SwarmTask task, Node? node)
     {

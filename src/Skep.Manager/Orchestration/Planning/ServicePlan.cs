@@ -15,7 +15,6 @@ internal sealed class ServicePlan
     /// <summary>Creates an empty plan.</summary>
     /// <param name="snapshot">The service's state in the store.</param>
     /// <param name="memory">What the orchestrator remembers about the service.</param>
-    /// <param name="now">The current time.</param>
     /// <param name="newId">Creates ids for new tasks.</param>
     public ServicePlan(ServiceSnapshot snapshot, ServiceMemory memory, DateTimeOffset now, Func<string> newId)
     {

@@ -20,11 +20,9 @@ internal sealed class TaskReaper(ClusterStore store, TimeProvider time) : StoreW
     private DateTimeOffset? _dirtySince;
     private bool _everything;
 
-    /// <inheritdoc/>
     public override DateTimeOffset? NextWake =>
         _everything || _dirty.Count >= MaxDirty ? DateTimeOffset.MinValue : _dirtySince + Interval;
 
-    /// <inheritdoc/>
     public override void Load(IStoreLists view)
     {
         _dirty.Clear();
@@ -32,7 +30,6 @@ internal sealed class TaskReaper(ClusterStore store, TimeProvider time) : StoreW
         _everything = true;
     }
 
-    /// <inheritdoc/>
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)
@@ -56,7 +53,6 @@ internal sealed class TaskReaper(ClusterStore store, TimeProvider time) : StoreW
         }
     }
 
-    /// <inheritdoc/>
     public override async Task StepAsync(CancellationToken ct)
     {
         if (NextWake is not { } wake || wake > time.GetUtcNow())
@@ -72,7 +68,7 @@ internal sealed class TaskReaper(ClusterStore store, TimeProvider time) : StoreW
         _dirty.Clear();
         _dirtySince = null;
         _everything = false;
-        await store.BatchAsync(reaped, Remove, ct).ConfigureAwait(false);
+        await store.BatchAsync(reaped, Remove, ct);
     }
 
     private static bool IsOnItsWayOut(SwarmTask task) => !task.IsWanted() || task.HasEnded();

@@ -57,7 +57,6 @@ internal sealed class SlotHistory
     }
 
     /// <summary>Records that a task has ended by itself.</summary>
-    /// <param name="task">The task.</param>
     /// <param name="startedAt">Since when it was allowed to run.</param>
     public void RecordEnd(SwarmTask task, DateTimeOffset startedAt)
     {

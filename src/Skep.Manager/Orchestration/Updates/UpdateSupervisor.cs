@@ -6,7 +6,6 @@ namespace Skep.Manager.Orchestration;
 internal static class UpdateSupervisor
 {
     /// <summary>Updates the slots of a service to its spec, at the speed of its update settings.</summary>
-    /// <param name="plan">The plan.</param>
     /// <param name="all">All slots that have tasks.</param>
     /// <param name="kept">The filled slots on nodes that accept updates.</param>
     public static void Update(ServicePlan plan, IReadOnlyDictionary<SlotKey, Slot> all, IReadOnlyList<Slot> kept)

@@ -18,9 +18,9 @@ internal static class EngineProbe
             {
                 UseProxy = false,
                 ConnectCallback = async (_, token) => new NetworkStream(
-                    await UnixSocket.ConnectAsync(socket, token).ConfigureAwait(false), ownsSocket: true),
+                    await UnixSocket.ConnectAsync(socket, token), ownsSocket: true),
             });
-            using HttpResponseMessage answer = await http.GetAsync(new Uri("http://engine/_ping"), ct).ConfigureAwait(false);
+            using HttpResponseMessage answer = await http.GetAsync(new Uri("http://engine/_ping"), ct);
             // Every engine names its API's version there, Podman too.
             return answer.IsSuccessStatusCode && answer.Headers.Contains("Api-Version") ? EngineAnswer.Engine : EngineAnswer.AnotherProgram;
         }

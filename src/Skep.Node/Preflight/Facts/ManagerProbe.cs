@@ -19,9 +19,9 @@ internal static class ManagerProbe
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
         patience.CancelAfter(AnswerPatience);
-        return await WhyUnreachableAsync(ManagerChannel.ParseAddress(address), patience.Token).ConfigureAwait(false) is { } kind
+        return await WhyUnreachableAsync(ManagerChannel.ParseAddress(address), patience.Token) is { } kind
             ? new ManagerAnswer(kind)
-            : await AskReachableAsync(address, time, patience.Token).ConfigureAwait(false);
+            : await AskReachableAsync(address, time, patience.Token);
     }
 
     private static async Task<ManagerAnswerKind?> WhyUnreachableAsync(EndPoint address, CancellationToken ct)
@@ -31,7 +31,7 @@ internal static class ManagerProbe
         try
         {
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            await socket.ConnectAsync(address, patience.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(address, patience.Token);
             return null;
         }
         catch (OperationCanceledException)
@@ -55,7 +55,7 @@ internal static class ManagerProbe
         using GrpcChannel channel = ManagerChannel.Unverified(address);
         try
         {
-            (RootCa root, DateTimeOffset? managersTime) = await NodeCertificateClient.AskRootAsync(channel, ct).ConfigureAwait(false);
+            (RootCa root, DateTimeOffset? managersTime) = await NodeCertificateClient.AskRootAsync(channel, ct);
             return new ManagerAnswer(ManagerAnswerKind.Manager, root.Digest, time.GetUtcNow() - managersTime);
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException && ct.IsCancellationRequested)

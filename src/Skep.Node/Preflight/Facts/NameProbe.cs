@@ -12,7 +12,7 @@ internal static class NameProbe
     {
         try
         {
-            return await Dns.GetHostAddressesAsync(Nobody, ct).ConfigureAwait(false);
+            return await Dns.GetHostAddressesAsync(Nobody, ct);
         }
         catch (SocketException)
         {

@@ -16,7 +16,6 @@ internal sealed class CoordinationOverviewService(Inspector inspector) : Coordin
     // Clients wait while the names are copied.
     private const int MaxChildren = 50_000;
 
-    /// <inheritdoc/>
     public override Task<CoordinationStatus> Status(CoordinationStatusRequest request, ServerCallContext context)
     {
         MemberSummary member = inspector.Summary();
@@ -34,7 +33,6 @@ internal sealed class CoordinationOverviewService(Inspector inspector) : Coordin
         });
     }
 
-    /// <inheritdoc/>
     public override Task<CoordinationSessionRows> Sessions(OverviewRequest request, ServerCallContext context)
     {
         var paging = new Paging(request.Search, request.Offset, request.Limit);
@@ -50,7 +48,6 @@ internal sealed class CoordinationOverviewService(Inspector inspector) : Coordin
         return Task.FromResult(new CoordinationSessionRows { Rows = { rows }, Total = (uint)found.Count });
     }
 
-    /// <inheritdoc/>
     public override Task<ZnodeRows> Browse(ZnodeRowsRequest request, ServerCallContext context)
     {
         var paging = new Paging(request.Search, request.Offset, request.Limit);

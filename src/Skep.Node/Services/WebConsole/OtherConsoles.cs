@@ -7,7 +7,6 @@ namespace Skep.Node.Services.WebConsole;
 /// <summary>Finds the consoles of the other managers. Each node tells its URL in an engine label.</summary>
 /// <param name="store">Has the nodes.</param>
 /// <param name="members">Tells the managers.</param>
-/// <param name="time">The clock.</param>
 internal sealed class OtherConsoles(ClusterStore store, Func<MembersView> members, TimeProvider time)
 {
     public const string Label = "skep.console";

@@ -57,8 +57,6 @@ internal sealed class FrameCipher : IDisposable
 
     /// <summary>Decrypts a frame whose header and checksum were found right.</summary>
     /// <param name="frame">The frame, without padding.</param>
-    /// <param name="header">Its header.</param>
-    /// <param name="record">The record.</param>
     /// <returns>null, or in a few words why it is none.</returns>
     public string? Read(ReadOnlySpan<byte> frame, in FrameHeader header, out LogRecord record) =>
         Read(frame, header, GC.AllocateUninitializedArray<byte>(header.PayloadLengthBytes), out record);

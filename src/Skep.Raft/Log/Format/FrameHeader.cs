@@ -12,10 +12,6 @@ namespace Skep.Raft.Log;
 /// <param name="LengthBytes">Frame header, ciphertext and tag, without the padding behind.</param>
 /// <param name="BatchStartBytes">Where the batch of this frame begins: everything before was durable when it was written.</param>
 /// <param name="Counter">Number of the frame in its file, from 0; the nonce.</param>
-/// <param name="Type">The record's type.</param>
-/// <param name="Group">The record's group.</param>
-/// <param name="Index">The record's index.</param>
-/// <param name="Term">The record's term.</param>
 /// <param name="Count">How many commands it holds, for <see cref="RecordType.Commands"/>; else 0.</param>
 internal readonly record struct FrameHeader(
     long OffsetBytes,
@@ -78,7 +74,6 @@ internal readonly record struct FrameHeader(
 
     /// <summary>Reads and checks the frame that lies at an offset of a file.</summary>
     /// <param name="frame">The file's bytes from that offset on, as many as there are.</param>
-    /// <param name="offset">The offset.</param>
     /// <param name="header">The header, when there is a sound frame.</param>
     /// <returns>null when the header and the checksum are right; else what is wrong, in a few words.</returns>
     public static string? Read(ReadOnlySpan<byte> frame, long offset, out FrameHeader header)

@@ -21,7 +21,6 @@ internal sealed record SegmentScan(
     /// a tear, cut here.
     /// </summary>
     /// <param name="file">The file; reads it.</param>
-    /// <param name="header">Its header.</param>
     /// <param name="knownEnd">The end as the next segment's header states it; null for the last segment.</param>
     public static SegmentScan Read(IDiskFile file, FileHeader header, long? knownEnd)
     {

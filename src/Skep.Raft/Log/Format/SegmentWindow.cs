@@ -4,7 +4,6 @@ using Skep.Linux;
 namespace Skep.Raft.Log;
 
 /// <summary>A file read from front to back, a part at a time: a log is opened without memory of its files' size.</summary>
-/// <param name="file">The file.</param>
 /// <param name="endBytes">Where it ends, or is taken to.</param>
 internal sealed class SegmentWindow(IDiskFile file, long endBytes)
 {

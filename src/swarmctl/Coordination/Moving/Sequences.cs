@@ -18,7 +18,6 @@ internal static class Sequences
     /// <param name="client">
     /// A separate session for this question, because servers that do not know the request close the connection.
     /// </param>
-    /// <param name="ct">Cancels the call.</param>
     public static async Task<bool> CanBeSetAsync(CoordinationClient client, CancellationToken ct)
     {
         try

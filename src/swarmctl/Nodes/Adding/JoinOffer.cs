@@ -13,22 +13,20 @@ namespace Swarmctl.Nodes.Adding;
 internal sealed record JoinOffer(string ClusterId, IReadOnlyList<string> Addresses, string Token, PackageDescription Package)
 {
     /// <summary>Asks the managers.</summary>
-    /// <param name="s">The run of the command.</param>
     /// <param name="asManager">Whether the machine is to manage.</param>
     /// <param name="address">The address that the user named; null to take the managers' own.</param>
-    /// <param name="ct">Gives up.</param>
     /// <exception cref="UserException">The managers cannot be joined from another machine, or have no programs to give.</exception>
     public static async Task<JoinOffer> AskAsync(Session s, bool asManager, string? address, CancellationToken ct)
     {
-        Cluster cluster = (await s.Control.ListClustersAsync(new(), cancellationToken: ct).ConfigureAwait(false)).Clusters.FirstOrDefault()
+        Cluster cluster = (await s.Control.ListClustersAsync(new(), cancellationToken: ct)).Clusters.FirstOrDefault()
             ?? throw new UserException("the cluster is not founded yet; try again in a moment");
         JoinTokens tokens = cluster.RootCa.JoinTokens;
         try
         {
             PackageDescription package = await new Packages.PackagesClient(s.Connection.Invoker)
-                .DescribeAsync(new(), cancellationToken: ct).ConfigureAwait(false);
+                .DescribeAsync(new(), cancellationToken: ct);
             ManagersStatus status = await new Managers.ManagersClient(s.Connection.Invoker)
-                .StatusAsync(new(), cancellationToken: ct).ConfigureAwait(false);
+                .StatusAsync(new(), cancellationToken: ct);
             return new(cluster.Id, address is null ? Reachable(status) : [address], asManager ? tokens.Manager : tokens.Worker, package);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)

@@ -9,7 +9,6 @@ namespace Swarmctl.Nodes.Adding;
 /// <summary>
 /// Installs Skep on machines and joins them, over <c>ssh</c> alone: a machine needs no internet, and no way to the user's.
 /// </summary>
-/// <param name="s">The run of the command.</param>
 /// <param name="offer">What the machines need to join.</param>
 /// <param name="package">The programs.</param>
 /// <param name="hostname">The name for the machine; null for its own.</param>
@@ -35,16 +34,16 @@ internal sealed class MachineInstaller(
         try
         {
             machine.Say("looks at the machine");
-            MachineReport report = await LookAsync(where, ct).ConfigureAwait(false);
-            if (!await IsPresentAsync(machine, report, ct).ConfigureAwait(false))
+            MachineReport report = await LookAsync(where, ct);
+            if (!await IsPresentAsync(machine, report, ct))
             {
                 if (report.WhyNot(offer.Package) is { } why)
                 {
                     throw new UserException(why);
                 }
-                machine.NodeId = await InstallAsync(machine, where, report, ct).ConfigureAwait(false);
+                machine.NodeId = await InstallAsync(machine, where, report, ct);
                 machine.Say("waits until the node is ready");
-                Node node = await ReadyAsync(machine.NodeId, ct).ConfigureAwait(false);
+                Node node = await ReadyAsync(machine.NodeId, ct);
                 machine.End(MachineOutcome.Added, $"is ready as node {node.Description?.Hostname} ({node.Id})");
             }
         }
@@ -71,8 +70,7 @@ internal sealed class MachineInstaller(
     {
         var said = new StringBuilder();
         SshResult result = await SshCommand.RunAsync(
-            where, MachineScripts.Look(_stateDirectory), static _ => Task.CompletedTask, line => said.Append(line).Append('\n'), ct)
-            .ConfigureAwait(false);
+            where, MachineScripts.Look(_stateDirectory), static _ => Task.CompletedTask, line => said.Append(line).Append('\n'), ct);
         return result.ExitCode switch
         {
             SshResult.Broken => throw new UserException(SshFailure.Explain(where, result.Errors)),
@@ -93,7 +91,7 @@ internal sealed class MachineInstaller(
                 $"it is in another cluster ({node.ClusterId}) as node {node.NodeId}. Remove it from that one (swarmctl node remove), stop "
                 + $"swarmd on it, delete {_stateDirectory} there, and run this again");
         }
-        Node known = await GetAsync(node.NodeId, ct).ConfigureAwait(false) ?? throw new UserException(
+        Node known = await GetAsync(node.NodeId, ct) ?? throw new UserException(
             $"it was node {node.NodeId} of this cluster and has been removed from it. To add it anew, run on it: sudo swarmd uninstall "
             + "--delete-data; then run this again");
         if (known.Status?.State != NodeStatus.Types.State.Ready)
@@ -114,7 +112,7 @@ internal sealed class MachineInstaller(
     private async Task<string> InstallAsync(AddedMachine machine, SshMachine where, MachineReport report, CancellationToken ct)
     {
         machine.Say("gets the package from the manager");
-        await using Stream programs = await package.OpenAsync().ConfigureAwait(false);
+        await using Stream programs = await package.OpenAsync();
         machine.Say($"receives the package ({ByteSizes.Format(offer.Package.SizeBytes)})");
         byte[] settings = MachineScripts.Settings(
             ("join-addr", offer.Addresses[0]), ("join-token", offer.Token), ("hostname", hostname));
@@ -126,8 +124,8 @@ internal sealed class MachineInstaller(
             MachineScripts.Install(settings.Length, _stateDirectory, report.NeedsSudo, flags),
             async input =>
             {
-                await input.WriteAsync(settings, ct).ConfigureAwait(false);
-                await SendAsync(programs, input, machine, ct).ConfigureAwait(false);
+                await input.WriteAsync(settings, ct);
+                await SendAsync(programs, input, machine, ct);
             },
             line =>
             {
@@ -146,7 +144,7 @@ internal sealed class MachineInstaller(
                     machine.Say(line == MachineScripts.Unpacked ? "installs" : "installs: " + Output.OneLine.Of(line));
                 }
             },
-            ct).ConfigureAwait(false);
+            ct);
         if (result.ExitCode != 0)
         {
             throw new UserException(WhyNotInstalled(result, problems, hasPackage: last is not null));
@@ -158,9 +156,9 @@ internal sealed class MachineInstaller(
     private static async Task SendAsync(Stream programs, Stream input, AddedMachine machine, CancellationToken ct)
     {
         byte[] buffer = new byte[PieceBytes];
-        while (await programs.ReadAsync(buffer, ct).ConfigureAwait(false) is var read and > 0)
+        while (await programs.ReadAsync(buffer, ct) is var read and > 0)
         {
-            await input.WriteAsync(buffer.AsMemory(0, read), ct).ConfigureAwait(false);
+            await input.WriteAsync(buffer.AsMemory(0, read), ct);
             machine.PercentSent = (int)(programs.Position * 100 / programs.Length);
         }
     }
@@ -199,7 +197,7 @@ internal sealed class MachineInstaller(
         DateTimeOffset end = s.Now + Patience;
         while (true)
         {
-            Node? node = await FindAsync(id, ct).ConfigureAwait(false);
+            Node? node = await FindAsync(id, ct);
             if (node?.Status?.State == NodeStatus.Types.State.Ready)
             {
                 return node;
@@ -210,7 +208,7 @@ internal sealed class MachineInstaller(
                     $"it is installed, but its node {id} is not ready after {Patience.TotalSeconds:0} s: can it reach "
                     + $"{offer.Addresses[0]}? swarmctl node inspect {id} shows what the managers know");
             }
-            await timer.WaitForNextTickAsync(ct).ConfigureAwait(false);
+            await timer.WaitForNextTickAsync(ct);
         }
     }
 
@@ -218,7 +216,7 @@ internal sealed class MachineInstaller(
     {
         try
         {
-            return await GetAsync(id, ct).ConfigureAwait(false);
+            return await GetAsync(id, ct);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable)
         {
@@ -231,7 +229,7 @@ internal sealed class MachineInstaller(
     {
         try
         {
-            return (await s.Control.GetNodeAsync(new() { NodeId = id }, cancellationToken: ct).ConfigureAwait(false)).Node;
+            return (await s.Control.GetNodeAsync(new() { NodeId = id }, cancellationToken: ct)).Node;
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
         {

@@ -45,7 +45,7 @@ internal static class NodeAddCommand
         Check(s, machines, flags);
         bool asManager = s.Flags.GetValue(AsManager);
         (string Address, SshMachine Where)[] targets = [.. machines.Distinct().Select(static m => (m, Parse(m)))];
-        JoinOffer offer = await JoinOffer.AskAsync(s, asManager, s.Flags.GetValue(JoinAddr), ct).ConfigureAwait(false);
+        JoinOffer offer = await JoinOffer.AskAsync(s, asManager, s.Flags.GetValue(JoinAddr), ct);
         if (s.Flags.GetValue(ForCloud))
         {
             string role = asManager ? "manager" : "worker";
@@ -76,12 +76,12 @@ internal static class NodeAddCommand
             CancellationToken = ct,
         };
         Task adding = System.Threading.Tasks.Parallel.ForAsync(
-            0, all.Count, atATime, async (i, token) => await installer.AddAsync(all[i], targets[i].Where, token).ConfigureAwait(false));
+            0, all.Count, atATime, async (i, token) => await installer.AddAsync(all[i], targets[i].Where, token));
         if (isLive)
         {
-            await ShowAsync(s, all, adding).ConfigureAwait(false);
+            await ShowAsync(s, all, adding);
         }
-        await adding.ConfigureAwait(false);
+        await adding;
         Conclude(s, all);
     }
 
@@ -117,7 +117,7 @@ internal static class NodeAddCommand
             Task next;
             do
             {
-                next = await Task.WhenAny(adding, Task.Delay(Interval, s.Time)).ConfigureAwait(false);
+                next = await Task.WhenAny(adding, Task.Delay(Interval, s.Time));
                 live.UpdateTarget(Render(all));
                 live.Refresh();
             }

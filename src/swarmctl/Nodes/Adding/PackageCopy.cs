@@ -15,7 +15,7 @@ internal sealed class PackageCopy : IAsyncDisposable
     /// <summary>Opens the package.</summary>
     /// <exception cref="UserException">It could not be fetched.</exception>
     public async Task<Stream> OpenAsync() => new FileStream(
-        (await _file.Value.ConfigureAwait(false)).Name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        (await _file.Value).Name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
     public async ValueTask DisposeAsync()
     {
@@ -24,7 +24,7 @@ internal sealed class PackageCopy : IAsyncDisposable
             await ((Task)_file.Value).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_file.Value.IsCompletedSuccessfully)
             {
-                await _file.Value.Result.DisposeAsync().ConfigureAwait(false);
+                await _file.Value.Result.DisposeAsync();
             }
         }
     }
@@ -40,11 +40,11 @@ internal sealed class PackageCopy : IAsyncDisposable
             using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
             using AsyncServerStreamingCall<PackagePiece> call = new Packages.PackagesClient(s.Connection.Invoker)
                 .Fetch(new() { Digest = package.Digest }, cancellationToken: ct);
-            while (await call.ResponseStream.MoveNext(ct).ConfigureAwait(false))
+            while (await call.ResponseStream.MoveNext(ct))
             {
                 ReadOnlyMemory<byte> piece = call.ResponseStream.Current.Data.Memory;
                 hash.AppendData(piece.Span);
-                await file.WriteAsync(piece, ct).ConfigureAwait(false);
+                await file.WriteAsync(piece, ct);
             }
             return Convert.ToHexStringLower(hash.GetHashAndReset()) == package.Digest
                 ? file
@@ -54,7 +54,7 @@ internal sealed class PackageCopy : IAsyncDisposable
         {
             if (file is not null)
             {
-                await file.DisposeAsync().ConfigureAwait(false);
+                await file.DisposeAsync();
             }
             throw e switch
             {

@@ -17,7 +17,6 @@ internal sealed class Bystanders
 
     private Bystanders(SkepCluster cluster, int nodes, string[] placement) => (_cluster, _nodes, _placement) = (cluster, nodes, placement);
 
-    /// <param name="cluster">The cluster.</param>
     /// <param name="nodes">How many nodes the placement allows.</param>
     /// <param name="placement">Flags that restrict the services to some nodes.</param>
     public static async Task<Bystanders> StartAsync(SkepCluster cluster, int nodes, params string[] placement)

@@ -8,7 +8,6 @@ namespace Skep.Agent.Executors.Docker.Images;
 internal static class EngineImages
 {
     /// <summary>The id and the names of an image; null if the engine does not have it.</summary>
-    /// <param name="engine">The engine.</param>
     /// <param name="image">A name or an id.</param>
     /// <param name="ct">Cancels the request.</param>
     public static async Task<PulledImage?> FindImageAsync(this EngineClient engine, string image, CancellationToken ct)

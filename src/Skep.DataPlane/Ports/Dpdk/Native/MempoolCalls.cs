@@ -7,7 +7,6 @@ namespace Skep.DataPlane.Ports.Dpdk.Native;
 internal static unsafe class MempoolCalls
 {
     /// <summary>Takes an object from a pool.</summary>
-    /// <param name="pool">The pool.</param>
     /// <param name="ops">The pool's functions.</param>
     /// <param name="cache">The cache of the calling thread; null for none.</param>
     /// <param name="taken">The object.</param>

@@ -10,7 +10,7 @@ internal sealed class Servers : IAsyncDisposable
 {
     private const int Count = 3;
     private const int Port = 2181;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(50);
     private readonly ManagerGroup _group;
     private readonly string[] _addresses;
@@ -38,7 +38,7 @@ internal sealed class Servers : IAsyncDisposable
     {
         int[] asked = of.Length > 0 ? of : [0, 1, 2];
         int leader = -1;
-        await Machine.UntilAsync("a leader, and all others behind it", Patience, Step, async () =>
+        await Machine.UntilAsync("a leader, and all others behind it", Timeout, Step, async () =>
         {
             _group.EnsureAlive();
             string[] modes = await Task.WhenAll(asked.Select(ModeAsync));
@@ -52,7 +52,7 @@ internal sealed class Servers : IAsyncDisposable
     public Task<CoordinationClient> ConnectAsync(
         int[] to, Func<CoordinationClientOptions, CoordinationClientOptions>? change, CancellationToken ct)
     {
-        var options = new CoordinationClientOptions { Servers = [.. to.Select(AddressOf)], ConnectTimeout = Patience };
+        var options = new CoordinationClientOptions { Servers = [.. to.Select(AddressOf)], ConnectTimeout = Timeout };
         return CoordinationClient.ConnectAsync(change?.Invoke(options) ?? options, ct);
     }
 

@@ -19,7 +19,7 @@ internal static class BurstPlot
     public static void Write(string file)
     {
         double[][] measured = [.. Lines.Select(static l => Bursts.Select(b => Measure(l.Flows, l.Sketches, b)).ToArray())];
-        double most = Math.Ceiling(measured.Max(static m => m.Max()) / 5) * 5;
+        double max = Math.Ceiling(measured.Max(static m => m.Max()) / 5) * 5;
         var svg = new StringBuilder();
         svg.Append(
             $"<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {Left + Width + 190} {Top + Height + 56}\" "
@@ -28,11 +28,11 @@ internal static class BurstPlot
             "<title>Millions of 64-byte packets a second on one core against the size of a burst, mode nat</title>\n<rect "
             + "width=\"100%\" height=\"100%\" fill=\"#fff\"/>\n");
         svg.Append($"<text x=\"{Left}\" y=\"20\" font-weight=\"bold\">Mpps on one core, mode nat, 64-byte packets</text>\n");
-        for (double y = 0; y <= most; y += 5)
+        for (double y = 0; y <= max; y += 5)
         {
             svg.Append(
-                $"<line x1=\"{Left}\" x2=\"{Left + Width}\" y1=\"{At(y, most):F1}\" y2=\"{At(y, most):F1}\" stroke=\"#ddd\"/><text "
-                + $"x=\"{Left - 8}\" y=\"{At(y, most) + 4:F1}\" text-anchor=\"end\">{y:F0}</text>\n");
+                $"<line x1=\"{Left}\" x2=\"{Left + Width}\" y1=\"{At(y, max):F1}\" y2=\"{At(y, max):F1}\" stroke=\"#ddd\"/><text "
+                + $"x=\"{Left - 8}\" y=\"{At(y, max) + 4:F1}\" text-anchor=\"end\">{y:F0}</text>\n");
         }
         for (int i = 0; i < Bursts.Length; i++)
         {
@@ -44,9 +44,9 @@ internal static class BurstPlot
         {
             svg.Append(
                 $"<polyline fill=\"none\" stroke=\"{Lines[l].Colour}\" stroke-width=\"2\" "
-                + $"points=\"{string.Join(' ', measured[l].Select((m, i) => $"{X(i):F1},{At(m, most):F1}"))}\"/>\n");
+                + $"points=\"{string.Join(' ', measured[l].Select((m, i) => $"{X(i):F1},{At(m, max):F1}"))}\"/>\n");
             // Beside the line's end, and below the name of the one before.
-            nameAt = Math.Max(nameAt + NameApart, At(measured[l][^1], most) + 4);
+            nameAt = Math.Max(nameAt + NameApart, At(measured[l][^1], max) + 4);
             svg.Append($"<text x=\"{Left + Width + 10}\" y=\"{nameAt:F1}\" fill=\"{Lines[l].Colour}\">{Lines[l].Name}</text>\n");
             Console.WriteLine($"{Lines[l].Name,-22} {string.Join("  ", measured[l].Select((m, i) => $"{Bursts[i]}: {m:F1}"))}");
         }
@@ -65,5 +65,5 @@ internal static class BurstPlot
 
     private static double X(int i) => Left + i * (double)Width / (Bursts.Length - 1);
 
-    private static double At(double mpps, double most) => Top + Height - Height * mpps / most;
+    private static double At(double mpps, double max) => Top + Height - Height * mpps / max;
 }

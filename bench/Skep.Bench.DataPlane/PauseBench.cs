@@ -14,7 +14,7 @@ internal static class PauseBench
     private const int Burst = 32;
     private const double BarUs = 50;
     private const int BucketsPerUs = 10;
-    private const int LongestUs = 100_000;
+    private const int MaxUs = 100_000;
 
     /// <param name="lasting">How long.</param>
     /// <param name="mpps">How fast packets come; the generator takes its share of the core.</param>
@@ -103,7 +103,7 @@ internal static class PauseBench
 
     private sealed class Waits
     {
-        private readonly long[] _buckets = new long[LongestUs * BucketsPerUs + 1];
+        private readonly long[] _buckets = new long[MaxUs * BucketsPerUs + 1];
         private long _worstTicks;
 
         public long Bursts { get; private set; }

@@ -86,7 +86,7 @@ for (int i = 0; i < cases.Length; i++)
     List<double> sorted = [.. results[i].Select(r => r.Wall).Order()];
     double cpu = results[i].Select(r => r.Cpu).Order().ElementAt(runs / 2);
     double median = sorted[sorted.Count / 2];
-    string bar = cases[i].BarMpps is { } least ? (median >= least ? "met" : "missed") + $" {least}" : "";
+    string bar = cases[i].BarMpps is { } min ? (median >= min ? "met" : "missed") + $" {min}" : "";
     Console.WriteLine(
         $"{cases[i].Name,-24} {median,7:F2} {sorted[0],7:F2} {sorted[^1],7:F2} {1000 / median,10:F1} "
         + $"{1000 / median - portsNs,10:F1} {cpu,11:F2} {bar}");

@@ -19,7 +19,7 @@ internal static class ByteBench
             return;
         }
         await using Desk desk = await Desk.StartAsync();
-        string socket = Path.Combine(desk.Screen.Folder, "counted.sock");
+        string socket = Path.Combine(desk.Screen.Directory, "counted.sock");
         string display = $"/tmp/.X11-unix/X{RelayNumber}";
         File.Delete(display);
         await desk.Screen.KnowAsync(RelayNumber);

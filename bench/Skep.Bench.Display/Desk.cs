@@ -40,7 +40,7 @@ internal sealed class Desk : IAsyncDisposable
     /// <param name="port">The server's port, or that of a relay to it.</param>
     /// <param name="program">The program and its arguments.</param>
     public Task<string> SshAsync(int port, params string[] program) =>
-        Machine.RunAsync(Path.Combine(Ssh.Folder, "ssh"), ["-X", "-p", $"{port}", "127.0.0.1", .. program], With());
+        Machine.RunAsync(Path.Combine(Ssh.Directory, "ssh"), ["-X", "-p", $"{port}", "127.0.0.1", .. program], With());
 
     public async ValueTask DisposeAsync()
     {

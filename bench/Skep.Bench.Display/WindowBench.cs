@@ -19,7 +19,7 @@ internal static class WindowBench
         {
             var roundTrip = TimeSpan.FromMilliseconds(milliseconds);
             using var line = new Relay(new IPEndPoint(IPAddress.Loopback, 0), new IPEndPoint(IPAddress.Loopback, desk.Ssh.Port), roundTrip);
-            string socket = Path.Combine(desk.Screen.Folder, $"far-{milliseconds}.sock");
+            string socket = Path.Combine(desk.Screen.Directory, $"far-{milliseconds}.sock");
             using var control = new Relay(
                 new UnixDomainSocketEndPoint(socket), new UnixDomainSocketEndPoint(desk.Cluster.ControlSocket), roundTrip);
             List<double> ssh = [], skep = [];

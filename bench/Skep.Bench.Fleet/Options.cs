@@ -23,16 +23,16 @@ internal sealed class Options(ParseResult parsed)
 
     public TimeSpan Window => TimeSpan.FromSeconds(parsed.GetValue(SecondsFlag));
 
-    private static Option<int> Number(string name, string description, int otherwise, int least, int most) => new(name)
+    private static Option<int> Number(string name, string description, int otherwise, int min, int max) => new(name)
     {
         Description = description,
         Recursive = true,
         DefaultValueFactory = _ => otherwise,
         CustomParser = result =>
         {
-            if (!int.TryParse(result.Tokens[0].Value, out int value) || value < least || value > most)
+            if (!int.TryParse(result.Tokens[0].Value, out int value) || value < min || value > max)
             {
-                result.AddError($"{name} takes a number from {least} to {most}, not \"{result.Tokens[0].Value}\"");
+                result.AddError($"{name} takes a number from {min} to {max}, not \"{result.Tokens[0].Value}\"");
             }
             return value;
         },

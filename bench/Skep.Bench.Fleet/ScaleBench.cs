@@ -42,7 +42,7 @@ internal static class ScaleBench
 
         // Each node would need one of this network's 254 addresses.
         await engine.SendAsync(HttpMethod.Delete, "/networks/ingress");
-        using GrpcChannel channel = ManagerGroup.ChannelTo(Path.Combine(engine.Folder, "exec", "swarm", "control.sock"), tls: true);
+        using GrpcChannel channel = ManagerGroup.ChannelTo(Path.Combine(engine.Directory, "exec", "swarm", "control.sock"), tls: true);
         var rig = new Rig(new(new(channel), [$"{net.Inside}:{SwarmPort}"], [engine.ProcessId]), options.Replicas, ct);
         await FillAsync(rig, options);
     }

@@ -10,10 +10,10 @@ internal static partial class BareSync
     private const int RecordSizeBytes = 200;
     private const int FileSizeBytes = 16 * 1024 * 1024;
 
-    public static double Measure(string folder, TimeSpan duration)
+    public static double Measure(string directory, TimeSpan duration)
     {
-        Directory.CreateDirectory(folder);
-        using SafeFileHandle file = File.OpenHandle(Path.Combine(folder, "bare"), FileMode.Create, FileAccess.ReadWrite);
+        Directory.CreateDirectory(directory);
+        using SafeFileHandle file = File.OpenHandle(Path.Combine(directory, "bare"), FileMode.Create, FileAccess.ReadWrite);
         RandomAccess.Write(file, new byte[FileSizeBytes], 0);
         RandomAccess.FlushToDisk(file);
         byte[] record = new byte[RecordSizeBytes];

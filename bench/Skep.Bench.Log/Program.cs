@@ -9,20 +9,20 @@ CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 const int PayloadSizeBytes = 128;
 string parent = args.Length > 0 ? args[0] : Path.GetTempPath();
 double seconds = args.Length > 1 ? double.Parse(args[1]) : 5;
-string folder = Path.Combine(parent, $"skep-bench-log-{Environment.ProcessId}");
+string directory = Path.Combine(parent, $"skep-bench-log-{Environment.ProcessId}");
 
 try
 {
-    double bare = BareSync.Measure(folder, TimeSpan.FromSeconds(Math.Min(seconds, 2)));
+    double bare = BareSync.Measure(directory, TimeSpan.FromSeconds(Math.Min(seconds, 2)));
     Console.WriteLine($"bare write of one record and fdatasync, one thread: {bare:N0} a second");
     Console.WriteLine($"{"callers",8} {"proposals/s",14} {"syncs/s",10} {"per sync",9} {"p50 ms",8} {"p99 ms",8} {"of bare",9}");
     foreach (int callers in new[] { 1, 64, 512 })
     {
-        Directory.Delete(folder, recursive: true);
+        Directory.Delete(directory, recursive: true);
         var self = new RaftMember(1, "");
         await using RaftHost host = await RaftHost.OpenAsync(new RaftHostOptions
         {
-            Folder = folder,
+            Directory = directory,
             DataKey = new byte[32],
             Member = self,
             Dial = static (_, _) => throw new IOException("there is nobody else"),
@@ -42,7 +42,7 @@ try
 }
 finally
 {
-    Directory.Delete(folder, recursive: true);
+    Directory.Delete(directory, recursive: true);
 }
 
 static double Milliseconds(long ticks) => ticks * 1000.0 / Stopwatch.Frequency;

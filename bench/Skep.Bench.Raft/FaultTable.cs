@@ -35,7 +35,7 @@ internal static class FaultTable
     private static async Task CountAsync(string parent, int members)
     {
         await using var processes = new Processes(parent, members);
-        await using var client = new SmallClient(processes.Folder, processes.ClientPorts);
+        await using var client = new SmallClient(processes.Directory, processes.ClientPorts);
         for (int killed = 0; killed <= members; killed++)
         {
             if (killed > 0)
@@ -59,7 +59,7 @@ internal static class FaultTable
         using var stop = new CancellationTokenSource();
         Task[] writers = [.. Enumerable.Range(0, 4).Select(_ => Task.Run(async () =>
         {
-            await using var client = new SmallClient(processes.Folder, processes.ClientPorts);
+            await using var client = new SmallClient(processes.Directory, processes.ClientPorts);
             while (!stop.IsCancellationRequested)
             {
                 ulong name = Interlocked.Increment(ref _s_name);
@@ -89,7 +89,7 @@ internal static class FaultTable
         await stop.CancelAsync();
         await Task.WhenAll(writers);
         int lost = 0;
-        await using var reader = new SmallClient(processes.Folder, processes.ClientPorts);
+        await using var reader = new SmallClient(processes.Directory, processes.ClientPorts);
         foreach (ulong name in acknowledged)
         {
             lost += await TryAsync(reader, name, question: true, Enough) ? 0 : 1;
@@ -115,9 +115,9 @@ internal static class FaultTable
         }
     }
 
-    private static async Task<bool> TryAsync(SmallClient client, ulong name, bool question, TimeSpan patience)
+    private static async Task<bool> TryAsync(SmallClient client, ulong name, bool question, TimeSpan timeout)
     {
-        using var timeout = new CancellationTokenSource(patience);
-        return await client.TryAsync(name, question, timeout.Token);
+        using var deadline = new CancellationTokenSource(timeout);
+        return await client.TryAsync(name, question, deadline.Token);
     }
 }

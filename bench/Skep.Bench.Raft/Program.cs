@@ -10,9 +10,9 @@
 // usage: Skep.Bench.Raft [rate | peers | faults | restart | snapshot | soak] [numbers]
 using Skep.Bench.Raft;
 
-if (args is ["member", var folder, var id, var machine, .. var ports])
+if (args is ["member", var directory, var id, var machine, .. var ports])
 {
-    await MemberProcess.RunAsync(folder, ulong.Parse(id), machine, [.. ports.Select(int.Parse)]);
+    await MemberProcess.RunAsync(directory, ulong.Parse(id), machine, [.. ports.Select(int.Parse)]);
     return 0;
 }
 

@@ -89,7 +89,7 @@ internal static class RateTable
         // A member tells four times a second.
         Thread.Sleep(300);
         return (Enumerable.Range(1, members).Sum(
-            m => MemberFigures.Read(ours.Processes.Folder, m).Syncs), ours.Processes.Ids.Sum(Loopback.WrittenBytes));
+            m => MemberFigures.Read(ours.Processes.Directory, m).Syncs), ours.Processes.Ids.Sum(Loopback.WrittenBytes));
     }
 
     private static double Median(IEnumerable<double> values)

@@ -15,16 +15,16 @@ internal static class Restart
             $"a group of one with a log of {sizeMiB} MiB and no snapshot, in the page cache; load {Loopback.Load} when it began");
         foreach (int commandBytes in (int[])[1024, 128])
         {
-            string folder = Path.Combine(parent, $"skep-bench-restart-{Environment.ProcessId}");
+            string directory = Path.Combine(parent, $"skep-bench-restart-{Environment.ProcessId}");
             try
             {
                 long count = (long)sizeMiB * 1024 * 1024 / (commandBytes + 72);
-                await WriteAsync(folder, commandBytes, count);
+                await WriteAsync(directory, commandBytes, count);
                 GC.Collect();
                 var applied = new Counter();
                 double cpu = Loopback.CpuSeconds(Environment.ProcessId);
                 long began = Stopwatch.GetTimestamp();
-                await using RaftHost host = await OpenAsync(folder);
+                await using RaftHost host = await OpenAsync(directory);
                 double opened = Stopwatch.GetElapsedTime(began).TotalSeconds;
                 await using ReplicaGroup group = await host.OpenGroupAsync(Options, applied);
                 double taken = Stopwatch.GetElapsedTime(began).TotalSeconds;
@@ -37,7 +37,7 @@ internal static class Restart
             }
             finally
             {
-                Directory.Delete(folder, recursive: true);
+                Directory.Delete(directory, recursive: true);
             }
         }
     }
@@ -50,17 +50,17 @@ internal static class Restart
         SnapshotEverySizeBytes = long.MaxValue,
     };
 
-    private static Task<RaftHost> OpenAsync(string folder) => RaftHost.OpenAsync(new RaftHostOptions
+    private static Task<RaftHost> OpenAsync(string directory) => RaftHost.OpenAsync(new RaftHostOptions
     {
-        Folder = folder,
+        Directory = directory,
         DataKey = new byte[32],
         Member = new RaftMember(1, ""),
         Dial = static (_, _) => Task.FromException<Stream>(new IOException("there is nobody else")),
     });
 
-    private static async Task WriteAsync(string folder, int commandBytes, long count)
+    private static async Task WriteAsync(string directory, int commandBytes, long count)
     {
-        await using RaftHost host = await OpenAsync(folder);
+        await using RaftHost host = await OpenAsync(directory);
         await using ReplicaGroup group = await host.OpenGroupAsync(Options, new Counter());
         await group.WaitForAsync(static s => s.Role == ReplicaRole.Leader && s.AppliedIndex == s.LastIndex);
         long left = count;

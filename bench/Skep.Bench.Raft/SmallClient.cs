@@ -7,12 +7,12 @@ using Skep.Bench.Shared;
 namespace Skep.Bench.Raft;
 
 /// <summary>One request at a time, at whichever member takes it.</summary>
-internal sealed class SmallClient(string folder, int[] ports) : IAsyncDisposable
+internal sealed class SmallClient(string directory, int[] ports) : IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(700);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(700);
 
-    private readonly X509Certificate2 _own = Certificates.Read(folder, 0);
+    private readonly X509Certificate2 _own = Certificates.Read(directory, 0);
     private SslStream? _stream;
 
     /// <summary>Where the last request was taken.</summary>
@@ -57,13 +57,13 @@ internal sealed class SmallClient(string folder, int[] ports) : IAsyncDisposable
 
     private async Task<bool> OnceAsync(byte[] command, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(Timeout);
         _stream ??= await Certificates.ClientAsync(
-            new NetworkStream(await Loopback.ConnectAsync(ports[At], patience.Token), ownsSocket: true), folder, _own, patience.Token);
-        await _stream.WriteAsync(command, patience.Token);
+            new NetworkStream(await Loopback.ConnectAsync(ports[At], timeout.Token), ownsSocket: true), directory, _own, timeout.Token);
+        await _stream.WriteAsync(command, timeout.Token);
         byte[] answer = new byte[5];
-        await _stream.ReadExactlyAsync(answer, patience.Token);
+        await _stream.ReadExactlyAsync(answer, timeout.Token);
         return answer[4] == 1 && BinaryPrimitives.ReadInt32LittleEndian(answer) == 0;
     }
 

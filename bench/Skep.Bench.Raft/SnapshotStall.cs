@@ -31,11 +31,11 @@ internal static class SnapshotStall
             return elapsed < TimeSpan.FromMinutes(2) && (written == TimeSpan.MaxValue || elapsed < written + TimeSpan.FromSeconds(1));
         });
         Console.WriteLine(
-            $"longest time without an acknowledgement: {calm.LongestStallMs:0.0} ms in {Window.TotalSeconds} s without a snapshot (p99 "
-            + $"{calm.Percentile(0.99):0.0} ms), {busy.LongestStallMs:0.0} ms with {Snapshots(ours)} snapshots (p99 "
+            $"longest time without an acknowledgement: {calm.MaxStallMs:0.0} ms in {Window.TotalSeconds} s without a snapshot (p99 "
+            + $"{calm.Percentile(0.99):0.0} ms), {busy.MaxStallMs:0.0} ms with {Snapshots(ours)} snapshots (p99 "
             + $"{busy.Percentile(0.99):0.0} ms)");
     }
 
     private static int Snapshots(Ours ours) =>
-        Directory.EnumerateFiles(ours.Processes.Folder, "snap-*.snap", SearchOption.AllDirectories).Count();
+        Directory.EnumerateFiles(ours.Processes.Directory, "snap-*.snap", SearchOption.AllDirectories).Count();
 }

@@ -17,7 +17,8 @@ internal static class Soak
             ClientRun run = await ClientRun.RunAsync(ours, 512, 10);
             string resident = string.Join(' ', ours.Processes.Ids.Select(static p => $"{Loopback.ResidentMiB(p),6:0}"));
             string heap = string.Join(
-                ' ', Enumerable.Range(1, Members).Select(m => $"{MemberFigures.Read(ours.Processes.Folder, m).HeapBytes / 1048576.0,6:0}"));
+                ' ',
+                Enumerable.Range(1, Members).Select(m => $"{MemberFigures.Read(ours.Processes.Directory, m).HeapBytes / 1048576.0,6:0}"));
             Console.WriteLine($"{lap / 6.0,7:0.0} {run.PerSecond,11:N0}   {resident} / {heap}");
         }
     }

@@ -10,10 +10,10 @@ namespace Skep.Bench.Shared;
 /// <summary>A manager and two workers of the published programs on this machine, in a folder of their own.</summary>
 public sealed class LocalCluster : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-bench-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-bench-").FullName;
     private readonly List<Process> _nodes = [];
     private readonly GrpcChannel _channel;
     private readonly string? _engine;
@@ -42,7 +42,7 @@ public sealed class LocalCluster : IAsyncDisposable
 
     public static string Swarmctl => Path.Combine(Programs, "swarmctl");
 
-    public string ControlSocket => Path.Combine(_folder, "manager", "swarm.sock");
+    public string ControlSocket => Path.Combine(_directory, "manager", "swarm.sock");
 
     public Control.ControlClient Control { get; }
 
@@ -77,7 +77,7 @@ public sealed class LocalCluster : IAsyncDisposable
         {
             using (process)
             {
-                if (File.ReadAllText($"/proc/{process.Id}/cmdline").Contains(_folder, StringComparison.Ordinal))
+                if (File.ReadAllText($"/proc/{process.Id}/cmdline").Contains(_directory, StringComparison.Ordinal))
                 {
                     supervisors += Machine.CpuSeconds(process.Id);
                 }
@@ -123,7 +123,7 @@ public sealed class LocalCluster : IAsyncDisposable
             }
             node.Dispose();
         }
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private async Task StartNodesAsync()
@@ -131,7 +131,7 @@ public sealed class LocalCluster : IAsyncDisposable
         int port = FreePort();
         StartNode("node-1", "--listen-control-api", ControlSocket, "--listen-remote-api", $"127.0.0.1:{port}");
         Cluster? found = null;
-        await Machine.UntilAsync("the manager", Patience, Step, async () =>
+        await Machine.UntilAsync("the manager", Timeout, Step, async () =>
         {
             EnsureAlive();
             try
@@ -155,9 +155,9 @@ public sealed class LocalCluster : IAsyncDisposable
                 "--listen-remote-api",
                 $"127.0.0.1:{FreePort()}",
                 "--listen-control-api",
-                Path.Combine(_folder, $"{name}.sock"));
+                Path.Combine(_directory, $"{name}.sock"));
         }
-        await Machine.UntilAsync("three nodes READY", Patience, Step, async () =>
+        await Machine.UntilAsync("three nodes READY", Timeout, Step, async () =>
         {
             EnsureAlive();
             return (await Control.ListNodesAsync(
@@ -168,9 +168,9 @@ public sealed class LocalCluster : IAsyncDisposable
     private void StartNode(string name, params string[] arguments)
     {
         var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >\"$LOG\" 2>&1", "sh", Path.Combine(Programs, "swarmd"),
-            "-d", Path.Combine(_folder, name), "--hostname", name, "--engine-addr", _engine
-                ?? $"unix://{_folder}/no-engine", .. arguments]);
-        start.Environment["LOG"] = Path.Combine(_folder, name + ".log");
+            "-d", Path.Combine(_directory, name), "--hostname", name, "--engine-addr", _engine
+                ?? $"unix://{_directory}/no-engine", .. arguments]);
+        start.Environment["LOG"] = Path.Combine(_directory, name + ".log");
         _nodes.Add(Process.Start(start)!);
     }
 
@@ -181,7 +181,7 @@ public sealed class LocalCluster : IAsyncDisposable
             if (_nodes[i].HasExited)
             {
                 throw new InvalidOperationException(
-                    $"node-{i + 1} ended:\n{string.Join('\n', File.ReadLines(Path.Combine(_folder, $"node-{i + 1}.log")).TakeLast(5))}");
+                    $"node-{i + 1} ended:\n{string.Join('\n', File.ReadLines(Path.Combine(_directory, $"node-{i + 1}.log")).TakeLast(5))}");
             }
         }
     }

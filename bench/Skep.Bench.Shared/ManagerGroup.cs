@@ -11,12 +11,12 @@ namespace Skep.Bench.Shared;
 /// <summary>So many managers of the published program on this machine, in a folder of their own.</summary>
 public sealed class ManagerGroup : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(50);
 
     private readonly List<Member> _members = [];
     private readonly string _programs;
-    private readonly string _folder;
+    private readonly string _directory;
     private readonly Func<int, string> _hostOf;
     private readonly Func<int, string[]> _wrapperOf;
     private readonly CancellationToken _ct;
@@ -26,7 +26,7 @@ public sealed class ManagerGroup : IAsyncDisposable
         _hostOf = hostOf ?? (static _ => "127.0.0.1");
         _wrapperOf = wrapperOf ?? (static _ => []);
         _programs = programs ?? Environment.GetEnvironmentVariable("SKEP_BIN") ?? FindPrograms();
-        _folder = Directory.CreateTempSubdirectory("skep-bench-").FullName;
+        _directory = Directory.CreateTempSubdirectory("skep-bench-").FullName;
         _ct = ct;
     }
 
@@ -55,7 +55,7 @@ public sealed class ManagerGroup : IAsyncDisposable
         {
             group.Add(flagsOf(0));
             Docker.Swarmkit.V1.Cluster? cluster = null;
-            await Machine.UntilAsync("the first manager", Patience, Step, async () =>
+            await Machine.UntilAsync("the first manager", Timeout, Step, async () =>
             {
                 group.EnsureAlive();
                 cluster = (await TryAsync(async () => await group.ControlOf(0).ListClustersAsync(new())))?.Clusters.FirstOrDefault();
@@ -97,7 +97,7 @@ public sealed class ManagerGroup : IAsyncDisposable
     public async Task<int> LeaderAsync()
     {
         int leader = -1;
-        await Machine.UntilAsync("a leader", Patience, Step, async () =>
+        await Machine.UntilAsync("a leader", Timeout, Step, async () =>
         {
             int asked = Enumerable.Range(0, Count).First(Runs);
             string? name = (await NodesAsync(asked))?.FirstOrDefault(static n => n.ManagerStatus?.Leader == true)?.Description?.Hostname;
@@ -108,7 +108,7 @@ public sealed class ManagerGroup : IAsyncDisposable
     }
 
     /// <summary>Waits until every member answers itself and the leader reaches all.</summary>
-    public Task WholeAsync() => Machine.UntilAsync("all managers to vote and be reachable", Patience, Step, async () =>
+    public Task WholeAsync() => Machine.UntilAsync("all managers to vote and be reachable", Timeout, Step, async () =>
     {
         EnsureAlive();
         IList<Node>?[] seen = await Task.WhenAll(Enumerable.Range(0, Count).Select(NodesAsync));
@@ -124,7 +124,7 @@ public sealed class ManagerGroup : IAsyncDisposable
             throw new InvalidOperationException(
                 $"{member.Name} ended with "
                 + $"{member.Process!.ExitCode}:\n"
-                + $"{string.Join('\n', File.ReadLines(Path.Combine(_folder, member.Name + ".log")).TakeLast(5))}");
+                + $"{string.Join('\n', File.ReadLines(Path.Combine(_directory, member.Name + ".log")).TakeLast(5))}");
         }
     }
 
@@ -140,14 +140,14 @@ public sealed class ManagerGroup : IAsyncDisposable
         {
             using (process)
             {
-                if (File.ReadAllText($"/proc/{process.Id}/cmdline").Contains(_folder + "/", StringComparison.Ordinal))
+                if (File.ReadAllText($"/proc/{process.Id}/cmdline").Contains(_directory + "/", StringComparison.Ordinal))
                 {
                     process.Kill();
                 }
             }
         }
         _members.ForEach(static m => m.Channel.Dispose());
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
         return ValueTask.CompletedTask;
     }
 
@@ -170,7 +170,7 @@ public sealed class ManagerGroup : IAsyncDisposable
     private void Add(string[] flags)
     {
         string name = $"node-{_members.Count + 1}";
-        string socket = Path.Combine(_folder, name + ".d", "swarm.sock");
+        string socket = Path.Combine(_directory, name + ".d", "swarm.sock");
         var member = new Member(
             name, _wrapperOf(_members.Count), $"{_hostOf(_members.Count)}:{FreePort()}", socket, flags, ChannelTo(socket));
         member.Process = Launch(member);
@@ -180,10 +180,10 @@ public sealed class ManagerGroup : IAsyncDisposable
     private Process Launch(Member member)
     {
         string[] command = [.. member.Wrapper, "/bin/sh", "-c", "exec \"$@\" >>\"$LOG\" 2>&1", "sh", Path.Combine(_programs, "swarmd"),
-            "-d", Path.Combine(_folder, member.Name), "--hostname", member.Name, "--engine-addr", $"unix://{_folder}/no-engine",
+            "-d", Path.Combine(_directory, member.Name), "--hostname", member.Name, "--engine-addr", $"unix://{_directory}/no-engine",
             "--listen-control-api", member.Socket, "--listen-remote-api", member.Address, .. member.Flags];
         var start = new ProcessStartInfo(command[0], command[1..]);
-        start.Environment["LOG"] = Path.Combine(_folder, member.Name + ".log");
+        start.Environment["LOG"] = Path.Combine(_directory, member.Name + ".log");
         return Process.Start(start)!;
     }
 

@@ -10,7 +10,7 @@ namespace Skep.Simulation;
 /// </summary>
 internal static class KillTable
 {
-    private const long PatienceUs = 20_000_000;
+    private const long TimeoutUs = 20_000_000;
     private const int WriteEveryUs = 2_000;
 
     /// <returns>Whether every acknowledged write was found again.</returns>
@@ -116,7 +116,7 @@ internal static class KillTable
 
         bool Until(Func<bool> done)
         {
-            world.RunUntil(world.NowUs + PatienceUs, done);
+            world.RunUntil(world.NowUs + TimeoutUs, done);
             return done();
         }
 
@@ -125,7 +125,7 @@ internal static class KillTable
             if (!Until(done))
             {
                 throw new SimulationFailure(
-                    "liveness", $"{what}: not within {PatienceUs / 1e6} s, with {killed} of {members} killed, seed {seed}");
+                    "liveness", $"{what}: not within {TimeoutUs / 1e6} s, with {killed} of {members} killed, seed {seed}");
             }
         }
     }

@@ -11,12 +11,12 @@ internal static class LogBench
 
     public static void Run(int megabytes, int pairs, int sorts)
     {
-        string folder = Environment.GetEnvironmentVariable("SKEP_BIN") ?? Path.Combine(Root(), "bin");
-        string swarmctl = Path.Combine(folder, "swarmctl");
+        string directory = Environment.GetEnvironmentVariable("SKEP_BIN") ?? Path.Combine(Root(), "bin");
+        string swarmctl = Path.Combine(directory, "swarmctl");
         if (!File.Exists(swarmctl))
         {
             Console.WriteLine(
-                $"beside coreutils: left out, there is no swarmctl in {folder} (./run --build makes it; SKEP_BIN names another folder)");
+                $"beside coreutils: left out, there is no swarmctl in {directory} (./run --build makes it; SKEP_BIN names another folder)");
             return;
         }
         string log = Path.Combine(Path.GetTempPath(), $"skep-sketches-{Environment.ProcessId}.log");
@@ -56,7 +56,7 @@ internal static class LogBench
                 + $"wc (wanted: 0.15), {peak:0.0} MiB (wanted: under 32); median of {pairs}; load {Machine.Load}");
     }
 
-    private static void Sort(string swarmctl, string log, string folder, int runs)
+    private static void Sort(string swarmctl, string log, string directory, int runs)
     {
         var distinct = new List<double>();
         var top = new List<double>();
@@ -64,7 +64,7 @@ internal static class LogBench
         for (int i = 0; i < runs; i++)
         {
             (double ours, string estimate, _) = Machine.Run($"exec {swarmctl} sketch distinct --format json {log}");
-            (double theirs, string exact, _) = Machine.Run($"sort -T {folder} -u {log} | wc -l");
+            (double theirs, string exact, _) = Machine.Run($"sort -T {directory} -u {log} | wc -l");
             distinct.Add(theirs / ours);
             double guess = JsonDocument.Parse(estimate).RootElement.GetProperty("distinct").GetDouble(), truth = double.Parse(
                 exact, CultureInfo.InvariantCulture);
@@ -77,7 +77,7 @@ internal static class LogBench
         for (int i = 0; i < runs; i++)
         {
             (double ours, string found, double mib) = Machine.Run($"exec {swarmctl} sketch top --format json {log}");
-            (double theirs, string exact, _) = Machine.Run($"sort -T {folder} {log} | uniq -c | sort -T {folder} -rn | head");
+            (double theirs, string exact, _) = Machine.Run($"sort -T {directory} {log} | uniq -c | sort -T {directory} -rn | head");
             top.Add(theirs / ours);
             peak = Math.Max(peak, mib);
             HashSet<string> truth = [.. exact.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(
@@ -114,11 +114,11 @@ internal static class LogBench
 
     private static string Root()
     {
-        string? folder = AppContext.BaseDirectory;
-        while (folder is not null && !File.Exists(Path.Combine(folder, "Skep.slnx")))
+        string? directory = AppContext.BaseDirectory;
+        while (directory is not null && !File.Exists(Path.Combine(directory, "Skep.slnx")))
         {
-            folder = Path.GetDirectoryName(folder);
+            directory = Path.GetDirectoryName(directory);
         }
-        return folder ?? Environment.CurrentDirectory;
+        return directory ?? Environment.CurrentDirectory;
     }
 }

@@ -18,10 +18,10 @@ internal static class RedisBench
             Console.WriteLine("beside Redis: left out, there is no redis-server here (apt-get install redis-server)");
             return;
         }
-        string folder = Directory.CreateTempSubdirectory("skep-redis-").FullName;
-        string path = Path.Combine(folder, "redis.sock");
+        string directory = Directory.CreateTempSubdirectory("skep-redis-").FullName;
+        string path = Path.Combine(directory, "redis.sock");
         using Process server = Process.Start(
-            new ProcessStartInfo(program, ["--port", "0", "--unixsocket", path, "--save", "", "--dir", folder])
+            new ProcessStartInfo(program, ["--port", "0", "--unixsocket", path, "--save", "", "--dir", directory])
             {
                 RedirectStandardOutput = true,
             })!;
@@ -40,7 +40,7 @@ internal static class RedisBench
         {
             server.Kill();
             server.WaitForExit();
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
         Spread(distinct, seeds);
     }

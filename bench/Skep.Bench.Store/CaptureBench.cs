@@ -15,9 +15,9 @@ internal static class CaptureBench
     private const int Snapshots = 5;
     private const ulong SnapshotEveryEntries = 20_000;
 
-    public static async Task RunAsync(string folder)
+    public static async Task RunAsync(string directory)
     {
-        await using RaftHost log = await LoneManager.OpenLogAsync(folder);
+        await using RaftHost log = await LoneManager.OpenLogAsync(directory);
         DurableStore durable = await DurableStore.OpenAsync(
             log, new DurableStoreOptions { Founds = true, SnapshotEveryEntries = SnapshotEveryEntries });
         await durable.UntilLeadingAsync(CancellationToken.None);

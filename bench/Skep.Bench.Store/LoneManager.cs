@@ -5,10 +5,10 @@ namespace Skep.Bench.Store;
 /// <summary>The log of a manager without others.</summary>
 internal static class LoneManager
 {
-    public static Task<RaftHost> OpenLogAsync(string folder) => RaftHost.OpenAsync(
+    public static Task<RaftHost> OpenLogAsync(string directory) => RaftHost.OpenAsync(
         new RaftHostOptions
         {
-            Folder = Path.Combine(folder, "raft"),
+            Directory = Path.Combine(directory, "raft"),
             DataKey = new byte[32],
             Member = new(1, ""),
             Dial = static (member, _) => Task.FromException<Stream>(new IOException($"nobody is at {member.Address}")),

@@ -15,16 +15,16 @@ const int DurableObjects = 2_000;
 bool isCapture = args is ["capture", ..];
 args = isCapture ? args[1..] : args;
 string parent = args.Length > 0 ? args[0] : Path.GetTempPath();
-string folder = Path.Combine(parent, $"skep-bench-store-{Environment.ProcessId}");
+string directory = Path.Combine(parent, $"skep-bench-store-{Environment.ProcessId}");
 if (isCapture)
 {
     try
     {
-        await CaptureBench.RunAsync(folder);
+        await CaptureBench.RunAsync(directory);
     }
     finally
     {
-        Delete(folder);
+        Delete(directory);
     }
     return;
 }
@@ -55,7 +55,7 @@ try
     double syncs = 0;
     for (int i = 0; i < Math.Min(runs, 5) + 1; i++)
     {
-        await using RaftHost log = await LoneManager.OpenLogAsync(Path.Combine(folder, $"{i}"));
+        await using RaftHost log = await LoneManager.OpenLogAsync(Path.Combine(directory, $"{i}"));
         DurableStore durable = await DurableStore.OpenAsync(log, new DurableStoreOptions { Founds = true });
         await durable.UntilLeadingAsync(CancellationToken.None);
         Round round = await Measures.RunAsync(durable.Store, DurableObjects);
@@ -74,14 +74,14 @@ try
 }
 finally
 {
-    Delete(folder);
+    Delete(directory);
 }
 
-static void Delete(string folder)
+static void Delete(string directory)
 {
-    if (Directory.Exists(folder))
+    if (Directory.Exists(directory))
     {
-        Directory.Delete(folder, recursive: true);
+        Directory.Delete(directory, recursive: true);
     }
 }
 

@@ -130,7 +130,7 @@ internal sealed partial class Nats : IContender
         {
             nats._servers.Start(Program,
             [
-                "-n", $"s{i}", "-a", "127.0.0.1", "-p", $"{nats._ports[i]}", "-js", "-sd", Path.Combine(nats._servers.Folder, $"s{i}"),
+                "-n", $"s{i}", "-a", "127.0.0.1", "-p", $"{nats._ports[i]}", "-js", "-sd", Path.Combine(nats._servers.Directory, $"s{i}"),
                 "--cluster_name", "bench", "--cluster", $"nats://127.0.0.1:{nats._ports[i + 3]}", "--routes", routes,
             ]);
         }

@@ -19,13 +19,13 @@ internal sealed record LoadResult(long Count, double Seconds, long P50, long P99
 internal sealed class LoadProgram : IDisposable
 {
     private static readonly JsonSerializerOptions Names = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-bench-load-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-bench-load-").FullName;
 
     private LoadProgram()
     {
     }
 
-    private string Program => Path.Combine(_folder, "load");
+    private string Program => Path.Combine(_directory, "load");
 
     /// <exception cref="InvalidOperationException">The compiler or the library is missing.</exception>
     public static async Task<LoadProgram> CompileAsync()
@@ -45,5 +45,5 @@ internal sealed class LoadProgram : IDisposable
     public async Task<LoadResult> RunAsync(params string[] arguments) =>
         JsonSerializer.Deserialize<LoadResult>(await AskAsync(arguments), Names)!;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 }

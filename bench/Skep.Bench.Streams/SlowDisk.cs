@@ -29,6 +29,6 @@ internal sealed class SlowDisk : IDisposable
     }
 
     // The numbers of the device that a folder is on, such as 254:0.
-    private static string DeviceOf(string folder) => File.ReadLines("/proc/self/mountinfo").Select(static l => l.Split(' '))
-        .Where(f => folder.StartsWith(f[4].TrimEnd('/') + '/', StringComparison.Ordinal)).MaxBy(static f => f[4].Length)![2];
+    private static string DeviceOf(string directory) => File.ReadLines("/proc/self/mountinfo").Select(static l => l.Split(' '))
+        .Where(f => directory.StartsWith(f[4].TrimEnd('/') + '/', StringComparison.Ordinal)).MaxBy(static f => f[4].Length)![2];
 }

@@ -9,7 +9,7 @@ namespace Skep.Agent;
 public sealed class AgentOptions
 {
     /// <summary>The folder for the agent's own files, with mode 0700: <c>worker</c> in the node's state directory.</summary>
-    public required string Folder { get; init; }
+    public required string Directory { get; init; }
 
     /// <summary>The managers to connect to; the agent updates them with what managers send.</summary>
     public required Remotes Remotes { get; init; }

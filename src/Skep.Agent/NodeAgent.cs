@@ -76,9 +76,9 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     /// <exception cref="IOException">The file of tasks cannot be read or written.</exception>
     public async Task RunAsync(CancellationToken ct)
     {
-        await using var store = TaskStore.Open(options.Folder, logger);
+        await using var store = TaskStore.Open(options.Directory, logger);
         _description = await _describer.DescribeAsync(ct);
-        using var displays = new TaskDisplays(Path.Combine(options.Folder, "displays"), options.Time, logger);
+        using var displays = new TaskDisplays(Path.Combine(options.Directory, "displays"), options.Time, logger);
         await using var worker = new Worker(store, executor, _reports, displays, () => _description, options.Time, logger);
         await using var connections = new ConnectionListener(worker, executor, options.Time, logger);
         worker.Resume();
@@ -103,7 +103,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     {
         var backoff = new SessionBackoff(options.Random);
         var usage = new UsageReports(
-            () => worker.Managers.Select(static m => m.Current), options.Folder, options.DataPlaneSocket, options.Time, logger);
+            () => worker.Managers.Select(static m => m.Current), options.Directory, options.DataPlaneSocket, options.Time, logger);
         string sessionId = "";
         (TimeSpan Delay, KnownManager? Manager) next = default;
         while (true)

@@ -11,7 +11,7 @@ public static class FrameworkTasks
     /// <summary>The label with the id that the framework gave the task.</summary>
     public const string TaskLabel = "skep.framework.task";
 
-    private const int LongestName = 63;
+    private const int MaxNameLength = 63;
 
     /// <summary>The id of a task's framework; null if it has none.</summary>
     public static string? FrameworkOf(SwarmTask task) =>
@@ -19,7 +19,7 @@ public static class FrameworkTasks
 
     /// <summary>A framework's name as it stands in the names of its tasks, and so of their containers.</summary>
     public static string NameFor(string framework) =>
-        string.Concat(framework.Take(LongestName).Select(static c => char.IsAsciiLetterOrDigit(c) ? c : '-')).Trim('-')
+        string.Concat(framework.Take(MaxNameLength).Select(static c => char.IsAsciiLetterOrDigit(c) ? c : '-')).Trim('-')
             is { Length: > 0 } name
             ? name
             : "framework";

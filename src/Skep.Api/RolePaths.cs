@@ -15,7 +15,7 @@ public static class RolePaths
     public const string OfFrameworks = "*";
 
     private const int Longest = 255;
-    private const int MostParts = 8;
+    private const int MaxParts = 8;
 
     /// <summary>The role that labels name. A label that is no name counts as none; managers of earlier builds let any through.</summary>
     public static string Of(Annotations? annotations) =>
@@ -31,12 +31,12 @@ public static class RolePaths
     /// <summary>What is wrong with a name; null if nothing is.</summary>
     public static string? Fault(string role) => role == OfFrameworks || IsPath(role)
         ? null
-        : $"'{UserText.Short(role)}' is no name of a role: expected a word such as team-a, or up to {MostParts} of them with slashes "
+        : $"'{UserText.Short(role)}' is no name of a role: expected a word such as team-a, or up to {MaxParts} of them with slashes "
             + $"between, in at most {Longest} characters. A word has no white space, does not begin with -, and is not ., .. or *";
 
     private static bool IsPath(ReadOnlySpan<char> role)
     {
-        if (role.Length > Longest || role.Count('/') >= MostParts)
+        if (role.Length > Longest || role.Count('/') >= MaxParts)
         {
             return false;
         }

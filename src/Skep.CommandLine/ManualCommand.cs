@@ -9,12 +9,12 @@ public static class ManualCommand
     /// <param name="root">Makes the program's commands.</param>
     public static Command Make(Manual manual, Func<Command> root)
     {
-        var folder = new Argument<string>("folder") { HelpName = "folder" };
+        var directory = new Argument<string>("folder") { HelpName = "folder" };
         var command = new Command("manual", "Write the manual pages to a folder") { Hidden = true };
-        command.Arguments.Add(folder);
+        command.Arguments.Add(directory);
         command.SetAction(parsed =>
         {
-            string target = parsed.GetValue(folder)!;
+            string target = parsed.GetValue(directory)!;
             Directory.CreateDirectory(target);
             foreach ((string name, string text) in manual.PagesOf(root()))
             {

@@ -45,7 +45,7 @@ public sealed record CoordinationOptions
     public int MaxConnectionsPerAddress { get; init; } = 60;
 
     /// <summary>
-    /// The longest request that is taken, in bytes (ZooKeeper's <c>jute.maxbuffer</c>); 1,024 to <see cref="MostBufferBytes"/>.
+    /// The longest request that is taken, in bytes (ZooKeeper's <c>jute.maxbuffer</c>); 1,024 to <see cref="BufferBytesLimit"/>.
     /// </summary>
     public int MaxBufferBytes { get; init; } = Jute.JuteFrame.DefaultMaxBytes;
 
@@ -53,10 +53,10 @@ public sealed record CoordinationOptions
     /// The most that <see cref="MaxBufferBytes"/> may be: with what the group writes around it, a request is one entry of 4 MiB
     /// of the managers' log.
     /// </summary>
-    public const int MostBufferBytes = (4 * 1024 * 1024) - 1024;
+    public const int BufferBytesLimit = (4 * 1024 * 1024) - 1024;
 
     /// <summary>The least that it may be: what begins a session fits into it.</summary>
-    public const int LeastBufferBytes = 1024;
+    public const int MinBufferBytes = 1024;
 
     /// <summary>Whether hard quotas refuse writes while this member leads (ZooKeeper's <c>enforceQuota</c>).</summary>
     public bool EnforceQuotas { get; init; }

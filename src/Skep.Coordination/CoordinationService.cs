@@ -26,7 +26,7 @@ public sealed class CoordinationService : IAsyncDisposable
     private static readonly TimeSpan FilesPeriod = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan BackupTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan BackupRetryInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan BatchDelayTime = TimeSpan.FromMilliseconds(BatchDelay.PatienceMs);
+    private static readonly TimeSpan BatchDelayTime = TimeSpan.FromMilliseconds(BatchDelay.TimeoutMs);
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(Member.TickMs);
     private readonly CoordinationOptions _options;
     private readonly TimeProvider _time;
@@ -197,6 +197,6 @@ public sealed class CoordinationService : IAsyncDisposable
         $"clientPort={Endpoint?.Port}", $"clientPortAddress={Endpoint?.Address}", $"maxClientCnxns={_options.MaxConnectionsPerAddress}",
         $"jute.maxbuffer={_options.MaxBufferBytes}",
         $"enforceQuota={(_options.EnforceQuotas ? "true" : "false")}",
-        $"minSessionTimeout={MemberOptions.LeastTimeoutMs}", $"maxSessionTimeout={MemberOptions.LongestTimeoutMs}",
+        $"minSessionTimeout={MemberOptions.MinTimeoutMs}", $"maxSessionTimeout={MemberOptions.MaxTimeoutMs}",
         $"serverId={_options.MemberId}", $"reads={(_options.LinearizableReads ? "linearizable" : "sequential")}", "");
 }

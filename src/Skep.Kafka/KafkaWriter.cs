@@ -10,7 +10,7 @@ public sealed class KafkaWriter
     private const int FirstBytes = 4 * 1024;
 
     // Room for the length of a tagged field, which is known when the field is written.
-    private const int LongestVarint = 5;
+    private const int MaxVarintBytes = 5;
 
     private byte[] _buffer = new byte[FirstBytes];
     private int _tagStart;
@@ -113,7 +113,7 @@ public sealed class KafkaWriter
         UnsignedVarint((uint)tag);
 
         // Tagged fields can be nested. Until the length is known, its place holds the start of the enclosing field.
-        BinaryPrimitives.WriteInt32BigEndian(Take(LongestVarint), _tagStart);
+        BinaryPrimitives.WriteInt32BigEndian(Take(MaxVarintBytes), _tagStart);
         _tagStart = Length;
     }
 
@@ -122,9 +122,9 @@ public sealed class KafkaWriter
     {
         int length = Length - _tagStart;
         int prefix = VarintBytes((uint)length);
-        int start = _tagStart - LongestVarint;
+        int start = _tagStart - MaxVarintBytes;
         _tagStart = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(start));
-        _buffer.AsSpan(start + LongestVarint, length).CopyTo(_buffer.AsSpan(start + prefix));
+        _buffer.AsSpan(start + MaxVarintBytes, length).CopyTo(_buffer.AsSpan(start + prefix));
         WriteVarint(_buffer.AsSpan(start, prefix), (uint)length);
         Length = start + prefix + length;
     }

@@ -9,7 +9,7 @@ namespace Skep.Linux;
 /// <param name="User">Its owner.</param>
 public readonly record struct FileStatus(FileType Type, UnixFileMode Mode, uint User, uint Group)
 {
-    private const int CurrentFolder = -100;
+    private const int CurrentDirectory = -100;
     private const int DoNotFollowLinks = 0x100;
     private const uint TypeModeAndOwners = 0x1 | 0x2 | 0x8 | 0x10;
     private const int TypeMask = 0xf000;
@@ -20,7 +20,7 @@ public readonly record struct FileStatus(FileType Type, UnixFileMode Mode, uint 
         // struct statx (linux/stat.h) has its owner at byte 20, the group at 24 and the mode at 28, on every architecture.
         Span<byte> status = stackalloc byte[256];
         int flags = followsLinks ? 0 : DoNotFollowLinks;
-        if (Libc.StatX(CurrentFolder, path, flags, TypeModeAndOwners, ref MemoryMarshal.GetReference(status)) != 0)
+        if (Libc.StatX(CurrentDirectory, path, flags, TypeModeAndOwners, ref MemoryMarshal.GetReference(status)) != 0)
         {
             return null;
         }

@@ -36,7 +36,7 @@ public static unsafe partial class Libc
     public const int LockExclusiveNonBlocking = LockExclusive | 4;
     public const int Unlock = 8;
 
-    private const int CurrentFolder = -100;
+    private const int CurrentDirectory = -100;
     private const int AsEffectiveUser = 0x200;
 
     // Files.
@@ -79,13 +79,13 @@ public static unsafe partial class Libc
     public static partial int Unlink(string path);
 
     /// <summary>Whether the user that the process acts for may do this with a file, which is not changed by the question.</summary>
-    public static int Access(string path, int mode) => AccessAt(CurrentFolder, path, mode, AsEffectiveUser);
+    public static int Access(string path, int mode) => AccessAt(CurrentDirectory, path, mode, AsEffectiveUser);
 
     [LibraryImport("libc", EntryPoint = "faccessat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int AccessAt(int folder, string path, int mode, int flags);
+    private static partial int AccessAt(int directory, string path, int mode, int flags);
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    public static partial int StatX(int folder, string path, int flags, uint mask, ref byte status);
+    public static partial int StatX(int directory, string path, int flags, uint mask, ref byte status);
 
     /// <summary>Changes the owner and the group of a file; an id of all ones leaves one as it is.</summary>
     [LibraryImport("libc", EntryPoint = "chown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

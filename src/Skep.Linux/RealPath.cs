@@ -4,17 +4,17 @@ namespace Skep.Linux;
 public static class RealPath
 {
     /// <summary>The folder's path without links; as it was given where it cannot be opened.</summary>
-    public static string Of(string folder)
+    public static string Of(string directory)
     {
-        int fd = Libc.Open(folder, Libc.OpenReadOnlyCloseOnExec);
+        int fd = Libc.Open(directory, Libc.OpenReadOnlyCloseOnExec);
         if (fd < 0)
         {
-            return Path.GetFullPath(folder);
+            return Path.GetFullPath(directory);
         }
 
         try
         {
-            return new FileInfo($"/proc/self/fd/{fd}").LinkTarget ?? Path.GetFullPath(folder);
+            return new FileInfo($"/proc/self/fd/{fd}").LinkTarget ?? Path.GetFullPath(directory);
         }
         finally
         {

@@ -12,14 +12,14 @@ public static class WholeFile
     /// <summary>Like <see cref="Secret"/>, and everyone may read: for certificates.</summary>
     public const UnixFileMode Public = Secret | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
-    private const UnixFileMode OwnerOnlyFolder = Secret | UnixFileMode.UserExecute;
+    private const UnixFileMode OwnerOnlyDirectory = Secret | UnixFileMode.UserExecute;
 
     /// <summary>Creates the file at <paramref name="path"/>, or replaces it.</summary>
     /// <exception cref="IOException">The disk is full or has failed; an existing file is unchanged.</exception>
     public static void Write(string path, ReadOnlySpan<byte> content, UnixFileMode mode = Secret)
     {
-        string folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
-        string beside = Path.Combine(folder, "." + Path.GetFileName(path) + ".new");
+        string directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        string beside = Path.Combine(directory, "." + Path.GetFileName(path) + ".new");
 
         // The remains of an interrupted write are useless. If there is a symbolic link, it is removed and not followed.
         File.Delete(beside);
@@ -48,27 +48,27 @@ public static class WholeFile
             throw;
         }
 
-        SyncFolder(folder);
+        SyncDirectory(directory);
     }
 
     /// <summary>Creates the folder with mode 0700 if it does not exist; an existing one keeps its mode.</summary>
-    public static void MakeOwnerOnlyFolder(string path) => Directory.CreateDirectory(path, OwnerOnlyFolder);
+    public static void MakeOwnerOnlyDirectory(string path) => Directory.CreateDirectory(path, OwnerOnlyDirectory);
 
     /// <summary>Makes renames and removals in the folder survive a power failure.</summary>
     /// <exception cref="DiskException">The folder could not be opened or synced.</exception>
-    public static void SyncFolder(string folder)
+    public static void SyncDirectory(string directory)
     {
-        int fd = Libc.Open(folder, Libc.OpenReadOnlyCloseOnExec);
+        int fd = Libc.Open(directory, Libc.OpenReadOnlyCloseOnExec);
         if (fd < 0)
         {
-            throw Libc.Error("open", folder);
+            throw Libc.Error("open", directory);
         }
 
         try
         {
             if (Libc.Sync(fd) != 0)
             {
-                throw Libc.Error("fsync", folder);
+                throw Libc.Error("fsync", directory);
             }
         }
         finally

@@ -41,7 +41,7 @@ internal sealed class JsonToWire
 
     private static ulong Integer(FieldDescriptor field, JsonElement value)
     {
-        (decimal least, decimal most) = field.FieldType switch
+        (decimal min, decimal max) = field.FieldType switch
         {
             FieldType.Int32 => (int.MinValue, int.MaxValue),
             FieldType.UInt32 => (0, uint.MaxValue),
@@ -49,9 +49,9 @@ internal sealed class JsonToWire
             _ => (0m, (decimal)ulong.MaxValue),
         };
         return decimal.TryParse(NumberText(value), NumberStyles.Float, CultureInfo.InvariantCulture, out decimal number)
-            && decimal.IsInteger(number) && number >= least && number <= most
+            && decimal.IsInteger(number) && number >= min && number <= max
             ? number < 0 ? (ulong)(long)number : (ulong)number
-            : throw Wrong(field.Name, $"a whole number from {least} to {most}");
+            : throw Wrong(field.Name, $"a whole number from {min} to {max}");
     }
 
     private void AddFields(MessageDescriptor type, JsonElement message)

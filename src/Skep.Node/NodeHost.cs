@@ -39,7 +39,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         }
         catch (NodeStartException e)
         {
-            new UpgradeFolder(options.StateDirectory).Explain(e.Message);
+            new UpgradeDirectory(options.StateDirectory).Explain(e.Message);
             throw;
         }
     }
@@ -56,7 +56,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         }
         CreateState(state);
         using var held = StateLock.Take(options.StateDirectory);
-        var upgrade = new UpgradeFolder(options.StateDirectory);
+        var upgrade = new UpgradeDirectory(options.StateDirectory);
         await UpgradeWatch.WaitForReturnAsync(upgrade, time, ct);
 
         // After a restart of the machine in the middle of an upgrade, nobody watches.
@@ -81,7 +81,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
                 LogUnlocked(_logger);
             }
             if (AddressPoolFlags.AreGiven(options) && (options.JoinAddress is not null || NodeIdentityStore.LoadRoot(state) is not null)
-                && !ClusterFounding.IsUnderWay(state))
+                && !ClusterBootstrap.IsUnderWay(state))
             {
                 LogPoolsKept(_logger);
             }
@@ -157,7 +157,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         }
         if (options.JoinAddress is null)
         {
-            NodeIdentity founder = ClusterFounding.Found(state, keys, time);
+            NodeIdentity founder = ClusterBootstrap.Found(state, keys, time);
             keys.WriteDataKeys(DataKeys.Generate());
             LogFounded(_logger, founder.ClusterId);
             return founder;
@@ -223,7 +223,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             else
             {
                 // Only for the lock: a restore that is refused leaves the directory empty, so that it can be repeated.
-                WholeFile.MakeOwnerOnlyFolder(state.Root);
+                WholeFile.MakeOwnerOnlyDirectory(state.Root);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -5,7 +5,7 @@ namespace Skep.Node;
 /// <summary>Runs programs of the system, such as <c>systemctl</c>.</summary>
 public static class SystemCommand
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>Runs a program and returns its exit code and all that it wrote.</summary>
     /// <exception cref="NodeStartException">The program is missing, or does not end.</exception>
@@ -13,20 +13,20 @@ public static class SystemCommand
     {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         using Process process = Start(start);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(Patience);
-        Task<string> output = process.StandardOutput.ReadToEndAsync(patience.Token);
-        Task<string> errors = process.StandardError.ReadToEndAsync(patience.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(Timeout);
+        Task<string> output = process.StandardOutput.ReadToEndAsync(timeout.Token);
+        Task<string> errors = process.StandardError.ReadToEndAsync(timeout.Token);
         try
         {
-            await process.WaitForExitAsync(patience.Token);
+            await process.WaitForExitAsync(timeout.Token);
             return (process.ExitCode, (await errors + await output).Trim());
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             process.Kill();
             throw new NodeStartException(
-                $"`{program} {string.Join(' ', arguments)}` has not ended within {Patience.TotalMinutes:0} minutes; run it by "
+                $"`{program} {string.Join(' ', arguments)}` has not ended within {Timeout.TotalMinutes:0} minutes; run it by "
                 + "hand to see why");
         }
     }

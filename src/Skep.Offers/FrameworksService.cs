@@ -11,7 +11,7 @@ namespace Skep.Offers;
 /// <summary>Shows frameworks to people, and tears them down.</summary>
 public sealed class FrameworksService : Frameworks.FrameworksBase
 {
-    private const int MostTaskRows = 1_000;
+    private const int MaxTaskRows = 1_000;
 
     private readonly OffersLoop _loop;
 
@@ -32,7 +32,7 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
         Framework framework = Find(master, request.Framework);
         FrameworkRow row = RowOf(framework);
         row.Reasons.Add(master.Offering.Explain(framework));
-        row.Tasks.Add(framework.Tasks.Values.Concat(framework.Retired).OrderBy(static t => t.Record.Stored.Slot).TakeLast(MostTaskRows)
+        row.Tasks.Add(framework.Tasks.Values.Concat(framework.Retired).OrderBy(static t => t.Record.Stored.Slot).TakeLast(MaxTaskRows)
             .Select(task => RowOf(task, master.Books)));
         return row;
     });

@@ -15,7 +15,7 @@ namespace Skep.Offers;
 internal sealed class MasterZnode(Func<CoordinationClientOptions> options, Func<MasterInfo?> master, TimeProvider time, ILogger logger)
     : ManagerLoop(time, logger)
 {
-    private const string Folder = "/mesos";
+    private const string Directory = "/mesos";
     private const string Prefix = "json.info_";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
@@ -53,15 +53,16 @@ internal sealed class MasterZnode(Func<CoordinationClientOptions> options, Func<
     // The znode of a killed leader would stay until its session ends. Those of other masters, such as Mesos's own, are left alone.
     private static async Task PublishAsync(CoordinationClient client, MasterInfo info, CancellationToken ct)
     {
-        if (await client.ExistsAsync(Folder, ct) is null)
+        if (await client.ExistsAsync(Directory, ct) is null)
         {
-            await client.CreateAsync(Folder, ct: ct);
+            await client.CreateAsync(Directory, ct: ct);
         }
         byte[] own = MesosCodec.Json.Write(info);
         byte[] ofCluster = Encoding.ASCII.GetBytes($"{{\"id\":\"{info.Id[..OffersService.ClusterPrefixLength]}-");
         bool isPublished = false;
-        NodeChildren all = await client.GetChildrenAsync(Folder, ct);
-        foreach (string path in all.Children.Where(static n => n.StartsWith(Prefix, StringComparison.Ordinal)).Select(n => $"{Folder}/{n}"))
+        NodeChildren all = await client.GetChildrenAsync(Directory, ct);
+        foreach (
+            string path in all.Children.Where(static n => n.StartsWith(Prefix, StringComparison.Ordinal)).Select(n => $"{Directory}/{n}"))
         {
             try
             {
@@ -82,7 +83,7 @@ internal sealed class MasterZnode(Func<CoordinationClientOptions> options, Func<
         }
         if (!isPublished)
         {
-            await client.CreateAsync($"{Folder}/{Prefix}", own, CreateMode.EphemeralSequential, Acls.ReadOnly, ct: ct);
+            await client.CreateAsync($"{Directory}/{Prefix}", own, CreateMode.EphemeralSequential, Acls.ReadOnly, ct: ct);
         }
     }
 }

@@ -14,8 +14,8 @@ namespace Skep.Offers;
 internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<MasterOptions> options, TimeProvider time, ILogger logger)
     : ManagerLoop(time, logger)
 {
-    private const int MostWaitingCalls = 10_000;
-    private const int MostCallsInStep = 512;
+    private const int MaxWaitingCalls = 10_000;
+    private const int MaxCallsInStep = 512;
 
     // After a round, or a snapshot, the next one waits so many times as long as it took. That bounds their part of a core.
     private const int RoundRest = 4;
@@ -126,7 +126,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
     {
         (Master master, Books books) = (leading.Master!, leading.Books);
         Observe();
-        while (leading.Running.Count < MostCallsInStep && leading.Calls.Reader.TryRead(out Call? call))
+        while (leading.Running.Count < MaxCallsInStep && leading.Calls.Reader.TryRead(out Call? call))
         {
             leading.Running.Add(call);
             call.Run(master);
@@ -216,7 +216,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
 
         public Master? Master { get; set; }
 
-        public Channel<Call> Calls { get; } = Channel.CreateBounded<Call>(MostWaitingCalls);
+        public Channel<Call> Calls { get; } = Channel.CreateBounded<Call>(MaxWaitingCalls);
 
         public List<Call> Running { get; } = [];
 

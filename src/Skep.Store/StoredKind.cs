@@ -57,9 +57,9 @@ public sealed class StoredKind<T>(string kind, MessageParser<T> parser)
     }
 
     /// <summary>Removes the messages that pass a test, but no more than a number: a transaction is bounded.</summary>
-    public void RemoveWhere(WriteTransaction tx, int most, Func<T, bool> passes)
+    public void RemoveWhere(WriteTransaction tx, int max, Func<T, bool> passes)
     {
-        foreach ((string key, _) in All(tx).Where(stored => passes(stored.Value)).Take(most))
+        foreach ((string key, _) in All(tx).Where(stored => passes(stored.Value)).Take(max))
         {
             Remove(tx, key);
         }

@@ -17,7 +17,7 @@ namespace Skep.Streams;
 /// <summary>A node's broker: it keeps records, replicates them with other brokers, and serves clients of Kafka's protocol.</summary>
 public sealed class StreamsBroker : IAsyncDisposable
 {
-    private static readonly TimeSpan HandshakePatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
     // Connections are closed after 10 idle minutes, as in Kafka. Otherwise those of vanished clients would count towards the limit.
     private const int MaxIdleChecks = 10;
@@ -121,7 +121,7 @@ public sealed class StreamsBroker : IAsyncDisposable
                 return;
             }
 
-            using var frames = new FrameReader(stream, ClientConnection.MostFrameBytes);
+            using var frames = new FrameReader(stream, ClientConnection.MaxFrameBytes);
             await ServeAsync(stream, peer, frames, ct);
         }
     }
@@ -174,12 +174,12 @@ public sealed class StreamsBroker : IAsyncDisposable
 
     private static async Task<SslStream> SecureAsync(Stream stream, SslServerAuthenticationOptions options, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(HandshakePatience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(HandshakeTimeout);
         var secured = new SslStream(stream);
         try
         {
-            await secured.AuthenticateAsServerAsync(options, patience.Token);
+            await secured.AuthenticateAsServerAsync(options, timeout.Token);
             return secured;
         }
         catch (AuthenticationException e)

@@ -68,13 +68,13 @@ internal static unsafe class SupervisorHost
         }
         Detach(stateDir);
         string name = NodeName.Of(stateDir);
-        var folders = NodeFolders.Open(stateDir + "/processes", name);
+        var directories = NodeDirectories.Open(stateDir + "/processes", name);
         var layout = CgroupLayout.Parse(
             CgroupFiles.Read("/proc/self/mountinfo"), CgroupFiles.Read("/proc/self/cgroup"));
         var cgroups = CgroupTree.Open(layout, name);
         cgroups.JoinSupervisor();
         using var loop = new EventLoop();
-        using var tasks = new TaskTable(loop, cgroups, folders, NodeName.HashOf(stateDir));
+        using var tasks = new TaskTable(loop, cgroups, directories, NodeName.HashOf(stateDir));
         tasks.Recover();
         var server = new ControlServer(loop, tasks, cgroups, stateDir + "/supervisor.sock");
         SupervisorLog.Write($"pid {Environment.ProcessId}: cgroups {cgroups.Text}; found {tasks.Live} running tasks");
@@ -89,7 +89,7 @@ internal static unsafe class SupervisorHost
         // The lock is released afterwards, when the process exits. So a late client finds no socket, and not one without a listener.
         _ = Libc.Unlink(stateDir + "/supervisor.sock");
         cgroups.Leave();
-        folders.Leave();
+        directories.Leave();
         SupervisorLog.Write("exiting, because there is nothing left to do");
         return 0;
     }

@@ -5,11 +5,11 @@ namespace Skep.WebConsole;
 /// <summary>The console's log messages. Text from users passes <see cref="Printable"/> first.</summary>
 internal static partial class ConsoleLog
 {
-    private const int LongestText = 256;
+    private const int MaxTextLength = 256;
 
     /// <summary>Shortens a text, and replaces what would begin another line or steer a terminal.</summary>
     public static string Printable(string text) =>
-        string.Concat(text.Take(LongestText).Select(static c => char.IsControl(c) ? ' ' : c)) + (text.Length > LongestText ? "…" : "");
+        string.Concat(text.Take(MaxTextLength).Select(static c => char.IsControl(c) ? ' ' : c)) + (text.Length > MaxTextLength ? "…" : "");
 
     [LoggerMessage(EventId = 2901, Level = LogLevel.Information, Message = "The console is at {Url}")]
     public static partial void Serving(this ILogger logger, string url);

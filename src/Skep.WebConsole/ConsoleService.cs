@@ -15,7 +15,7 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
     : ConsoleTunnel.ConsoleTunnelBase, IAsyncDisposable
 {
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxRetry = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = logs.CreateLogger<ConsoleService>();
     private readonly CancellationTokenSource _stopping = new();
@@ -92,7 +92,7 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
 
     private async Task OfferFirstLinkAsync(Logins.LoginsClient logins, string url, CancellationToken ct)
     {
-        for (TimeSpan pause = FirstRetry; ; pause = Backoff.Next(pause, LongestRetry))
+        for (TimeSpan pause = FirstRetry; ; pause = Backoff.Next(pause, MaxRetry))
         {
             try
             {

@@ -9,7 +9,7 @@ namespace Swarmctl;
 internal static class HelpText
 {
     // If there is less room, a description would become a column of single words.
-    private const int LeastRoom = 30;
+    private const int MinFreeSpace = 30;
 
     /// <param name="path">What the user types to run it, such as <c>swarmctl service ls</c>.</param>
     /// <param name="root">The root command, whose flags all other commands have, too.</param>
@@ -68,7 +68,7 @@ internal static class HelpText
         }
         text.Append($"\n{title}:\n");
         int column = all.Max(r => r.Label.Length) + 5;
-        bool wraps = width - column >= LeastRoom;
+        bool wraps = width - column >= MinFreeSpace;
         foreach ((string label, string words) in all)
         {
             text.Append("  ").Append(label.PadRight(column - 2));

@@ -12,12 +12,12 @@ namespace Swarmd;
 internal static class DataPlaneCommand
 {
     public const string UsualSocket = "/var/run/swarmd-dataplane.sock";
-    private const string UsualStateFolder = "/var/lib/swarmd-dataplane";
+    private const string UsualStateDirectory = "/var/lib/swarmd-dataplane";
 
     private static readonly Option<string> Socket = Flag.Text("--socket", "Listen socket of the data plane", UsualSocket);
     private static readonly Option<string> StateDir = Flag.Text(
         "--state-dir",
-        $"Folder to keep the applied table in for the next start (default {UsualStateFolder}, or with another --socket "
+        $"Folder to keep the applied table in for the next start (default {UsualStateDirectory}, or with another --socket "
         + "that name and .state)");
     private static readonly Option<string[]> Port = new("--port")
     {
@@ -73,7 +73,8 @@ internal static class DataPlaneCommand
             return new DataPlaneHostOptions
             {
                 Socket = socket,
-                StateFolder = Path.GetFullPath(parsed.GetValue(StateDir) ?? (socket == UsualSocket ? UsualStateFolder : socket + ".state")),
+                StateDirectory = Path.GetFullPath(
+                    parsed.GetValue(StateDir) ?? (socket == UsualSocket ? UsualStateDirectory : socket + ".state")),
                 Engine = new DataPlaneOptions
                 {
                     Ports = [.. ports.Select(PortSpec.Parse)],

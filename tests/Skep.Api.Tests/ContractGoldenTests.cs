@@ -15,7 +15,7 @@ public sealed class ContractGoldenTests
     public void The_contracts_are_what_the_golden_file_says()
     {
         string actual = Describe();
-        string path = Path.Combine(SourceFolder(), GoldenName);
+        string path = Path.Combine(SourceDirectory(), GoldenName);
         if (Environment.GetEnvironmentVariable("SKEP_ACCEPT") == "1")
         {
             File.WriteAllText(path, actual);
@@ -93,13 +93,13 @@ public sealed class ContractGoldenTests
     }
 
     // Beside this file, which the repository holds.
-    private static string SourceFolder()
+    private static string SourceDirectory()
     {
-        for (DirectoryInfo? folder = new(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
+        for (DirectoryInfo? directory = new(AppContext.BaseDirectory); directory is not null; directory = directory.Parent)
         {
-            if (File.Exists(Path.Combine(folder.FullName, "Skep.slnx")))
+            if (File.Exists(Path.Combine(directory.FullName, "Skep.slnx")))
             {
-                return Path.Combine(folder.FullName, "tests", "Skep.Api.Tests");
+                return Path.Combine(directory.FullName, "tests", "Skep.Api.Tests");
             }
         }
         throw new InvalidOperationException("the repository's folder was not found above the test");

@@ -18,37 +18,38 @@ public sealed partial class References_between_folders
 
         // From a folder to those that it uses, each with one place where it does.
         var references = new Dictionary<string, Dictionary<string, string>>();
-        foreach (SourceFile file in files.Where(static file => file.Folder.Length > 0))
+        foreach (SourceFile file in files.Where(static file => file.Directory.Length > 0))
         {
             foreach ((string qualifier, string name) in file.Names)
             {
-                foreach (SourceFile used in declaredIn[name].Where(used => used.Folder.Length > 0 && used.Folder != file.Folder))
+                foreach (SourceFile used in declaredIn[name].Where(used => used.Directory.Length > 0 && used.Directory != file.Directory))
                 {
                     if (file.CanMean(used.Namespace, qualifier))
                     {
-                        references.TryAdd(file.Folder, []);
-                        references[file.Folder].TryAdd(used.Folder, $"{file.Folder}/{file.Name} uses {used.Folder}'s {name}");
+                        references.TryAdd(file.Directory, []);
+                        references[file.Directory].TryAdd(used.Directory, $"{file.Directory}/{file.Name} uses {used.Directory}'s {name}");
                     }
                 }
             }
         }
 
-        string[] found = [.. references.Keys.Order(StringComparer.Ordinal).Select(folder => WayBack(folder, references)).OfType<string>()];
+        string[] found =
+            [.. references.Keys.Order(StringComparer.Ordinal).Select(directory => WayBack(directory, references)).OfType<string>()];
         Assert.True(found.Length == 0, string.Join('\n', found));
     }
 
     public static TheoryData<string> Projects() =>
-        [.. Directory.EnumerateDirectories(Path.Combine(Repository.Root, "src"))
-            .Select(static folder => Path.GetFileName(folder)).Order()];
+        [.. System.IO.Directory.EnumerateDirectories(Path.Combine(Repository.Root, "src"))
+            .Select(static directory => Path.GetFileName(directory)).Order()];
 
     // The shortest one.
     private static string? WayBack(string start, Dictionary<string, Dictionary<string, string>> references)
     {
-        var ways = new Queue<(string Folder, string Way)>([(start, "")]);
+        var ways = new Queue<(string Directory, string Way)>([(start, "")]);
         var seen = new HashSet<string>();
-        while (ways.TryDequeue(out (string Folder, string Way) at))
+        while (ways.TryDequeue(out (string Directory, string Way) at))
         {
-            foreach ((string next, string place) in references.GetValueOrDefault(at.Folder) ?? [])
+            foreach ((string next, string place) in references.GetValueOrDefault(at.Directory) ?? [])
             {
                 string way = at.Way.Length == 0 ? place : $"{at.Way}; {place}";
                 if (next == start)
@@ -65,12 +66,12 @@ public sealed partial class References_between_folders
     }
 
     /// <summary>What this test knows of a file: no more than its text tells, which is quick and needs no compiler.</summary>
-    /// <param name="Folder">The top-level folder; "" for a file that lies beside the project's.</param>
+    /// <param name="Directory">The top-level folder; "" for a file that lies beside the project's.</param>
     /// <param name="Usings">The namespaces that it uses.</param>
     /// <param name="Types">The types that it declares, without nested ones.</param>
     /// <param name="Names">Names that can be those of types, each with the last part of a namespace where one stands before it.</param>
     private sealed record SourceFile(
-        string Folder,
+        string Directory,
         string Name,
         string Namespace,
         HashSet<string> Usings,

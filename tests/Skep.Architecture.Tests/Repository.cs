@@ -6,19 +6,19 @@ internal static class Repository
     public static string Root { get; } = Find();
 
     /// <summary>Every C# file that people write: what the build makes is not among them.</summary>
-    public static IEnumerable<string> CodeFiles(params string[] folders) =>
-        (folders.Length == 0 ? ["src", "tests", "bench"] : folders)
-            .SelectMany(static folder => Directory.EnumerateFiles(Path.Combine(Root, folder), "*.cs", SearchOption.AllDirectories))
+    public static IEnumerable<string> CodeFiles(params string[] directories) =>
+        (directories.Length == 0 ? ["src", "tests", "bench"] : directories)
+            .SelectMany(static directory => Directory.EnumerateFiles(Path.Combine(Root, directory), "*.cs", SearchOption.AllDirectories))
             .Where(static file => !file.Contains("/obj/", StringComparison.Ordinal) && !file.Contains("/bin/", StringComparison.Ordinal));
 
     private static string Find()
     {
-        string? folder = AppContext.BaseDirectory;
-        while (folder is not null && !File.Exists(Path.Combine(folder, "Skep.slnx")))
+        string? directory = AppContext.BaseDirectory;
+        while (directory is not null && !File.Exists(Path.Combine(directory, "Skep.slnx")))
         {
-            folder = Path.GetDirectoryName(folder);
+            directory = Path.GetDirectoryName(directory);
         }
 
-        return folder ?? throw new InvalidOperationException("the tests do not run below the folder of Skep.slnx");
+        return directory ?? throw new InvalidOperationException("the tests do not run below the folder of Skep.slnx");
     }
 }

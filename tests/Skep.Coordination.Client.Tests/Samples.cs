@@ -13,14 +13,14 @@ public sealed class Samples(ServerFixture fixture) : ServerTest(fixture)
     [Fact]
     public void The_readme_shows_what_runs_here()
     {
-        string folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "Skep.slnx")))
+        string directory = AppContext.BaseDirectory;
+        while (!File.Exists(Path.Combine(directory, "Skep.slnx")))
         {
-            folder = Path.GetDirectoryName(folder)
+            directory = Path.GetDirectoryName(directory)
                 ?? throw new InvalidOperationException("the tests do not run below the folder of Skep.slnx");
         }
-        string here = Trimmed(File.ReadAllText(Path.Combine(folder, "tests/Skep.Coordination.Client.Tests/Samples.cs")));
-        string[] parts = File.ReadAllText(Path.Combine(folder, "src/Skep.Coordination.Client/README.md")).Split("```");
+        string here = Trimmed(File.ReadAllText(Path.Combine(directory, "tests/Skep.Coordination.Client.Tests/Samples.cs")));
+        string[] parts = File.ReadAllText(Path.Combine(directory, "src/Skep.Coordination.Client/README.md")).Split("```");
         string[] fences = [.. parts.Where((part, i) => i % 2 == 1 && !part.StartsWith("json", StringComparison.Ordinal))];
         Assert.Equal(10, fences.Length);
         Assert.All(fences, f => Assert.Contains(Trimmed(f["csharp\n".Length..]), here, StringComparison.Ordinal));

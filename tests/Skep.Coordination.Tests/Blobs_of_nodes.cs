@@ -66,16 +66,16 @@ public sealed class Blobs_of_nodes
     {
         int id = _nodes.Allocate();
         _nodes.SetBlob(id, "name"u8, new byte[1000]);
-        long most = 0;
+        long max = 0;
         for (int i = 0; i < 100_000; i++)
         {
             _nodes.Blobs.Clean(_nodes);
             BlobPlace old = _nodes[id].Blob;
             _nodes.SetBlob(id, "name"u8, new byte[1000]);
             _nodes.Blobs.Release(old);
-            most = Math.Max(most, _nodes.Blobs.SizeBytes);
+            max = Math.Max(max, _nodes.Blobs.SizeBytes);
         }
-        Assert.InRange(most, Blobs.SlabSizeBytes, 3 * Blobs.SlabSizeBytes);
+        Assert.InRange(max, Blobs.SlabSizeBytes, 3 * Blobs.SlabSizeBytes);
     }
 
     private void CheckAll()

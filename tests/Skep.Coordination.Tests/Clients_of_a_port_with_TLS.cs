@@ -14,7 +14,7 @@ namespace Skep.Coordination.Tests;
 public sealed class Clients_of_a_port_with_TLS : IAsyncDisposable
 {
     private readonly FakeGroup _group = new() { GroupStatus = new GroupStatus(1, 1, Leads: true, 1) };
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(20));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(20));
     private readonly X509Certificate2 _certificate = SelfSigned();
     private readonly Listener _listener;
 
@@ -32,7 +32,7 @@ public sealed class Clients_of_a_port_with_TLS : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _listener.DisposeAsync();
-        _patience.Dispose();
+        _timeout.Dispose();
         _certificate.Dispose();
     }
 
@@ -43,8 +43,8 @@ public sealed class Clients_of_a_port_with_TLS : IAsyncDisposable
     public async Task Plain_text_is_called_plain_text(string bytes)
     {
         using TcpClient client = await ConnectAsync();
-        await client.GetStream().WriteAsync(Convert.FromHexString(bytes), _patience.Token);
-        await _group.Log.First.WaitAsync(_patience.Token);
+        await client.GetStream().WriteAsync(Convert.FromHexString(bytes), _timeout.Token);
+        await _group.Log.First.WaitAsync(_timeout.Token);
         Assert.Matches(
             @"^Warning: The coordination client at 127\.0\.0\.1:\d+ was turned away: it speaks without TLS, and this port is served by TLS; have it use TLS ",
             Assert.Single(_group.Log.Lines));
@@ -56,11 +56,11 @@ public sealed class Clients_of_a_port_with_TLS : IAsyncDisposable
         using (TcpClient probe = await ConnectAsync())
         {
             probe.Client.Shutdown(SocketShutdown.Send);
-            Assert.Equal(0, await probe.Client.ReceiveAsync(new byte[1], _patience.Token));
+            Assert.Equal(0, await probe.Client.ReceiveAsync(new byte[1], _timeout.Token));
         }
         using TcpClient client = await ConnectAsync();
-        await client.GetStream().WriteAsync((byte[])[0x16, 3, 1, 0, 5, .. "hello"u8], _patience.Token);
-        await _group.Log.First.WaitAsync(_patience.Token);
+        await client.GetStream().WriteAsync((byte[])[0x16, 3, 1, 0, 5, .. "hello"u8], _timeout.Token);
+        await _group.Log.First.WaitAsync(_timeout.Token);
         Assert.Matches(
             @"was turned away: its TLS handshake failed \(.+\); have it speak TLS 1\.2 or 1\.3$", Assert.Single(_group.Log.Lines));
     }
@@ -68,7 +68,7 @@ public sealed class Clients_of_a_port_with_TLS : IAsyncDisposable
     private async Task<TcpClient> ConnectAsync()
     {
         var client = new TcpClient();
-        await client.ConnectAsync(_listener.Endpoint, _patience.Token);
+        await client.ConnectAsync(_listener.Endpoint, _timeout.Token);
         return client;
     }
 

@@ -27,7 +27,7 @@ public sealed class Clients_that_ask_again_at_once
     public void Are_not_waited_for_long_after_they_were_answered()
     {
         _delay.Expect(decided: 3, waiting: 0, nowMs: 10);
-        Assert.False(_delay.Await(here: 1, nowMs: 10 + BatchDelay.PatienceMs));
+        Assert.False(_delay.Await(here: 1, nowMs: 10 + BatchDelay.TimeoutMs));
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
     {
         GroupStatus = new GroupStatus(1, 1, Leads: true, 1),
     };
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(20));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(20));
     private readonly Listener _listener;
 
     /// <summary>What the log has of clients that were turned away.</summary>
@@ -34,7 +34,7 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _listener.DisposeAsync();
-        _patience.Dispose();
+        _timeout.Dispose();
     }
 
     [Fact]
@@ -71,11 +71,11 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
         Connection client = _group.Connect(timeoutMs: 40_000);
         using Socket silent = await ConnectAsync("127.0.0.1");
         using Socket slow = await ConnectAsync("127.0.0.1");
-        await slow.SendAsync(new byte[] { 0, 0, 0, 44, 0 }, _patience.Token);
+        await slow.SendAsync(new byte[] { 0, 0, 0, 44, 0 }, _timeout.Token);
         using var look = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
         while (_group.Member.Look(static v => v.Connections.Count) < 3)
         {
-            await look.WaitForNextTickAsync(_patience.Token);
+            await look.WaitForNextTickAsync(_timeout.Token);
         }
         _group.Tick(HandshakeMs);
         Assert.Equal(3, _group.Member.Look(static v => v.Connections.Count(static c => c.State < ConnectionState.Closing)));
@@ -97,7 +97,7 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         socket.Bind(new IPEndPoint(IPAddress.Parse(from), 0));
-        await socket.ConnectAsync(_listener.Endpoint, _patience.Token);
+        await socket.ConnectAsync(_listener.Endpoint, _timeout.Token);
         return socket;
     }
 
@@ -111,7 +111,7 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
     {
         try
         {
-            await socket.SendAsync("ruok"u8.ToArray(), _patience.Token);
+            await socket.SendAsync("ruok"u8.ToArray(), _timeout.Token);
             return await HeardAsync(socket);
         }
         catch (SocketException)
@@ -127,7 +127,7 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
         int length = 0;
         for (int count = -1; count != 0; length += count)
         {
-            count = await socket.ReceiveAsync(heard.AsMemory(length), _patience.Token);
+            count = await socket.ReceiveAsync(heard.AsMemory(length), _timeout.Token);
         }
         return Encoding.ASCII.GetString(heard, 0, length);
     }

@@ -2,15 +2,15 @@ namespace Skep.Linux.Tests;
 
 public sealed class FileStatusTests : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-linux-");
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("skep-linux-");
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
     public void It_tells_a_file_from_a_link_that_leads_to_it()
     {
-        string file = Path.Combine(_folder.FullName, "file");
-        string link = Path.Combine(_folder.FullName, "link");
+        string file = Path.Combine(_directory.FullName, "file");
+        string link = Path.Combine(_directory.FullName, "link");
         File.WriteAllText(file, "");
         File.SetUnixFileMode(file, WholeFile.Secret);
         File.CreateSymbolicLink(link, file);
@@ -20,5 +20,5 @@ public sealed class FileStatusTests : IDisposable
     }
 
     [Fact]
-    public void There_is_none_of_a_file_that_is_not_there() => Assert.Null(FileStatus.Of(Path.Combine(_folder.FullName, "none")));
+    public void There_is_none_of_a_file_that_is_not_there() => Assert.Null(FileStatus.Of(Path.Combine(_directory.FullName, "none")));
 }

@@ -4,11 +4,11 @@ namespace Skep.Linux.Tests;
 
 public sealed class WholeFileTests : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-linux-");
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("skep-linux-");
 
-    private string Target => Path.Combine(_folder.FullName, "file");
+    private string Target => Path.Combine(_directory.FullName, "file");
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _directory.Delete(recursive: true);
 
     [Theory]
     [InlineData(WholeFile.Secret)]
@@ -19,7 +19,7 @@ public sealed class WholeFileTests : IDisposable
 
         Assert.Equal("content", File.ReadAllText(Target));
         Assert.Equal(mode, File.GetUnixFileMode(Target));
-        Assert.Equal([Target], Directory.GetFileSystemEntries(_folder.FullName));
+        Assert.Equal([Target], Directory.GetFileSystemEntries(_directory.FullName));
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class WholeFileTests : IDisposable
     [Fact]
     public void Leftovers_of_an_interrupted_write_do_not_disturb_the_next()
     {
-        File.WriteAllText(Path.Combine(_folder.FullName, ".file.new"), "half");
+        File.WriteAllText(Path.Combine(_directory.FullName, ".file.new"), "half");
 
         WholeFile.Write(Target, "whole"u8);
 
@@ -59,9 +59,9 @@ public sealed class WholeFileTests : IDisposable
     [Fact]
     public void A_link_at_the_files_path_is_replaced_and_not_followed()
     {
-        string elsewhere = Path.Combine(_folder.FullName, "elsewhere");
+        string elsewhere = Path.Combine(_directory.FullName, "elsewhere");
         File.WriteAllText(elsewhere, "untouched");
-        File.CreateSymbolicLink(Path.Combine(_folder.FullName, ".file.new"), elsewhere);
+        File.CreateSymbolicLink(Path.Combine(_directory.FullName, ".file.new"), elsewhere);
         File.CreateSymbolicLink(Target, elsewhere);
 
         WholeFile.Write(Target, "new"u8);
@@ -77,6 +77,6 @@ public sealed class WholeFileTests : IDisposable
 
         Assert.ThrowsAny<Exception>(() => WholeFile.Write(Target, "new"u8));
 
-        Assert.Equal([Target], Directory.GetFileSystemEntries(_folder.FullName));
+        Assert.Equal([Target], Directory.GetFileSystemEntries(_directory.FullName));
     }
 }

@@ -1,6 +1,6 @@
 using Skep.Raft.Tests.Host;
 using Xunit.Runner.InProc.SystemConsole;
 
-return args is [AppendingChild.Argument, var folder]
-    ? await AppendingChild.RunAsync(folder)
+return args is [AppendingChild.Argument, var directory]
+    ? await AppendingChild.RunAsync(directory)
     : await ConsoleRunner.Run(args);

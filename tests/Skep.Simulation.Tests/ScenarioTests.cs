@@ -16,17 +16,17 @@ public sealed class ScenarioTests
     [MemberData(nameof(Stories))]
     public void A_story_goes_as_its_trace_says(string name)
     {
-        string folder = Path.Combine(AppContext.BaseDirectory, "Scenarios");
-        string trace = Scenario.Play(File.ReadAllText(Path.Combine(folder, name + ".txt")));
+        string directory = Path.Combine(AppContext.BaseDirectory, "Scenarios");
+        string trace = Scenario.Play(File.ReadAllText(Path.Combine(directory, name + ".txt")));
         if (Update)
         {
-            File.WriteAllText(Path.Combine(SourceFolder(), name + ".trace"), trace);
+            File.WriteAllText(Path.Combine(SourceDirectory(), name + ".trace"), trace);
             return;
         }
 
-        Assert.Equal(File.ReadAllText(Path.Combine(folder, name + ".trace")), trace);
+        Assert.Equal(File.ReadAllText(Path.Combine(directory, name + ".trace")), trace);
     }
 
-    private static string SourceFolder([System.Runtime.CompilerServices.CallerFilePath] string path = "") =>
+    private static string SourceDirectory([System.Runtime.CompilerServices.CallerFilePath] string path = "") =>
         Path.Combine(Path.GetDirectoryName(path)!, "Scenarios");
 }

@@ -10,7 +10,7 @@ public sealed class RedisServer : IDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-redis-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-redis-").FullName;
     private readonly Process? _process;
     private readonly Stream? _stream;
 
@@ -22,8 +22,8 @@ public sealed class RedisServer : IDisposable
         {
             return;
         }
-        string path = Path.Combine(_folder, "redis.sock");
-        _process = Process.Start(new ProcessStartInfo(program, ["--port", "0", "--unixsocket", path, "--save", "", "--dir", _folder])
+        string path = Path.Combine(_directory, "redis.sock");
+        _process = Process.Start(new ProcessStartInfo(program, ["--port", "0", "--unixsocket", path, "--save", "", "--dir", _directory])
         {
             RedirectStandardOutput = true,
         })!;
@@ -85,7 +85,7 @@ public sealed class RedisServer : IDisposable
         _process?.Kill();
         _process?.WaitForExit();
         _process?.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private void Write(string text) => _stream!.Write(Encoding.ASCII.GetBytes(text));

@@ -1,6 +1,6 @@
 using Skep.Store.Tests.Durability;
 using Xunit.Runner.InProc.SystemConsole;
 
-return args is [CommittingChild.Argument, var folder]
-    ? await CommittingChild.RunAsync(folder)
+return args is [CommittingChild.Argument, var directory]
+    ? await CommittingChild.RunAsync(directory)
     : await ConsoleRunner.Run(args);

@@ -11,7 +11,7 @@ public sealed class CgroupFilesTests : IDisposable
     // The kernel gives no process an id above 4194304.
     private const string NobodysPid = "49999999";
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-cgroup-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-cgroup-").FullName;
 
     [Theory]
     [InlineData(0)]
@@ -22,15 +22,15 @@ public sealed class CgroupFilesTests : IDisposable
     {
         string text = string.Concat(
             Enumerable.Range(0, (length / 8) + 1).Select(i => i.ToString("0000000\n", CultureInfo.InvariantCulture)))[..length];
-        File.WriteAllText(_folder + "/file", text);
-        Assert.Equal(text, CgroupFiles.Read(_folder + "/file"));
+        File.WriteAllText(_directory + "/file", text);
+        Assert.Equal(text, CgroupFiles.Read(_directory + "/file"));
     }
 
     [Fact]
     public void An_unreadable_file_counts_as_empty()
     {
-        Assert.Equal("", CgroupFiles.Read(_folder + "/none"));
-        Assert.Equal("", CgroupFiles.Read(_folder));
+        Assert.Equal("", CgroupFiles.Read(_directory + "/none"));
+        Assert.Equal("", CgroupFiles.Read(_directory));
     }
 
     [Fact]
@@ -38,9 +38,9 @@ public sealed class CgroupFilesTests : IDisposable
     {
         using var last = Process.Start("sleep", "1000");
         await File.WriteAllLinesAsync(
-            _folder + "/cgroup.procs", [.. Enumerable.Repeat(NobodysPid, 10_000), last.Id.ToString(CultureInfo.InvariantCulture)]);
+            _directory + "/cgroup.procs", [.. Enumerable.Repeat(NobodysPid, 10_000), last.Id.ToString(CultureInfo.InvariantCulture)]);
 
-        new TaskCgroup([_folder], StartRequest.TaskOwnId).KillAll(0);
+        new TaskCgroup([_directory], StartRequest.TaskOwnId).KillAll(0);
 
         await SupervisorHarness.Within(last.WaitForExitAsync(), "the end of the last process");
         Assert.Equal(137, last.ExitCode);
@@ -51,10 +51,10 @@ public sealed class CgroupFilesTests : IDisposable
     {
         string mounts = string.Concat(Enumerable.Range(0, 1000).Select(i =>
             $"{i + 100} 31 0:{i} / /var/lib/docker/overlay2/{i:x64}/merged rw,relatime - overlay overlay rw\n"));
-        File.WriteAllText(_folder + "/mountinfo", mounts + "35 31 0:32 / /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw\n");
+        File.WriteAllText(_directory + "/mountinfo", mounts + "35 31 0:32 / /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw\n");
 
-        Assert.Equal("/sys/fs/cgroup", CgroupLayout.Parse(CgroupFiles.Read(_folder + "/mountinfo"), "0::/\n").Unified);
+        Assert.Equal("/sys/fs/cgroup", CgroupLayout.Parse(CgroupFiles.Read(_directory + "/mountinfo"), "0::/\n").Unified);
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 }

@@ -108,22 +108,22 @@ public sealed class LogTests
     [Fact]
     public void An_incomplete_record_after_a_kill_is_skipped()
     {
-        string folder = Directory.CreateTempSubdirectory("skep-log-").FullName;
+        string directory = Directory.CreateTempSubdirectory("skep-log-").FullName;
         try
         {
-            using (var log = new LogAppender(folder, 1024 * 1024))
+            using (var log = new LogAppender(directory, 1024 * 1024))
             {
                 log.Add(LogFormat.Stdout, 1, "whole\n"u8);
             }
-            using (FileStream torn = File.Open(LogFormat.PathOf(folder, 0), FileMode.Append))
+            using (FileStream torn = File.Open(LogFormat.PathOf(directory, 0), FileMode.Append))
             {
                 torn.Write([1, 2, 3]);
             }
-            using (var log = new LogAppender(folder, 1024 * 1024))
+            using (var log = new LogAppender(directory, 1024 * 1024))
             {
                 log.Add(LogFormat.Stdout, 2, "next\n"u8);
             }
-            using var cursor = new LogCursor(folder);
+            using var cursor = new LogCursor(directory);
             var texts = new List<string>();
             while (cursor.TryNext(out _, out _, out ReadOnlySpan<byte> record))
             {
@@ -133,7 +133,7 @@ public sealed class LogTests
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
     }
 }

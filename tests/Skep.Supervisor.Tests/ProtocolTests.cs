@@ -54,8 +54,8 @@ public sealed class ProtocolTests
     [Fact]
     public async Task A_session_that_cannot_be_written_to_is_closed_before_its_end_is_read()
     {
-        DirectoryInfo folder = Directory.CreateTempSubdirectory("skep-session-");
-        var address = new UnixDomainSocketEndPoint(Path.Combine(folder.FullName, "s"));
+        DirectoryInfo directory = Directory.CreateTempSubdirectory("skep-session-");
+        var address = new UnixDomainSocketEndPoint(Path.Combine(directory.FullName, "s"));
         using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         listener.Bind(address);
         listener.Listen();
@@ -73,7 +73,7 @@ public sealed class ProtocolTests
         await Assert.ThrowsAsync<SupervisorGoneException>(() => session.AskAsync(FrameKind.Remove, static w => w.Text("t"), default));
 
         Assert.True(session.IsClosed);
-        folder.Delete(recursive: true);
+        directory.Delete(recursive: true);
     }
 
     [Fact]

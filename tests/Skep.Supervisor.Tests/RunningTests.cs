@@ -95,8 +95,8 @@ public sealed class RunningTests
             await Refusal(Shell("t3", "true") with { Directory = "/nosuch" }));
         Assert.StartsWith("task id '../x'", await Refusal(Shell("../x", "true")), StringComparison.Ordinal);
         Assert.Empty(Directory.GetDirectories(h.StateDir + "/processes"));
-        Assert.All(h.CgroupFolders(), folder =>
-            Assert.Empty(Directory.GetDirectories(folder).Where(f => !f.EndsWith("/supervisor", StringComparison.Ordinal))));
+        Assert.All(h.CgroupDirectories(), directory =>
+            Assert.Empty(Directory.GetDirectories(directory).Where(f => !f.EndsWith("/supervisor", StringComparison.Ordinal))));
     }
 
     [Fact]

@@ -61,15 +61,15 @@ public sealed class StoppingTests
             "trap '' TERM; setsid sh -c 'trap \"\" TERM; (trap \"\" TERM; echo $$; exec sleep 1000) & exit 0'; sh -c 'sleep 1000' & "
             + "echo ready; while :; do sleep 1; done"), h.Ct);
         await h.LineOf("t", "ready");
-        Assert.SkipWhen(h.CgroupFolders().Count == 0, "no cgroup can be had here");
-        var pids = h.CgroupFolders().Select(f => f + "/task-t/cgroup.procs").Where(File.Exists)
+        Assert.SkipWhen(h.CgroupDirectories().Count == 0, "no cgroup can be had here");
+        var pids = h.CgroupDirectories().Select(f => f + "/task-t/cgroup.procs").Where(File.Exists)
             .SelectMany(File.ReadAllLines).Distinct().ToList();
         Assert.True(pids.Count >= 4, string.Join(' ', pids));
         await h.Client.StopAsync("t", 0, 100, h.Ct);
         TaskReport end = await h.EndOf("t");
         Assert.Equal((9, 137), (end.Signal, end.ExitCode));
         Assert.All(pids, pid => Assert.False(Alive(pid), $"{pid} lives"));
-        Assert.All(h.CgroupFolders(), folder => Assert.False(Directory.Exists(folder + "/task-t")));
+        Assert.All(h.CgroupDirectories(), directory => Assert.False(Directory.Exists(directory + "/task-t")));
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class StoppingTests
         await using var h = new SupervisorHarness();
         Assert.SkipUnless((await h.Client.WelcomeAsync(h.Ct)).CpuLimits, "no cpu cgroup can be had here");
         await h.Client.StartAsync(Shell("t", "sleep 60") with { NanoCpus = 250_000_000 }, h.Ct);
-        var limits = h.CgroupFolders().SelectMany(f => (string[])[f + "/task-t/cpu.max", f + "/task-t/cpu.cfs_quota_us"])
+        var limits = h.CgroupDirectories().SelectMany(f => (string[])[f + "/task-t/cpu.max", f + "/task-t/cpu.cfs_quota_us"])
             .Where(File.Exists).Select(File.ReadAllText).ToList();
         Assert.Contains(limits, text => text.StartsWith("25000", StringComparison.Ordinal));
     }

@@ -8,7 +8,7 @@ namespace Skep.Supervisor.Tests;
 /// <summary>A real supervisor on a state directory of its own; all of it is gone afterwards.</summary>
 internal sealed class SupervisorHarness : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly CancellationTokenSource _deadline = new(TimeSpan.FromSeconds(90));
     private readonly List<SupervisorClient> _clients = [];
@@ -102,7 +102,7 @@ internal sealed class SupervisorHarness : IAsyncDisposable
     {
         try
         {
-            await task.WaitAsync(Patience);
+            await task.WaitAsync(WaitTimeout);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
@@ -114,7 +114,7 @@ internal sealed class SupervisorHarness : IAsyncDisposable
     public string RunName => NodeName.Of(StateDir);
 
     /// <summary>The cgroup folders this node has on the machine.</summary>
-    public IReadOnlyList<string> CgroupFolders() =>
+    public IReadOnlyList<string> CgroupDirectories() =>
     [
         .. Directory.EnumerateDirectories("/sys/fs/cgroup", RunName,
             new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 4, IgnoreInaccessible = true }),
@@ -124,7 +124,7 @@ internal sealed class SupervisorHarness : IAsyncDisposable
     {
         try
         {
-            using var client = new CancellationTokenSource(Patience);
+            using var client = new CancellationTokenSource(WaitTimeout);
             foreach (TaskReport task in await Client.ListAsync(client.Token))
             {
                 await Client.RemoveAsync(task.TaskId, client.Token);

@@ -56,7 +56,7 @@ public sealed class SurvivalTests
         Libc.Stop(supervisor);
         Libc.Kill(task!.Pid);
         // Dead, but not waited for: its parent stands still.
-        Assert.True(SpinWait.SpinUntil(() => !StoppingTests.Alive(task.Pid.ToString()), Patience), "the task's death");
+        Assert.True(SpinWait.SpinUntil(() => !StoppingTests.Alive(task.Pid.ToString()), WaitTimeout), "the task's death");
         await KillAndWait(supervisor);
         TaskReport end = await h.EndOf("t");
         Assert.Equal((TaskPhase.Exited, -1), (end.Phase, end.ExitCode));
@@ -89,7 +89,7 @@ public sealed class SurvivalTests
         var h = new SupervisorHarness();
         await h.RunAsync(Shell("t", "true"));
         await h.DisposeAsync();
-        Assert.Empty(h.CgroupFolders());
+        Assert.Empty(h.CgroupDirectories());
         Assert.Empty(Directory.GetDirectories("/run", Path.GetFileName(h.RunName)));
         Assert.Empty(Directory.GetDirectories("/dev/shm", Path.GetFileName(h.RunName)));
     }

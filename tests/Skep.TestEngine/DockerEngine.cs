@@ -16,16 +16,16 @@ public sealed partial class DockerEngine : IAsyncDisposable
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly string _folder;
+    private readonly string _directory;
     private readonly string _bridge;
     private readonly string _subnet;
     private readonly IReadOnlyList<string> _wrapper;
     private readonly HttpClient _http;
     private Process? _process;
 
-    private DockerEngine(string folder, string bridge, string subnet, IReadOnlyList<string> wrapper)
+    private DockerEngine(string directory, string bridge, string subnet, IReadOnlyList<string> wrapper)
     {
-        (_folder, _bridge, _subnet, _wrapper) = (folder, bridge, subnet, wrapper);
+        (_directory, _bridge, _subnet, _wrapper) = (directory, bridge, subnet, wrapper);
         _http = new HttpClient(new SocketsHttpHandler
         {
             ConnectCallback = async (_, ct) =>
@@ -45,18 +45,18 @@ public sealed partial class DockerEngine : IAsyncDisposable
         : ImageTar.WhyNot;
 
     /// <summary>Path of its API socket.</summary>
-    public string Socket => Path.Combine(_folder, "docker.sock");
+    public string Socket => Path.Combine(_directory, "docker.sock");
 
     /// <summary>Its folder, removed with it.</summary>
-    public string Folder => _folder;
+    public string Directory => _directory;
 
     /// <summary>The daemon's process id.</summary>
     public int ProcessId => _process?.Id ?? throw new InvalidOperationException("the engine does not run");
 
-    private string ContainerdPid => Path.Combine(_folder, "exec", "containerd", "containerd.pid");
+    private string ContainerdPid => Path.Combine(_directory, "exec", "containerd", "containerd.pid");
 
     /// <summary>What the daemon said.</summary>
-    public string LogPath => Path.Combine(_folder, "dockerd.log");
+    public string LogPath => Path.Combine(_directory, "dockerd.log");
 
     /// <summary>Starts an engine with the image <c>busybox</c>.</summary>
     /// <param name="wrapper">A command that the daemon is started by, such as <see cref="NetworkNamespace.Wrapper"/>; then no
@@ -65,7 +65,7 @@ public sealed partial class DockerEngine : IAsyncDisposable
     {
         int number = Random.Shared.Next(0, 65536);
         var engine = new DockerEngine(
-            Directory.CreateTempSubdirectory("skep-engine-").FullName,
+            System.IO.Directory.CreateTempSubdirectory("skep-engine-").FullName,
             $"skep{number:x4}",
             $"10.{224 + number % 16}.{number / 256}",
             wrapper);
@@ -95,9 +95,9 @@ public sealed partial class DockerEngine : IAsyncDisposable
         string[] daemon =
         [
             Program,
-            "--data-root", Path.Combine(_folder, "data"),
-            "--exec-root", Path.Combine(_folder, "exec"),
-            "--pidfile", Path.Combine(_folder, "docker.pid"),
+            "--data-root", Path.Combine(_directory, "data"),
+            "--exec-root", Path.Combine(_directory, "exec"),
+            "--pidfile", Path.Combine(_directory, "docker.pid"),
             "--host", "unix://" + Socket,
             "--iptables=false",
             "--ip6tables=false",
@@ -242,12 +242,12 @@ public sealed partial class DockerEngine : IAsyncDisposable
         }
 
         foreach (string mount in File.ReadLines("/proc/self/mountinfo").Select(l => l.Split(' ')[4])
-            .Where(m => m.StartsWith(_folder + "/", StringComparison.Ordinal)).Reverse().ToList())
+            .Where(m => m.StartsWith(_directory + "/", StringComparison.Ordinal)).Reverse().ToList())
         {
             TryRun("umount", "-l", mount);
         }
 
-        TryRun("rm", "-rf", _folder);
+        TryRun("rm", "-rf", _directory);
     }
 
     private async Task<bool> AnswersAsync(CancellationToken ct)
@@ -274,8 +274,8 @@ public sealed partial class DockerEngine : IAsyncDisposable
         using (process)
         {
             // Not the wrapper, which may be another process than the daemon.
-            int pid = File.Exists(Path.Combine(_folder, "docker.pid"))
-                && int.TryParse(await File.ReadAllTextAsync(Path.Combine(_folder, "docker.pid")), out int noted) ? noted : process.Id;
+            int pid = File.Exists(Path.Combine(_directory, "docker.pid"))
+                && int.TryParse(await File.ReadAllTextAsync(Path.Combine(_directory, "docker.pid")), out int noted) ? noted : process.Id;
             _ = Kill(pid, signal);
             using var timeout = new CancellationTokenSource(StopTimeout);
             try
@@ -290,7 +290,7 @@ public sealed partial class DockerEngine : IAsyncDisposable
             }
         }
 
-        File.Delete(Path.Combine(_folder, "docker.pid"));
+        File.Delete(Path.Combine(_directory, "docker.pid"));
     }
 
     private static void KillNoted(string pidFile)

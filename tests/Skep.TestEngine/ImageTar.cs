@@ -56,9 +56,9 @@ public static class ImageTar
     public static void Frame(Stream tar)
     {
         using var writer = new TarWriter(tar, TarEntryFormat.Pax, leaveOpen: true);
-        foreach (string folder in new[] { "usr/", "etc/", "tmp/", "run/", "dev/", "proc/", "sys/", "var/" })
+        foreach (string directory in new[] { "usr/", "etc/", "tmp/", "run/", "dev/", "proc/", "sys/", "var/" })
         {
-            AddFolder(writer, folder);
+            AddDirectory(writer, directory);
         }
 
         foreach (string link in new[] { "bin", "lib", "lib64", "sbin" })
@@ -72,8 +72,8 @@ public static class ImageTar
     {
         using var writer = new TarWriter(tar, TarEntryFormat.Pax, leaveOpen: true);
         AddBusybox(writer);
-        AddFolder(writer, "data/");
-        AddFolder(writer, "usr/local/bin/");
+        AddDirectory(writer, "data/");
+        AddDirectory(writer, "usr/local/bin/");
         AddFile(writer, "/usr/bin/redis-server", "usr/local/bin/redis-server");
         if (File.Exists("/usr/bin/redis-cli"))
         {
@@ -117,9 +117,9 @@ public static class ImageTar
 
     private static void AddBusybox(TarWriter writer)
     {
-        foreach (string folder in new[] { "bin/", "etc/", "tmp/", "run/", "dev/", "proc/", "sys/", "root/" })
+        foreach (string directory in new[] { "bin/", "etc/", "tmp/", "run/", "dev/", "proc/", "sys/", "root/" })
         {
-            AddFolder(writer, folder);
+            AddDirectory(writer, directory);
         }
 
         AddText(writer, "etc/passwd", "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/sh\n");
@@ -131,7 +131,7 @@ public static class ImageTar
         }
     }
 
-    private static void AddFolder(TarWriter writer, string name) => writer.WriteEntry(new PaxTarEntry(TarEntryType.Directory, name)
+    private static void AddDirectory(TarWriter writer, string name) => writer.WriteEntry(new PaxTarEntry(TarEntryType.Directory, name)
     {
         Mode = (UnixFileMode)Convert.ToInt32(name == "tmp/" ? "1777" : "755", 8),
     });

@@ -10,21 +10,22 @@ public sealed class RealZooKeeper : IDisposable
 {
     private const string Jar = "/usr/share/java/zookeeper.jar";
     private const string Java = "/usr/bin/java";
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-zookeeper-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-zookeeper-").FullName;
     private readonly Process _server;
 
     private RealZooKeeper(string settings, Action<string>? prepare)
     {
-        prepare?.Invoke(DataFolder);
+        prepare?.Invoke(DataDirectory);
         using (var probe = new TcpListener(IPAddress.Loopback, 0))
         {
             probe.Start();
             Port = ((IPEndPoint)probe.LocalEndpoint).Port;
         }
-        string config = Path.Combine(_folder, "zoo.cfg");
+        string config = Path.Combine(_directory, "zoo.cfg");
         File.WriteAllText(
             config,
-            $"tickTime=2000\ndataDir={_folder}/data\nclientPort={Port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n{settings}");
+            $"tickTime=2000\ndataDir={_directory}/data\nclientPort={Port}\nclientPortAddress=127.0.0.1\n"
+            + $"admin.enableServer=false\n{settings}");
         _server = Process.Start(new ProcessStartInfo(Java)
         {
             // Nothing passes away by itself while the test runs. No test cuts the power, so nothing waits for the disk.
@@ -36,7 +37,7 @@ public sealed class RealZooKeeper : IDisposable
             },
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            WorkingDirectory = _folder,
+            WorkingDirectory = _directory,
         })!;
         _server.OutputDataReceived += (_, _) => { };
         _server.ErrorDataReceived += (_, _) => { };
@@ -47,7 +48,7 @@ public sealed class RealZooKeeper : IDisposable
     public int Port { get; }
 
     /// <summary>Its dataDir; the files are below, in version-2.</summary>
-    public string DataFolder => Path.Combine(_folder, "data");
+    public string DataDirectory => Path.Combine(_directory, "data");
 
     /// <param name="settings">Lines of the configuration; they count before those that all tests have.</param>
     /// <param name="prepare">Fills the dataDir before the server starts.</param>
@@ -92,6 +93,6 @@ public sealed class RealZooKeeper : IDisposable
     {
         Stop();
         _server.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 }

@@ -21,17 +21,17 @@ public sealed class SshServer : IAsyncDisposable
     public int Port { get; }
 
     /// <summary>Its folder, removed with it. It holds the <c>ssh</c> that knows the server, whatever port it is reached at.</summary>
-    public string Folder { get; } = Directory.CreateTempSubdirectory("skep-ssh-").FullName;
+    public string Directory { get; } = System.IO.Directory.CreateTempSubdirectory("skep-ssh-").FullName;
 
     /// <summary>The variables with which a program finds this <c>ssh</c>.</summary>
     public IReadOnlyDictionary<string, string> Variables =>
-        new Dictionary<string, string> { ["PATH"] = $"{Folder}:{Environment.GetEnvironmentVariable("PATH")}" };
+        new Dictionary<string, string> { ["PATH"] = $"{Directory}:{Environment.GetEnvironmentVariable("PATH")}" };
 
     /// <param name="programs">A folder on the PATH of the commands that it runs.</param>
     public static async Task<SshServer> StartAsync(string programs)
     {
         var ssh = new SshServer(FreePort());
-        string At(string name) => Path.Combine(ssh.Folder, name);
+        string At(string name) => Path.Combine(ssh.Directory, name);
         foreach (string key in (string[])["host", "user"])
         {
             await Tool.RunAsync("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", At(key));
@@ -53,7 +53,7 @@ public sealed class SshServer : IAsyncDisposable
             X11Forwarding yes
             UsePAM no
             PidFile none
-            SetEnv PATH={programs}:/usr/bin:/bin HOME={ssh.Folder}
+            SetEnv PATH={programs}:/usr/bin:/bin HOME={ssh.Directory}
             """);
         await File.WriteAllTextAsync(
             At("ssh"),
@@ -63,7 +63,7 @@ public sealed class SshServer : IAsyncDisposable
 
             """);
         File.SetUnixFileMode(At("ssh"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        Directory.CreateDirectory("/run/sshd"); // where sshd gives up its rights
+        System.IO.Directory.CreateDirectory("/run/sshd"); // where sshd gives up its rights
         ssh._server = Process.Start(new ProcessStartInfo(Program, ["-D", "-f", At("sshd_config")]))!;
         await Tool.UntilAsync(At("ssh"), ["-p", ssh.Port.ToString(CultureInfo.InvariantCulture), "127.0.0.1", "true"]);
         return ssh;
@@ -72,7 +72,7 @@ public sealed class SshServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Tool.EndAsync(_server);
-        Directory.Delete(Folder, recursive: true);
+        System.IO.Directory.Delete(Directory, recursive: true);
     }
 
     private static int FreePort()

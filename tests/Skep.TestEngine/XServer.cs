@@ -25,10 +25,10 @@ public sealed class XServer : IAsyncDisposable
         : null;
 
     /// <summary>Its folder, removed with it.</summary>
-    public string Folder { get; } = Directory.CreateTempSubdirectory("skep-screen-").FullName;
+    public string Directory { get; } = System.IO.Directory.CreateTempSubdirectory("skep-screen-").FullName;
 
     /// <summary>The file with its cookie.</summary>
-    public string CookieFile => Path.Combine(Folder, "Xauthority");
+    public string CookieFile => Path.Combine(Directory, "Xauthority");
 
     /// <summary>Its socket.</summary>
     public string Socket => $"/tmp/.X11-unix/X{_number}";
@@ -65,7 +65,7 @@ public sealed class XServer : IAsyncDisposable
     /// <summary>Has programs show the server's cookie at another number, too.</summary>
     public async Task KnowAsync(int number)
     {
-        string cookie = Convert.ToHexString(System.Text.Encoding.ASCII.GetBytes(Path.GetFileName(Folder).PadRight(16)[^16..]));
+        string cookie = Convert.ToHexString(System.Text.Encoding.ASCII.GetBytes(Path.GetFileName(Directory).PadRight(16)[^16..]));
         await Tool.RunAsync("xauth", "-f", CookieFile, "add", $":{number}", ".", cookie);
     }
 
@@ -74,6 +74,6 @@ public sealed class XServer : IAsyncDisposable
         await Tool.EndAsync(_server);
         File.Delete($"/tmp/.X{_number}-lock");
         File.Delete(Socket);
-        Directory.Delete(Folder, recursive: true);
+        System.IO.Directory.Delete(Directory, recursive: true);
     }
 }

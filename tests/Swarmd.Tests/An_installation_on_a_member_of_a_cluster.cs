@@ -53,6 +53,6 @@ public sealed class An_installation_on_a_member_of_a_cluster : IDisposable
     private NodeIdentity Found(string name)
     {
         var state = new StateDirectory(Path.Combine(_root, name));
-        return ClusterFounding.Found(state, new NodeKeyFile(state, TimeProvider.System, null), TimeProvider.System);
+        return ClusterBootstrap.Found(state, new NodeKeyFile(state, TimeProvider.System, null), TimeProvider.System);
     }
 }

@@ -5,11 +5,11 @@ namespace Swarmd.Tests;
 
 public sealed class Flags_from_a_file : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("swarmd-config-");
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("swarmd-config-");
 
-    private string File => Path.Combine(_folder.FullName, "swarmd.toml");
+    private string File => Path.Combine(_directory.FullName, "swarmd.toml");
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
     public void Count_as_if_they_were_given_on_the_command_line()
@@ -83,7 +83,7 @@ public sealed class Flags_from_a_file : IDisposable
     {
         Assert.Contains("there is no such file", Refusal(File), StringComparison.Ordinal);
         Assert.Contains("there is no such file", Refusal(""), StringComparison.Ordinal);
-        Assert.Contains("it is a folder", Refusal(_folder.FullName), StringComparison.Ordinal);
+        Assert.Contains("it is a folder", Refusal(_directory.FullName), StringComparison.Ordinal);
 
         System.IO.File.WriteAllBytes(File, [0xff, 0xfe, (byte)'a', 0]);
         Assert.Contains("no text in UTF-8", Refusal(File), StringComparison.Ordinal);

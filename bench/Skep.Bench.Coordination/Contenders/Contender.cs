@@ -6,7 +6,7 @@ namespace Skep.Bench.Coordination;
 /// <summary>Servers that speak ZooKeeper's protocol, each a process on the loopback.</summary>
 internal abstract class Contender : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
     public abstract string Name { get; }
@@ -70,7 +70,7 @@ internal abstract class Contender : IAsyncDisposable
     private async Task<string?[]> UntilAsync(string what, Func<string?[], bool> isSo, CancellationToken ct)
     {
         string?[] modes = [];
-        await Machine.UntilAsync($"{what} of {Name}", Patience, Step, async () =>
+        await Machine.UntilAsync($"{what} of {Name}", Timeout, Step, async () =>
         {
             EnsureAlive();
             modes = await Task.WhenAll(Ports.Select(p => ModeAsync(p, ct)));
@@ -81,11 +81,11 @@ internal abstract class Contender : IAsyncDisposable
 
     private static async Task<string?> ModeAsync(int port, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(TimeSpan.FromSeconds(2));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(TimeSpan.FromSeconds(2));
         try
         {
-            return await ZooKeeperServers.ModeAsync(port, patience.Token);
+            return await ZooKeeperServers.ModeAsync(port, timeout.Token);
         }
         catch (Exception e) when (e is SocketException or IOException || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {

@@ -8,13 +8,13 @@ internal sealed class LoadProgram : IDisposable
     private const string Compiler = "/usr/bin/gcc";
     private const string Header = "/usr/include/zookeeper/zookeeper.h";
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-bench-load-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-bench-load-").FullName;
 
     private LoadProgram()
     {
     }
 
-    private string Path => System.IO.Path.Combine(_folder, "load");
+    private string Path => System.IO.Path.Combine(_directory, "load");
 
     /// <exception cref="InvalidOperationException">The compiler or the library is missing, or the source is refused.</exception>
     public static async Task<LoadProgram> CompileAsync()
@@ -48,5 +48,5 @@ internal sealed class LoadProgram : IDisposable
         await client.AnswerAsync<LoadResult>(ct);
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 }

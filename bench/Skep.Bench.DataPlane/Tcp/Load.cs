@@ -14,7 +14,7 @@ internal readonly record struct Measured(double PerSecond, double P99Ms, double 
 internal static partial class Load
 {
     private const int Connections = 50;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     public static readonly (string Name, Func<string, int, Measured> Run)[] All =
     [
@@ -35,7 +35,7 @@ internal static partial class Load
             {
                 throw new InvalidOperationException("the balancer stopped: " + e.Message, e);
             }
-            if (Stopwatch.GetElapsedTime(start) > Patience)
+            if (Stopwatch.GetElapsedTime(start) > Timeout)
             {
                 throw new TimeoutException("the services are not answered through the balancer: " + refusal);
             }

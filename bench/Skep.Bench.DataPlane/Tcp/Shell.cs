@@ -29,11 +29,11 @@ internal static class Shell
         return process;
     }
 
-    private static Process Start(string line, string? folder) => Process.Start(new ProcessStartInfo("/bin/sh", ["-c", line])
+    private static Process Start(string line, string? directory) => Process.Start(new ProcessStartInfo("/bin/sh", ["-c", line])
     {
         RedirectStandardOutput = true,
         RedirectStandardError = true,
-        WorkingDirectory = folder ?? Path.GetTempPath(),
+        WorkingDirectory = directory ?? Path.GetTempPath(),
     })!;
 
     private static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";

@@ -19,7 +19,7 @@ internal sealed class Chromium(CancellationToken ct) : IAsyncDisposable
         DefaultIgnoreCondition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingNull,
     };
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-bench-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-bench-").FullName;
     private readonly ClientWebSocket _socket = new();
     private Process? _process;
     private string? _tab;
@@ -33,8 +33,8 @@ internal sealed class Chromium(CancellationToken ct) : IAsyncDisposable
             "-c", "exec chromium \"$@\" >/dev/null 2>&1", "sh", "--headless", "--disable-gpu", "--disable-quic", "--no-first-run",
             "--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-proxy-server",
             "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--window-size=1440,900", "--remote-debugging-port=0",
-            $"--user-data-dir={_folder}", .. Environment.IsPrivilegedProcess ? (string[])["--no-sandbox"] : [], Blank]);
-        string file = Path.Combine(_folder, "DevToolsActivePort");
+            $"--user-data-dir={_directory}", .. Environment.IsPrivilegedProcess ? (string[])["--no-sandbox"] : [], Blank]);
+        string file = Path.Combine(_directory, "DevToolsActivePort");
         await Wait.UntilAsync("Chromium", () => _process.HasExited || (File.Exists(file) && File.ReadAllLines(file).Length == 2), ct);
         if (_process.HasExited)
         {
@@ -72,7 +72,7 @@ internal sealed class Chromium(CancellationToken ct) : IAsyncDisposable
             await _process.WaitForExitAsync();
             _process.Dispose();
         }
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private async Task<JsonElement> SendAsync(string method, object? arguments, string? sessionId)

@@ -5,15 +5,15 @@ namespace Skep.Bench.Fleet.Load;
 
 internal static class Wait
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     /// <summary>Waits for something that this process knows.</summary>
     public static Task UntilAsync(string what, Func<bool> isSo, CancellationToken ct) =>
-        Machine.UntilAsync(what, Patience, TimeSpan.FromMilliseconds(10), () => Task.FromResult(isSo()), ct);
+        Machine.UntilAsync(what, Timeout, TimeSpan.FromMilliseconds(10), () => Task.FromResult(isSo()), ct);
 
     /// <summary>Waits for something that costs the managers an answer, and so asks less often. It outlasts elections.</summary>
     public static Task UntilAnsweredAsync(string what, Func<Task<bool>> isSo, CancellationToken ct) =>
-        Machine.UntilAsync(what, Patience, TimeSpan.FromMilliseconds(250), async () =>
+        Machine.UntilAsync(what, Timeout, TimeSpan.FromMilliseconds(250), async () =>
         {
             try
             {

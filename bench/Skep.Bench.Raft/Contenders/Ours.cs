@@ -47,8 +47,8 @@ internal sealed class Ours(string parent, int members, string machine = "names")
 
     protected override Pipe Open(int port)
     {
-        X509Certificate2 own = Certificates.Read(Processes.Folder, 0);
-        return new OurPipe(Certificates.Client(Loopback.Connect(port), Processes.Folder, own));
+        X509Certificate2 own = Certificates.Read(Processes.Directory, 0);
+        return new OurPipe(Certificates.Client(Loopback.Connect(port), Processes.Directory, own));
     }
 
     /// <summary>

@@ -7,13 +7,13 @@ internal sealed record MemberFigures(long Syncs, long HeapBytes)
 {
     private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(250);
 
-    public static MemberFigures Read(string folder, int member)
+    public static MemberFigures Read(string directory, int member)
     {
-        string[] text = File.ReadAllText(NameOf(folder, (ulong)member)).Split(' ');
+        string[] text = File.ReadAllText(NameOf(directory, (ulong)member)).Split(' ');
         return new MemberFigures(long.Parse(text[0]), long.Parse(text[1]));
     }
 
-    public static async Task WriteAsync(string folder, ulong member)
+    public static async Task WriteAsync(string directory, ulong member)
     {
         long syncs = 0;
         using var listener = new MeterListener();
@@ -29,12 +29,12 @@ internal sealed record MemberFigures(long Syncs, long HeapBytes)
         using var timer = new PeriodicTimer(Every);
         do
         {
-            string name = NameOf(folder, member);
+            string name = NameOf(directory, member);
             await File.WriteAllTextAsync(name + ".new", $"{Interlocked.Read(ref syncs)} {GC.GetTotalMemory(false)}");
             File.Move(name + ".new", name, overwrite: true);
         }
         while (await timer.WaitForNextTickAsync());
     }
 
-    private static string NameOf(string folder, ulong member) => Path.Combine(folder, $"figures-{member}");
+    private static string NameOf(string directory, ulong member) => Path.Combine(directory, $"figures-{member}");
 }

@@ -13,20 +13,21 @@ internal static class MemberProcess
 {
     public const ulong SnapshotEveryEntries = 1_000_000;
 
-    public static async Task RunAsync(string folder, ulong id, string machine, int[] ports)
+    public static async Task RunAsync(string directory, ulong id, string machine, int[] ports)
     {
         int members = ports.Length / 2;
-        using X509Certificate2 own = Certificates.Read(folder, id);
+        using X509Certificate2 own = Certificates.Read(directory, id);
         var seen = new SeenWrites();
         IStateMachine state = machine == "objects" ? new ObjectTable() : seen;
         RaftMember[] founders = [.. Enumerable.Range(0, members).Select(i => new RaftMember((ulong)i + 1, $"127.0.0.1:{ports[i]}"))];
         await using RaftHost host = await RaftHost.OpenAsync(new RaftHostOptions
         {
-            Folder = Path.Combine(folder, $"log-{id}"),
+            Directory = Path.Combine(directory, $"log-{id}"),
             DataKey = new byte[32],
             Member = founders[id - 1],
             Dial = async (to, ct) => await Certificates.ClientAsync(
-                new NetworkStream(await Loopback.ConnectAsync(int.Parse(to.Address.Split(':')[1]), ct), ownsSocket: true), folder, own, ct),
+                new NetworkStream(await Loopback.ConnectAsync(int.Parse(to.Address.Split(':')[1]), ct), ownsSocket: true), directory, own,
+                ct),
         });
         await using ReplicaGroup group = await host.OpenGroupAsync(
             new ReplicaGroupOptions
@@ -38,13 +39,13 @@ internal static class MemberProcess
             },
             state);
         Task peers = ListenAsync(
-            ports[id - 1], folder, own, stream => host.ServeAsync(stream, Certificates.PeerOf(stream), CancellationToken.None));
-        Task clients = ListenAsync(ports[members + (int)id - 1], folder, own, stream => ServeAsync(stream, group, seen));
-        Task figures = MemberFigures.WriteAsync(folder, id);
+            ports[id - 1], directory, own, stream => host.ServeAsync(stream, Certificates.PeerOf(stream), CancellationToken.None));
+        Task clients = ListenAsync(ports[members + (int)id - 1], directory, own, stream => ServeAsync(stream, group, seen));
+        Task figures = MemberFigures.WriteAsync(directory, id);
         await Task.WhenAny(peers, clients, figures, group.Completion);
     }
 
-    private static async Task ListenAsync(int port, string folder, X509Certificate2 own, Func<System.Net.Security.SslStream, Task> serve)
+    private static async Task ListenAsync(int port, string directory, X509Certificate2 own, Func<System.Net.Security.SslStream, Task> serve)
     {
         using var listener = new TcpListener(IPAddress.Loopback, port);
         listener.Start();
@@ -58,7 +59,8 @@ internal static class MemberProcess
                 try
                 {
                     await serve(
-                        await Certificates.ServerAsync(new NetworkStream(socket, ownsSocket: true), folder, own, CancellationToken.None));
+                        await Certificates.ServerAsync(
+                            new NetworkStream(socket, ownsSocket: true), directory, own, CancellationToken.None));
                 }
                 catch (Exception e) when (e is IOException or System.Security.Authentication.AuthenticationException)
                 {

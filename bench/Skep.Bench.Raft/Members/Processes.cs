@@ -13,17 +13,17 @@ internal sealed class Processes : IAsyncDisposable
     public Processes(string parent, int members, string machine = "names")
     {
         _machine = machine;
-        Folder = Directory.CreateDirectory(Path.Combine(parent, $"skep-bench-raft-{Environment.ProcessId}")).FullName;
+        Directory = System.IO.Directory.CreateDirectory(Path.Combine(parent, $"skep-bench-raft-{Environment.ProcessId}")).FullName;
         _ports = Loopback.FreePorts(2 * members);
         _processes = new Process?[members];
-        Certificates.Write(Folder, members);
+        Certificates.Write(Directory, members);
         for (int i = 0; i < members; i++)
         {
             Start(i);
         }
     }
 
-    public string Folder { get; }
+    public string Directory { get; }
 
     /// <summary>Where clients reach each of them.</summary>
     public int[] ClientPorts => _ports[_processes.Length..];
@@ -35,7 +35,7 @@ internal sealed class Processes : IAsyncDisposable
 
     public void Start(int member) =>
         _processes[member] = Process.Start(
-            Environment.ProcessPath!, ["member", Folder, $"{member + 1}", _machine, .. _ports.Select(static p => $"{p}")]);
+            Environment.ProcessPath!, ["member", Directory, $"{member + 1}", _machine, .. _ports.Select(static p => $"{p}")]);
 
     /// <summary>kill -9, and its end awaited.</summary>
     public async Task KillAsync(int member)
@@ -56,6 +56,6 @@ internal sealed class Processes : IAsyncDisposable
             await KillAsync(i);
         }
 
-        Directory.Delete(Folder, recursive: true);
+        System.IO.Directory.Delete(Directory, recursive: true);
     }
 }

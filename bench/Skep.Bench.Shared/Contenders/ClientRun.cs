@@ -16,7 +16,7 @@ public sealed class ClientRun
     public double CpuMicroseconds { get; private set; }
 
     /// <summary>The longest time in which no answer came, of all connections; in milliseconds.</summary>
-    public double LongestStallMs { get; private set; }
+    public double MaxStallMs { get; private set; }
 
     public double Percentile(double part) => _ms[(int)(part * (_ms.Count - 1))];
 
@@ -40,7 +40,7 @@ public sealed class ClientRun
                     TaskCreationOptions.LongRunning,
                     TaskScheduler.Default)));
         var all = new ClientRun { PerSecond = parts.Sum(static p => p.Count) / Stopwatch.GetElapsedTime(began).TotalSeconds };
-        all.LongestStallMs = parts.Max(static p => p.LongestStallMs);
+        all.MaxStallMs = parts.Max(static p => p.MaxStallMs);
         parts.ForEach(p => all._ms.AddRange(p._ms));
         all._ms.Sort();
         all.CpuMicroseconds = (contender.CpuSeconds - cpu) * 1e6 / Math.Max(1, all.Count);
@@ -98,7 +98,7 @@ public sealed class ClientRun
 
             if (free.Count > before)
             {
-                LongestStallMs = Math.Max(LongestStallMs, Stopwatch.GetElapsedTime(last, now).TotalMilliseconds);
+                MaxStallMs = Math.Max(MaxStallMs, Stopwatch.GetElapsedTime(last, now).TotalMilliseconds);
                 last = now;
             }
 

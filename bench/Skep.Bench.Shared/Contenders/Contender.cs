@@ -3,7 +3,7 @@ namespace Skep.Bench.Shared;
 /// <summary>A group of members, each a process, that takes commands.</summary>
 public abstract class Contender : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     public abstract string Name { get; }
 
@@ -18,12 +18,12 @@ public abstract class Contender : IAsyncDisposable
     /// <summary>Opens connections to the leader, as soon as there is one.</summary>
     public async Task<Pipe[]> ConnectAsync(int connections)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (true)
         {
             try
             {
-                if (await FindLeaderAsync(patience.Token) is { } leader)
+                if (await FindLeaderAsync(timeout.Token) is { } leader)
                 {
                     var pipes = new Pipe[connections];
                     for (int i = 0; i < connections; i++)
@@ -39,7 +39,7 @@ public abstract class Contender : IAsyncDisposable
                 // Not up yet.
             }
 
-            await Task.Delay(200, patience.Token);
+            await Task.Delay(200, timeout.Token);
         }
     }
 

@@ -28,7 +28,7 @@ public sealed class Etcd : Contender
                     "--name",
                     $"m{i}",
                     "--data-dir",
-                    Path.Combine(_servers.Folder, $"m{i}"),
+                    Path.Combine(_servers.Directory, $"m{i}"),
                     "--initial-cluster",
                     cluster,
                     "--initial-cluster-state",

@@ -7,7 +7,8 @@ public sealed class ServerProcesses(string parent, string name) : IAsyncDisposab
 {
     private readonly List<(string[] Command, Process Process)> _servers = [];
 
-    public string Folder { get; } = Directory.CreateDirectory(Path.Combine(parent, $"skep-bench-{name}-{Environment.ProcessId}")).FullName;
+    public string Directory { get; } = System.IO.Directory.CreateDirectory(
+        Path.Combine(parent, $"skep-bench-{name}-{Environment.ProcessId}")).FullName;
 
     public IEnumerable<int> Pids => _servers.Where(static s => !s.Process.HasExited).Select(static s => s.Process.Id);
 
@@ -15,7 +16,7 @@ public sealed class ServerProcesses(string parent, string name) : IAsyncDisposab
 
     public void Start(string program, IEnumerable<string> arguments)
     {
-        string[] command = [Path.Combine(Folder, $"server-{_servers.Count + 1}.log"), program, .. arguments];
+        string[] command = [Path.Combine(Directory, $"server-{_servers.Count + 1}.log"), program, .. arguments];
         _servers.Add((command, Launch(command)));
     }
 
@@ -54,7 +55,7 @@ public sealed class ServerProcesses(string parent, string name) : IAsyncDisposab
             process.Dispose();
         }
 
-        Directory.Delete(Folder, recursive: true);
+        System.IO.Directory.Delete(Directory, recursive: true);
     }
 
     // The shell is gone with exec: what runs is the program, with its output in a file.

@@ -21,16 +21,16 @@ public sealed class ZooKeeperServers : IAsyncDisposable
             i => $"server.{i + 1}=127.0.0.1:{ports[members + i]}:{ports[(2 * members) + i]}")];
         for (int i = 0; i < members; i++)
         {
-            string folder = Directory.CreateDirectory(Path.Combine(Processes.Folder, $"m{i}")).FullName;
-            File.WriteAllText(Path.Combine(folder, "myid"), $"{i + 1}");
-            string configuration = Path.Combine(folder, "zoo.cfg");
+            string directory = Directory.CreateDirectory(Path.Combine(Processes.Directory, $"m{i}")).FullName;
+            File.WriteAllText(Path.Combine(directory, "myid"), $"{i + 1}");
+            string configuration = Path.Combine(directory, "zoo.cfg");
             File.WriteAllLines(
                 configuration,
                 [
                     "tickTime=2000",
                     "initLimit=10",
                     "syncLimit=5",
-                    $"dataDir={folder}",
+                    $"dataDir={directory}",
                     $"clientPort={Ports[i]}",
                     "clientPortAddress=127.0.0.1",
                     "maxClientCnxns=0", "admin.enableServer=false", "4lw.commands.whitelist=srvr", .. members > 1 ? others : [],

@@ -25,7 +25,7 @@ internal static class CopyConnection
 
         PathKind kind = await files.LookAtAsync(request.Path, client.Gone);
         await answers.WriteAsync(
-            new TaskFrame { File = new() { Exists = kind != PathKind.Nothing, IsFolder = kind == PathKind.Folder } }, client.Gone);
+            new TaskFrame { File = new() { Exists = kind != PathKind.Nothing, IsFolder = kind == PathKind.Directory } }, client.Gone);
         var archive = new Pipe();
         _ = client.ReadAsync(async frame =>
         {
@@ -38,12 +38,12 @@ internal static class CopyConnection
                 await archive.Writer.CompleteAsync();
             }
         });
-        string folder = kind == PathKind.Folder
+        string directory = kind == PathKind.Directory
             ? request.Path
             : Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(request.Path)) ?? "/";
         try
         {
-            await files.UnpackAsync(folder, archive.Reader.AsStream(), client.Gone);
+            await files.UnpackAsync(directory, archive.Reader.AsStream(), client.Gone);
         }
         finally
         {

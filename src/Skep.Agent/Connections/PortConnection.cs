@@ -9,7 +9,7 @@ namespace Skep.Agent.Connections;
 /// <summary>Carries a TCP connection to a port that the task listens on.</summary>
 internal static class PortConnection
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     public static async Task<ConnectionEnd> CarryAsync(
         IController controller,
@@ -26,9 +26,9 @@ internal static class PortConnection
         using var tcp = new TcpClient(address.AddressFamily) { NoDelay = true };
         try
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(client.Gone);
-            patience.CancelAfter(Patience);
-            await tcp.ConnectAsync(new IPEndPoint(address, port), patience.Token);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(client.Gone);
+            timeout.CancelAfter(Timeout);
+            await tcp.ConnectAsync(new IPEndPoint(address, port), timeout.Token);
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException && !client.Gone.IsCancellationRequested)
         {

@@ -21,25 +21,25 @@ internal sealed class BrowserDisplay : TaskDisplay
 
     private readonly TimeProvider _time;
 
-    private BrowserDisplay(string folder, int number, TimeProvider time)
-        : base(folder, number) => _time = time;
+    private BrowserDisplay(string directory, int number, TimeProvider time)
+        : base(directory, number) => _time = time;
 
     /// <summary>Starts a display in a folder, or finds the one that runs there since before the node's restart.</summary>
     /// <exception cref="IOException">It cannot be started; the message says why.</exception>
-    public static BrowserDisplay Open(string folder, TimeProvider time)
+    public static BrowserDisplay Open(string directory, TimeProvider time)
     {
-        MakeFolder(folder);
-        string? former = Directory.EnumerateFiles(folder, "X*").Select(static p => Path.GetFileName(p)[1..]).FirstOrDefault();
-        if (former is not null && IsServed(folder))
+        MakeDirectory(directory);
+        string? former = System.IO.Directory.EnumerateFiles(directory, "X*").Select(static p => Path.GetFileName(p)[1..]).FirstOrDefault();
+        if (former is not null && IsServed(directory))
         {
-            return new BrowserDisplay(folder, int.Parse(former, CultureInfo.InvariantCulture), time);
+            return new BrowserDisplay(directory, int.Parse(former, CultureInfo.InvariantCulture), time);
         }
 
         (int number, Socket reserved) = DisplayNumbers.Reserve(null);
         reserved.Dispose();
-        File.Delete(Path.Combine(folder, ViewerSocket));
+        File.Delete(Path.Combine(directory, ViewerSocket));
         using Process server = OwnServer.Start(
-            folder,
+            directory,
             Program,
             $":{number}",
             "-geometry",
@@ -55,15 +55,15 @@ internal sealed class BrowserDisplay : TaskDisplay
             "tcp",
             "-auth",
             $"{Target}/{CookieFile}");
-        return new BrowserDisplay(folder, number, time);
+        return new BrowserDisplay(directory, number, time);
     }
 
     public override async Task ReadyAsync(CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(StartTimeout, _time);
-        while (!IsServed(Folder))
+        using var timeout = new CancellationTokenSource(StartTimeout, _time);
+        while (!IsServed(Directory))
         {
-            if (patience.IsCancellationRequested)
+            if (timeout.IsCancellationRequested)
             {
                 throw new IOException(
                     $"the task's display did not start within {StartTimeout.TotalSeconds:0} s; run {Program} on this node to see why");
@@ -74,21 +74,21 @@ internal sealed class BrowserDisplay : TaskDisplay
     }
 
     internal override async Task<DisplayClient> NextAsync(bool isFar, CancellationToken ct) =>
-        new(await UnixSocket.ConnectAsync(Path.Combine(Folder, ViewerSocket), ct));
+        new(await UnixSocket.ConnectAsync(Path.Combine(Directory, ViewerSocket), ct));
 
-    internal override void End() => OwnServer.End(Folder);
+    internal override void End() => OwnServer.End(Directory);
 
     /// <summary>Does nothing: the display outlives the agent, as the task does.</summary>
     public override void Dispose()
     {
     }
 
-    private static bool IsServed(string folder)
+    private static bool IsServed(string directory)
     {
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            socket.Connect(new UnixDomainSocketEndPoint(Path.Combine(folder, ViewerSocket)));
+            socket.Connect(new UnixDomainSocketEndPoint(Path.Combine(directory, ViewerSocket)));
             return true;
         }
         catch (SocketException)

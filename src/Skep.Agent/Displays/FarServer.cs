@@ -28,24 +28,24 @@ internal sealed class FarServer
     private FarServer(WindowDisplay toViewer, Process process, int number, TimeProvider time)
     {
         (_toViewer, _process, _time) = (toViewer, process, time);
-        _socket = Path.Combine(toViewer.Folder, $"X{number}");
+        _socket = Path.Combine(toViewer.Directory, $"X{number}");
         Ended = EndAsync();
     }
 
     /// <summary>Completes when nxagent has ended, as it does when its viewer leaves.</summary>
     public Task Ended { get; }
 
-    /// <param name="folder">A folder for its sockets, which is removed with it.</param>
+    /// <param name="directory">A folder for its sockets, which is removed with it.</param>
     /// <exception cref="IOException">It cannot be started.</exception>
-    public static FarServer Start(string folder, TimeProvider time, ILogger logger)
+    public static FarServer Start(string directory, TimeProvider time, ILogger logger)
     {
-        var toViewer = WindowDisplay.Open(folder, waits: true, time, logger);
+        var toViewer = WindowDisplay.Open(directory, waits: true, time, logger);
         (int number, Socket reserved) = DisplayNumbers.Reserve(null);
         reserved.Dispose();
         // Without this, it takes Ctrl+Alt+T and others as its own commands.
-        File.WriteAllText(Path.Combine(folder, "keys"), "<!DOCTYPE NXAGENT_KEYSTROKES>\n<keystrokes></keystrokes>\n");
+        File.WriteAllText(Path.Combine(directory, "keys"), "<!DOCTYPE NXAGENT_KEYSTROKES>\n<keystrokes></keystrokes>\n");
         Process process = OwnServer.Start(
-            folder,
+            directory,
             Program,
             "-R",
             "-display",
@@ -113,7 +113,7 @@ internal sealed class FarServer
 
         _process.Dispose();
         _toViewer.Dispose();
-        Directory.Delete(_toViewer.Folder, recursive: true);
+        Directory.Delete(_toViewer.Directory, recursive: true);
     }
 
     // Whoever waits for its connections learns that there will be none.

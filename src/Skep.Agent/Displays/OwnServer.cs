@@ -26,19 +26,19 @@ internal static class OwnServer
 
     /// <summary>Whether the node has a program.</summary>
     public static bool Has(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
-        .Any(folder => folder.Length > 0 && File.Exists(Path.Combine(folder, program)));
+        .Any(directory => directory.Length > 0 && File.Exists(Path.Combine(directory, program)));
 
     /// <param name="command">The server and its arguments.</param>
     /// <exception cref="IOException">It cannot be started; the message says why.</exception>
     /// <returns>The server's process, which the caller disposes.</returns>
-    public static Process Start(string folder, params string[] command)
+    public static Process Start(string directory, params string[] command)
     {
         try
         {
-            File.SetUnixFileMode(folder, AsXServersHaveIt);
+            File.SetUnixFileMode(directory, AsXServersHaveIt);
             return Process.Start(
                 new ProcessStartInfo(
-                    "setsid", ["unshare", "--mount", "--propagation", "private", "/bin/sh", "-c", Script, folder, .. command])
+                    "setsid", ["unshare", "--mount", "--propagation", "private", "/bin/sh", "-c", Script, directory, .. command])
                 {
                     WorkingDirectory = "/",
                 })!;
@@ -50,10 +50,10 @@ internal static class OwnServer
     }
 
     /// <summary>Ends the server of a folder, if one runs.</summary>
-    public static void End(string folder)
+    public static void End(string directory)
     {
-        string file = Path.Combine(folder, PidFile);
-        if (File.Exists(file) && int.TryParse(File.ReadAllText(file), out int pid) && HasInPlace(pid, folder))
+        string file = Path.Combine(directory, PidFile);
+        if (File.Exists(file) && int.TryParse(File.ReadAllText(file), out int pid) && HasInPlace(pid, directory))
         {
             Run("kill", pid.ToString(System.Globalization.CultureInfo.InvariantCulture));
         }
@@ -61,12 +61,12 @@ internal static class OwnServer
 
     // The number may have been given to another process since; only the server sees this folder as the place of all sockets. The task sees
     // it there, too, but has not this number.
-    private static bool HasInPlace(int pid, string folder)
+    private static bool HasInPlace(int pid, string directory)
     {
         try
         {
             return File.ReadLines($"/proc/{pid}/mountinfo")
-                .Any(line => line.Contains($"/{Path.GetFileName(folder)} {TaskDisplay.Target} ", StringComparison.Ordinal));
+                .Any(line => line.Contains($"/{Path.GetFileName(directory)} {TaskDisplay.Target} ", StringComparison.Ordinal));
         }
         catch (IOException)
         {

@@ -16,17 +16,17 @@ public abstract class TaskDisplay : IDisposable
 
     private const UnixFileMode ReadByEverybody = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead
         | UnixFileMode.OtherRead;
-    private const UnixFileMode FolderForEverybody = ReadByEverybody | UnixFileMode.UserExecute | UnixFileMode.GroupExecute
+    private const UnixFileMode DirectoryForEverybody = ReadByEverybody | UnixFileMode.UserExecute | UnixFileMode.GroupExecute
         | UnixFileMode.OtherExecute;
 
-    private protected TaskDisplay(string folder, int number)
+    private protected TaskDisplay(string directory, int number)
     {
-        Folder = folder;
+        Directory = directory;
         Environment = [$"DISPLAY=:{number.ToString(CultureInfo.InvariantCulture)}", $"XAUTHORITY={Target}/{CookieFile}"];
     }
 
     /// <summary>The folder that the task sees at <see cref="Target"/>.</summary>
-    public string Folder { get; }
+    public string Directory { get; }
 
     /// <summary>The variables by which X programs find the display.</summary>
     public IReadOnlyList<string> Environment { get; }
@@ -49,12 +49,12 @@ public abstract class TaskDisplay : IDisposable
 
     /// <summary>Makes the folder, or finds it after a restart of the node.</summary>
     /// <returns>The cookie that its file has for the task.</returns>
-    private protected static byte[] MakeFolder(string folder)
+    private protected static byte[] MakeDirectory(string directory)
     {
-        WholeFile.MakeOwnerOnlyFolder(Path.GetDirectoryName(folder)!);
-        Directory.CreateDirectory(folder);
-        File.SetUnixFileMode(folder, FolderForEverybody);
-        string file = Path.Combine(folder, CookieFile);
+        WholeFile.MakeOwnerOnlyDirectory(Path.GetDirectoryName(directory)!);
+        System.IO.Directory.CreateDirectory(directory);
+        File.SetUnixFileMode(directory, DirectoryForEverybody);
+        string file = Path.Combine(directory, CookieFile);
         byte[] cookie = File.Exists(file)
             ? AuthorityFile.CookieFor(File.ReadAllBytes(file), "", 0) ?? []
             : RandomNumberGenerator.GetBytes(CookieBytes);

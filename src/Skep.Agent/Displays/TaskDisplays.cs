@@ -5,8 +5,8 @@ using Skep.Api;
 namespace Skep.Agent.Displays;
 
 /// <summary>The displays of this node's tasks.</summary>
-/// <param name="folder">Where each display has a folder, named by its task. Only root can reach it.</param>
-internal sealed class TaskDisplays(string folder, TimeProvider time, ILogger logger) : IDisposable
+/// <param name="directory">Where each display has a folder, named by its task. Only root can reach it.</param>
+internal sealed class TaskDisplays(string directory, TimeProvider time, ILogger logger) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TaskDisplay> _open = new(StringComparer.Ordinal);
@@ -43,7 +43,7 @@ internal sealed class TaskDisplays(string folder, TimeProvider time, ILogger log
         {
             if (!_open.TryGetValue(task.Id, out TaskDisplay? display))
             {
-                string its = Path.Combine(folder, task.Id);
+                string its = Path.Combine(directory, task.Id);
 
                 // A program that was started for one user ends if that user does not come.
                 bool waits = !task.ServiceAnnotations.Labels.ContainsKey(DisplayLabel.OfRun);
@@ -80,7 +80,7 @@ internal sealed class TaskDisplays(string folder, TimeProvider time, ILogger log
     public void Remove(string taskId)
     {
         Close(taskId);
-        string its = Path.Combine(folder, taskId);
+        string its = Path.Combine(directory, taskId);
         if (Directory.Exists(its))
         {
             OwnServer.End(its);
@@ -91,9 +91,9 @@ internal sealed class TaskDisplays(string folder, TimeProvider time, ILogger log
     /// <summary>Removes the folders of unknown tasks.</summary>
     public void RemoveUnknown(IReadOnlySet<string> known)
     {
-        if (Directory.Exists(folder))
+        if (Directory.Exists(directory))
         {
-            foreach (string id in Directory.EnumerateDirectories(folder).Select(static p => Path.GetFileName(p)).Except(known).ToList())
+            foreach (string id in Directory.EnumerateDirectories(directory).Select(static p => Path.GetFileName(p)).Except(known).ToList())
             {
                 Remove(id);
             }

@@ -36,8 +36,8 @@ internal sealed class WindowDisplay : TaskDisplay
     private FarServer? _far;
     private bool _isClosed;
 
-    private WindowDisplay(string folder, int number, Socket[] listeners, byte[] cookie, bool waits, TimeProvider time, ILogger logger)
-        : base(folder, number)
+    private WindowDisplay(string directory, int number, Socket[] listeners, byte[] cookie, bool waits, TimeProvider time, ILogger logger)
+        : base(directory, number)
     {
         (Number, _listeners, Cookie, _waits, _time, _logger) = (number, listeners, cookie, waits, time, logger);
         _closed = _closing.Token;
@@ -55,27 +55,27 @@ internal sealed class WindowDisplay : TaskDisplay
     /// <summary>Opens the display in a folder: with the same number and cookie if it was open there before.</summary>
     /// <param name="waits">Whether programs wait for a viewer without a limit, or for a minute.</param>
     /// <exception cref="IOException">It cannot be opened; the message says why.</exception>
-    public static WindowDisplay Open(string folder, bool waits, TimeProvider time, ILogger logger)
+    public static WindowDisplay Open(string directory, bool waits, TimeProvider time, ILogger logger)
     {
-        byte[] cookie = MakeFolder(folder);
-        string numberFile = Path.Combine(folder, "number");
+        byte[] cookie = MakeDirectory(directory);
+        string numberFile = Path.Combine(directory, "number");
         string former = File.Exists(numberFile) ? File.ReadAllText(numberFile) : "";
         (int number, Socket abstractSocket) = DisplayNumbers.Reserve(
             int.TryParse(former, CultureInfo.InvariantCulture, out int known) ? known : null);
         try
         {
             File.WriteAllText(numberFile, number.ToString(CultureInfo.InvariantCulture));
-            string path = Path.Combine(folder, $"X{number}");
+            string path = Path.Combine(directory, $"X{number}");
             File.Delete(path);
             Socket file = DisplayNumbers.Listen(path);
             File.SetUnixFileMode(path, ForEverybody);
-            return new WindowDisplay(folder, number, [abstractSocket, file], cookie, waits, time, logger);
+            return new WindowDisplay(directory, number, [abstractSocket, file], cookie, waits, time, logger);
         }
         catch (Exception e)
         {
             abstractSocket.Dispose();
             throw e is ArgumentException
-                ? new IOException($"the task's display cannot be opened: the path {folder} is too long; choose a shorter --state-dir", e)
+                ? new IOException($"the task's display cannot be opened: the path {directory} is too long; choose a shorter --state-dir", e)
                 : e;
         }
     }
@@ -145,7 +145,7 @@ internal sealed class WindowDisplay : TaskDisplay
 
             if (_far is null)
             {
-                _far = FarServer.Start(Folder + ".far", _time, _logger);
+                _far = FarServer.Start(Directory + ".far", _time, _logger);
                 _ = FeedAsync(_far);
             }
 
@@ -186,7 +186,7 @@ internal sealed class WindowDisplay : TaskDisplay
                 {
                     // For instance, the node has no file descriptor left.
                     _unread.Release();
-                    DisplayLog.NotAccepted(_logger, Folder, e.Message);
+                    DisplayLog.NotAccepted(_logger, Directory, e.Message);
                     await Task.Delay(Pause, _time, _closed);
                 }
             }
@@ -210,7 +210,7 @@ internal sealed class WindowDisplay : TaskDisplay
         }
         catch (Exception e) when (e is DisplayException or IOException or OperationCanceledException or SocketException)
         {
-            DisplayLog.NoClient(_logger, Folder, e.Message);
+            DisplayLog.NoClient(_logger, Directory, e.Message);
             client.GiveUp();
         }
     }
@@ -218,14 +218,14 @@ internal sealed class WindowDisplay : TaskDisplay
     /// <returns>Whether the program waits for a viewer; it has been refused if not.</returns>
     private async Task<bool> EnqueueAsync(DisplayClient client)
     {
-        using var patience = new CancellationTokenSource(HelloTimeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, _closed);
+        using var timeout = new CancellationTokenSource(HelloTimeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _closed);
         try
         {
             ClientHello hello = await client.ReadHelloAsync(either.Token);
             if (!hello.Shows(Cookie))
             {
-                DisplayLog.WrongCookie(_logger, Folder);
+                DisplayLog.WrongCookie(_logger, Directory);
                 await client.RefuseAsync(
                     hello, "the cookie is not the task's: leave DISPLAY and XAUTHORITY as the task was given them", either.Token);
                 return false;

@@ -16,7 +16,7 @@ public interface IFileController
 
     /// <summary>Unpacks an archive into a folder of the task.</summary>
     /// <exception cref="TaskRejectedException">The folder cannot be written; the message says why.</exception>
-    Task UnpackAsync(string folder, Stream archive, CancellationToken ct);
+    Task UnpackAsync(string directory, Stream archive, CancellationToken ct);
 }
 
 /// <summary>What is at a path.</summary>
@@ -29,5 +29,5 @@ public enum PathKind
     File,
 
     /// <summary>A folder.</summary>
-    Folder,
+    Directory,
 }

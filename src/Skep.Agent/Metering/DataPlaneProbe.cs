@@ -9,9 +9,9 @@ namespace Skep.Agent.Metering;
 /// <summary>Asks the data plane on this machine for its statistics.</summary>
 internal sealed class DataPlaneProbe(string? socket, TimeProvider time) : IDisposable
 {
-    private const int MaxAnswerBytes = 32 * 1024 * 1024;
+    private const int MaxResponseBytes = 32 * 1024 * 1024;
     private const int MaxReasonChars = 500;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private GrpcChannel? _channel;
     private DataPlaneStats? _before;
@@ -28,7 +28,7 @@ internal sealed class DataPlaneProbe(string? socket, TimeProvider time) : IDispo
         try
         {
             DataPlaneStats stats = await new DataPlane.DataPlaneClient(_channel ??= Open(socket))
-                .StatsAsync(new(), deadline: DateTime.UtcNow + Patience, cancellationToken: ct);
+                .StatsAsync(new(), deadline: DateTime.UtcNow + Timeout, cancellationToken: ct);
             DataPlaneSummary summary = DataPlaneSummaries.Of(stats, _before, time.GetElapsedTime(_beforeAt));
             (_before, _beforeAt) = (summary.Stats, time.GetTimestamp());
             return summary;
@@ -44,7 +44,7 @@ internal sealed class DataPlaneProbe(string? socket, TimeProvider time) : IDispo
 
     private static GrpcChannel Open(string path) => GrpcChannel.ForAddress("http://dataplane", new GrpcChannelOptions
     {
-        MaxReceiveMessageSize = MaxAnswerBytes,
+        MaxReceiveMessageSize = MaxResponseBytes,
         DisposeHttpClient = true,
         HttpHandler = new SocketsHttpHandler
         {

@@ -47,11 +47,11 @@ internal sealed class KernelFiles(string root)
     public string? Link(string path) => new FileInfo(root + path).LinkTarget;
 
     /// <summary>The paths of the folders in a folder.</summary>
-    public string[] Folders(string path)
+    public string[] Directories(string path)
     {
         try
         {
-            return [.. Directory.EnumerateDirectories(root + path).Select(folder => folder[root.Length..])];
+            return [.. Directory.EnumerateDirectories(root + path).Select(directory => directory[root.Length..])];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

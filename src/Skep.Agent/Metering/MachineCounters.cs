@@ -20,11 +20,11 @@ internal static class MachineCounters
     public static Dictionary<string, string> Disks(KernelFiles files)
     {
         var disks = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (string folder in files.Folders("/sys/block"))
+        foreach (string directory in files.Directories("/sys/block"))
         {
-            if (files.Exists(folder + "/device") && files.Read(folder + "/dev") is { } number)
+            if (files.Exists(directory + "/device") && files.Read(directory + "/dev") is { } number)
             {
-                disks[number.Trim()] = folder;
+                disks[number.Trim()] = directory;
             }
         }
 
@@ -40,9 +40,9 @@ internal static class MachineCounters
             Cpu = BusyColumns.Sum(column => Column(cpu, column)) / TicksPerSecond,
             Memory = (Field(memory, "MemTotal:") - Field(memory, "MemAvailable:")) * KiB,
         };
-        foreach (string folder in disks.Values)
+        foreach (string directory in disks.Values)
         {
-            string? disk = files.Read(folder + "/stat");
+            string? disk = files.Read(directory + "/stat");
             sum = sum.Plus(Figures.None with
             {
                 Read = Column(disk, SectorsReadColumn) * SectorBytes,

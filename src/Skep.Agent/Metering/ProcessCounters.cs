@@ -24,7 +24,7 @@ internal static class ProcessCounters
         int threads = 0;
         for (int i = 0; i < found.Count && found.Count <= MaxProcesses; i++)
         {
-            foreach (string thread in files.Folders($"/proc/{found[i]}/task").Take(Math.Max(1, MaxThreads - threads)))
+            foreach (string thread in files.Directories($"/proc/{found[i]}/task").Take(Math.Max(1, MaxThreads - threads)))
             {
                 threads++;
                 found.AddRange(files.Read(thread + "/children")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? []);

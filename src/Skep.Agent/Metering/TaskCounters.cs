@@ -54,7 +54,7 @@ internal sealed class TaskCounters
     // The folders by controller. Engines and the supervisor name a task's cgroup after its id; any other cgroup is shared with strangers.
     private static Dictionary<string, string> OwnCgroups(KernelFiles files, ContainerStatus status)
     {
-        var folders = new Dictionary<string, string>(StringComparer.Ordinal);
+        var directories = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (string line in Lines(files.Read($"/proc/{status.Pid}/cgroup")))
         {
             if (line.Split(':', 3) is [_, var controllers, var path]
@@ -68,16 +68,16 @@ internal sealed class TaskCounters
                 string own = path.IndexOf('/', at) is >= 0 and var end ? path[..end] : path;
                 foreach (string controller in controllers.Split(','))
                 {
-                    folders[controller] = mount + own;
+                    directories[controller] = mount + own;
                 }
             }
         }
 
-        return folders;
+        return directories;
     }
 
     private string? Text(string controller, string file) =>
-        _cgroups.TryGetValue(controller, out string? folder) ? _files.Read($"{folder}/{file}") : null;
+        _cgroups.TryGetValue(controller, out string? directory) ? _files.Read($"{directory}/{file}") : null;
 
     private double CpuSeconds() => Text("cpuacct", "cpuacct.usage") is { } nanoseconds
         ? Column(nanoseconds, 0) / 1e9

@@ -5,7 +5,7 @@ using Skep.V1;
 namespace Skep.Agent.Metering;
 
 /// <summary>Turns the kernel's counters into rates. The first measurement of a task or of the machine has its memory only.</summary>
-internal sealed class UsageMeter(KernelFiles files, string stateFolder, TimeProvider time)
+internal sealed class UsageMeter(KernelFiles files, string stateDirectory, TimeProvider time)
 {
     private Dictionary<string, (TaskCounters Counters, Figures Last)> _tasks = [];
     private Figures _machine = Figures.None;
@@ -52,7 +52,7 @@ internal sealed class UsageMeter(KernelFiles files, string stateFolder, TimeProv
     {
         try
         {
-            var drive = new DriveInfo(stateFolder);
+            var drive = new DriveInfo(stateDirectory);
             return new DiskSpace { TotalBytes = drive.TotalSize, AvailableBytes = drive.AvailableFreeSpace };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -7,7 +7,7 @@ namespace Skep.Agent.Metering;
 
 /// <summary>Tells the leader what the machine and its tasks use. A report that fails is dropped, and never ends the session.</summary>
 internal sealed partial class UsageReports(
-    Func<IEnumerable<SwarmTask>> tasks, string stateFolder, string? dataPlaneSocket, TimeProvider time, ILogger logger)
+    Func<IEnumerable<SwarmTask>> tasks, string stateDirectory, string? dataPlaneSocket, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(UsageLimits.PeriodSeconds);
     private static readonly TimeSpan ShortestFirstPeriod = TimeSpan.FromSeconds(1);
@@ -23,7 +23,7 @@ internal sealed partial class UsageReports(
     /// <param name="ct">Ends with the session.</param>
     public async Task RunAsync(Usage.UsageClient client, double phase, CancellationToken ct)
     {
-        var meter = new UsageMeter(new KernelFiles(""), stateFolder, time);
+        var meter = new UsageMeter(new KernelFiles(""), stateDirectory, time);
         using var dataPlane = new DataPlaneProbe(dataPlaneSocket, time);
         await MeasureAsync(meter, ct);
         TimeSpan pause = ShortestFirstPeriod + (phase * (Period - ShortestFirstPeriod));

@@ -105,10 +105,10 @@ internal sealed class LogSubscriptions(LogBroker.LogBrokerClient client, string 
     {
         // The stream is ended with a message and not cancelled, so that the manager knows that this node has sent everything. To cancel a
         // write would cancel the call. Only a manager that does not read any more is given up.
-        using var patience = new CancellationTokenSource();
-        await using CancellationTokenRegistration ending = ct.Register(() => patience.CancelAfter(FarewellTimeout));
+        using var timeout = new CancellationTokenSource();
+        await using CancellationTokenRegistration ending = ct.Register(() => timeout.CancelAfter(FarewellTimeout));
         using AsyncClientStreamingCall<PublishLogsMessage, PublishLogsResponse> call = client.PublishLogs(
-            cancellationToken: patience.Token);
+            cancellationToken: timeout.Token);
         var queue = Channel.CreateBounded<LogMessage>(QueueLength);
         Task reading = ReadAllAsync(subscription, queue.Writer, ct);
         try

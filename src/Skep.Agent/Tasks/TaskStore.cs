@@ -49,10 +49,10 @@ internal sealed partial class TaskStore : IAsyncDisposable
     /// The file is damaged or has another format; the message names the file and the offset.
     /// </exception>
     /// <exception cref="IOException">The file cannot be read or written.</exception>
-    public static TaskStore Open(string folder, ILogger logger)
+    public static TaskStore Open(string directory, ILogger logger)
     {
-        WholeFile.MakeOwnerOnlyFolder(folder);
-        string path = Path.Combine(folder, FileName);
+        WholeFile.MakeOwnerOnlyDirectory(directory);
+        string path = Path.Combine(directory, FileName);
         var tasks = new Dictionary<string, SwarmTask>(StringComparer.Ordinal);
         if (File.Exists(path))
         {

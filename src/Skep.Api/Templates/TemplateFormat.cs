@@ -130,7 +130,7 @@ internal static class TemplateFormat
         private bool Has(char flag) => Flags.Contains(flag, StringComparison.Ordinal);
 
         private string Cut(string text) =>
-            Precision is { } most && Length(text) > most ? string.Concat(text.EnumerateRunes().Take(most)) : text;
+            Precision is { } max && Length(text) > max ? string.Concat(text.EnumerateRunes().Take(max)) : text;
 
         private static int Length(string text) => text.EnumerateRunes().Count();
 

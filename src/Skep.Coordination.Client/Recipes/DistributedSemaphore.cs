@@ -13,7 +13,7 @@ namespace Skep.Coordination.Client.Recipes;
 public sealed class DistributedSemaphore(CoordinationClient client, string path, int leases, TimeSpan? grace = null)
 {
     private readonly DistributedLock _first = new(client, OwnNode.Join(path, "line"));
-    private readonly string _folder = OwnNode.Join(path, "leases");
+    private readonly string _directory = OwnNode.Join(path, "leases");
 
     /// <summary>Waits for a free place.</summary>
     public async Task<LockHandle> AcquireAsync(CancellationToken ct = default)
@@ -22,14 +22,14 @@ public sealed class DistributedSemaphore(CoordinationClient client, string path,
         // Only the first client in the queue may take a place, so the number of holders cannot rise while it waits.
         LockHandle first = await _first.AcquireAsync(ct).ConfigureAwait(false);
         await using ConfiguredAsyncDisposable leaving = first.ConfigureAwait(false);
-        CreatedNode own = await OwnNode.CreateAsync(client, _folder, "lease-", default, ct).ConfigureAwait(false);
+        CreatedNode own = await OwnNode.CreateAsync(client, _directory, "lease-", default, ct).ConfigureAwait(false);
         bool isHeld = false;
         try
         {
             while (!isHeld)
             {
                 Task renewed = client.SessionRenewed;
-                using Watched<NodeChildren> held = await client.GetChildrenAndWatchAsync(_folder, ct).ConfigureAwait(false);
+                using Watched<NodeChildren> held = await client.GetChildrenAndWatchAsync(_directory, ct).ConfigureAwait(false);
                 isHeld = WaitingLine.Sorted(held.Value.Children).Take(leases).Contains(own.Path[(own.Path.LastIndexOf('/') + 1)..]);
                 if (own.Stat.EphemeralOwner != client.SessionId)
                 {

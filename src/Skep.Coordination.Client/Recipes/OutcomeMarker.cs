@@ -9,9 +9,9 @@ namespace Skep.Coordination.Client.Recipes;
 /// of this session. If the answer is lost, that znode shows whether the transaction was executed.
 /// </summary>
 /// <param name="client">The client.</param>
-/// <param name="folder">The path below which the ephemeral znode is created.</param>
+/// <param name="directory">The path below which the ephemeral znode is created.</param>
 [SuppressMessage("Reliability", "CA1001", Justification = "A semaphore without a wait handle needs no disposal.")]
-internal sealed class OutcomeMarker(CoordinationClient client, string folder)
+internal sealed class OutcomeMarker(CoordinationClient client, string directory)
 {
     private readonly SemaphoreSlim _one = new(1);
     private string? _path;
@@ -22,7 +22,7 @@ internal sealed class OutcomeMarker(CoordinationClient client, string folder)
         await _one.WaitAsync(ct).ConfigureAwait(false);
         try
         {
-            _path ??= (await OwnNode.CreateAsync(client, folder, "session-", default, ct).ConfigureAwait(false)).Path;
+            _path ??= (await OwnNode.CreateAsync(client, directory, "session-", default, ct).ConfigureAwait(false)).Path;
             byte[] mark = Encoding.ASCII.GetBytes($"{Guid.NewGuid():N}");
             while (true)
             {
@@ -36,7 +36,7 @@ internal sealed class OutcomeMarker(CoordinationClient client, string folder)
                 catch (MultiException e) when (e.ErrorCode == ErrorCode.NoNode && e.Path == _path)
                 {
                     // Nothing was executed: the znode was deleted with an earlier session.
-                    _path = (await OwnNode.CreateAsync(client, folder, "session-", default, ct).ConfigureAwait(false)).Path;
+                    _path = (await OwnNode.CreateAsync(client, directory, "session-", default, ct).ConfigureAwait(false)).Path;
                 }
                 catch (ConnectionLossException)
                 {

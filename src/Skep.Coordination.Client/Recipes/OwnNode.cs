@@ -15,7 +15,7 @@ internal static class OwnNode
     /// with that id before it creates another one.
     /// </summary>
     public static async Task<CreatedNode> CreateAsync(
-        CoordinationClient client, string folder, string kind, ReadOnlyMemory<byte> data, CancellationToken ct)
+        CoordinationClient client, string directory, string kind, ReadOnlyMemory<byte> data, CancellationToken ct)
     {
         string mark = $"_c_{Guid.NewGuid():N}-";
         try
@@ -24,16 +24,16 @@ internal static class OwnNode
             {
                 try
                 {
-                    return await client.CreateOwnAsync(Join(folder, mark + kind), data, CreateMode.EphemeralSequential, ct)
+                    return await client.CreateOwnAsync(Join(directory, mark + kind), data, CreateMode.EphemeralSequential, ct)
                         .ConfigureAwait(false);
                 }
                 catch (CoordinationException e) when (e.ErrorCode == ErrorCode.NoNode && attempt < Attempts)
                 {
-                    await EnsureAsync(client, folder, ct).ConfigureAwait(false);
+                    await EnsureAsync(client, directory, ct).ConfigureAwait(false);
                 }
                 catch (ConnectionLossException)
                 {
-                    if (await FindAsync(client, folder, mark, ct).ConfigureAwait(false) is CreatedNode made)
+                    if (await FindAsync(client, directory, mark, ct).ConfigureAwait(false) is CreatedNode made)
                     {
                         return made;
                     }
@@ -43,7 +43,7 @@ internal static class OwnNode
         catch (OperationCanceledException)
         {
             // The server may still execute the request: delete the znode in the background.
-            _ = AbandonAsync(client, folder, mark);
+            _ = AbandonAsync(client, directory, mark);
             throw;
         }
     }
@@ -82,17 +82,17 @@ internal static class OwnNode
     /// <exception cref="CoordinationException">
     /// The folder cannot be created; <see cref="ErrorCode.NoNode"/> if the client's chroot is missing.
     /// </exception>
-    public static async Task EnsureAsync(CoordinationClient client, string folder, CancellationToken ct)
+    public static async Task EnsureAsync(CoordinationClient client, string directory, CancellationToken ct)
     {
         for (int attempt = 1; ; attempt++)
         {
             try
             {
-                for (int slash = folder.IndexOf('/', 1); slash >= 0; slash = folder.IndexOf('/', slash + 1))
+                for (int slash = directory.IndexOf('/', 1); slash >= 0; slash = directory.IndexOf('/', slash + 1))
                 {
-                    await MakeAsync(folder[..slash]).ConfigureAwait(false);
+                    await MakeAsync(directory[..slash]).ConfigureAwait(false);
                 }
-                await MakeAsync(folder).ConfigureAwait(false);
+                await MakeAsync(directory).ConfigureAwait(false);
                 return;
             }
             catch (CoordinationException e) when (e.ErrorCode is ErrorCode.NoNode or ErrorCode.ConnectionLoss && attempt < Attempts)
@@ -154,18 +154,18 @@ internal static class OwnNode
     public static async Task WaitAsync(Task changed, Task sessionRenewed, CancellationToken ct) =>
         await (await Task.WhenAny(changed, sessionRenewed).WaitAsync(ct).ConfigureAwait(false)).ConfigureAwait(false);
 
-    public static string Join(string folder, string name) => folder == "/" ? "/" + name : $"{folder}/{name}";
+    public static string Join(string directory, string name) => directory == "/" ? "/" + name : $"{directory}/{name}";
 
-    private static async Task<CreatedNode?> FindAsync(CoordinationClient client, string folder, string mark, CancellationToken ct)
+    private static async Task<CreatedNode?> FindAsync(CoordinationClient client, string directory, string mark, CancellationToken ct)
     {
         // The server of the new connection may not have applied the request yet.
-        await client.SyncAsync(folder, ct).ConfigureAwait(false);
+        await client.SyncAsync(directory, ct).ConfigureAwait(false);
         try
         {
-            NodeChildren children = await client.GetChildrenAsync(folder, ct).ConfigureAwait(false);
+            NodeChildren children = await client.GetChildrenAsync(directory, ct).ConfigureAwait(false);
             string? name = children.Children.FirstOrDefault(c => c.StartsWith(mark, StringComparison.Ordinal));
-            return name is not null && await client.ExistsAsync(Join(folder, name), ct).ConfigureAwait(false) is Stat stat
-                ? new CreatedNode(Join(folder, name), stat)
+            return name is not null && await client.ExistsAsync(Join(directory, name), ct).ConfigureAwait(false) is Stat stat
+                ? new CreatedNode(Join(directory, name), stat)
                 : null;
         }
         catch (CoordinationException e) when (e.ErrorCode == ErrorCode.NoNode)
@@ -174,11 +174,11 @@ internal static class OwnNode
         }
     }
 
-    private static async Task AbandonAsync(CoordinationClient client, string folder, string mark)
+    private static async Task AbandonAsync(CoordinationClient client, string directory, string mark)
     {
         try
         {
-            if (await FindAsync(client, folder, mark, CancellationToken.None).ConfigureAwait(false) is CreatedNode made)
+            if (await FindAsync(client, directory, mark, CancellationToken.None).ConfigureAwait(false) is CreatedNode made)
             {
                 await DeleteAsync(client, made.Path).ConfigureAwait(false);
             }

@@ -6,7 +6,7 @@ namespace Skep.Coordination.Client.Recipes;
 /// A queue of clients: a folder of ephemeral sequential znodes. Each client watches only the znode that it waits for, so a deletion wakes
 /// one client and not all of them.
 /// </summary>
-internal sealed class WaitingLine(CoordinationClient client, string folder, TimeSpan? grace)
+internal sealed class WaitingLine(CoordinationClient client, string directory, TimeSpan? grace)
 {
     /// <summary>
     /// Returns the znode that a client must wait for, given all znodes in order and the client's own position; null if it is the client's
@@ -21,17 +21,17 @@ internal sealed class WaitingLine(CoordinationClient client, string folder, Time
     /// <param name="kind">The part of the znode's name before the number.</param>
     /// <param name="data">The znode's data.</param>
     /// <param name="blocker">Decides which znode to wait for.</param>
-    /// <param name="patience">How long to wait at most; null for no limit.</param>
+    /// <param name="timeout">How long to wait at most; null for no limit.</param>
     /// <param name="ct">Cancels the wait and leaves the queue.</param>
     /// <returns>Null if the time was not enough.</returns>
     public async Task<LockHandle?> EnterAsync(
-        string kind, ReadOnlyMemory<byte> data, Blocker blocker, TimeSpan? patience, CancellationToken ct)
+        string kind, ReadOnlyMemory<byte> data, Blocker blocker, TimeSpan? timeout, CancellationToken ct)
     {
         using var late = new CancellationTokenSource(Timeout.InfiniteTimeSpan, client.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, ct);
-        if (patience > TimeSpan.Zero)
+        if (timeout > TimeSpan.Zero)
         {
-            late.CancelAfter(patience.Value);
+            late.CancelAfter(timeout.Value);
         }
         CreatedNode? own = null;
         bool isTurn = false;
@@ -40,8 +40,8 @@ internal sealed class WaitingLine(CoordinationClient client, string folder, Time
             do
             {
                 isTurn = false;
-                own = await OwnNode.CreateAsync(client, folder, kind, data, either.Token).ConfigureAwait(false);
-                isTurn = await WaitAsync(own.Value, blocker, mayWait: patience != TimeSpan.Zero, either.Token).ConfigureAwait(false);
+                own = await OwnNode.CreateAsync(client, directory, kind, data, either.Token).ConfigureAwait(false);
+                isTurn = await WaitAsync(own.Value, blocker, mayWait: timeout != TimeSpan.Zero, either.Token).ConfigureAwait(false);
             }
             // A place in the queue is lost with its session: enter again with the new one.
             while (own.Value.Stat.EphemeralOwner != client.SessionId);
@@ -62,7 +62,7 @@ internal sealed class WaitingLine(CoordinationClient client, string folder, Time
 
     /// <summary>Returns the names of the waiting znodes, in order.</summary>
     public async Task<IReadOnlyList<string>> ReadAsync(CancellationToken ct) =>
-        Sorted((await client.GetChildrenAsync(folder, ct).ConfigureAwait(false)).Children);
+        Sorted((await client.GetChildrenAsync(directory, ct).ConfigureAwait(false)).Children);
 
     public static IReadOnlyList<string> Sorted(IEnumerable<string> names) => [.. names.OrderBy(Number, StringComparer.Ordinal)];
 
@@ -89,7 +89,7 @@ internal sealed class WaitingLine(CoordinationClient client, string folder, Time
             {
                 return false;
             }
-            using Watched<Stat?> there = await client.ExistsAndWatchAsync(OwnNode.Join(folder, before), ct).ConfigureAwait(false);
+            using Watched<Stat?> there = await client.ExistsAndWatchAsync(OwnNode.Join(directory, before), ct).ConfigureAwait(false);
             if (there.Value is not null)
             {
                 await OwnNode.WaitAsync(there.Changed, renewed, ct).ConfigureAwait(false);

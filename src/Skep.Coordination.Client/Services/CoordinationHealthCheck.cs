@@ -10,7 +10,7 @@ namespace Skep.Coordination.Client;
 public sealed class CoordinationHealthCheck(ICoordinationClient client) : IHealthCheck
 {
     // If the connection is lost during the check, the request would wait for a new one.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -24,7 +24,7 @@ public sealed class CoordinationHealthCheck(ICoordinationClient client) : IHealt
         }
         try
         {
-            if (await client.ExistsAsync("/", cancellationToken).WaitAsync(Patience, cancellationToken).ConfigureAwait(false) is null)
+            if (await client.ExistsAsync("/", cancellationToken).WaitAsync(Timeout, cancellationToken).ConfigureAwait(false) is null)
             {
                 return new HealthCheckResult(
                     context.Registration.FailureStatus, "the coordination service answers, but the client's chroot does not exist");

@@ -3,8 +3,8 @@ namespace Skep.Coordination.Client.Session;
 /// <summary>How long to wait before trying the servers again. The wait is always short, because the session expires otherwise.</summary>
 internal static class Backoff
 {
-    public const int LeastMs = 50;
-    public const int MostMs = 1_000;
+    public const int MinMs = 50;
+    public const int MaxMs = 1_000;
 
     /// <param name="round">How often all servers have failed in turn.</param>
     /// <param name="jitter">
@@ -12,7 +12,7 @@ internal static class Backoff
     /// </param>
     public static TimeSpan Delay(int round, double jitter)
     {
-        int wholeMs = Math.Min(MostMs, LeastMs << Math.Clamp(round - 1, 0, 10));
+        int wholeMs = Math.Min(MaxMs, MinMs << Math.Clamp(round - 1, 0, 10));
         return round == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(wholeMs * (0.5 + (jitter / 2)));
     }
 }

@@ -8,7 +8,7 @@ namespace Skep.Coordination.Client.Session;
 /// <summary>This part accepts requests: they wait in one queue, with or without a connection.</summary>
 internal sealed partial class ClientSession
 {
-    private static readonly TimeSpan ClosePatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
     private readonly Channel<Request> _queue = Channel.CreateUnbounded<Request>(new UnboundedChannelOptions { SingleReader = true });
     // Limits the queue: a caller without a slot waits outside.
     private readonly SemaphoreSlim _slots;
@@ -104,7 +104,7 @@ internal sealed partial class ClientSession
         {
             if (close is not null)
             {
-                await close.Task.WaitAsync(ClosePatience, _options.TimeProvider, ct).ConfigureAwait(false);
+                await close.Task.WaitAsync(CloseTimeout, _options.TimeProvider, ct).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is TimeoutException or CoordinationException or ObjectDisposedException)

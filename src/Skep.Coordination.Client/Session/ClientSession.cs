@@ -16,7 +16,7 @@ internal sealed partial class ClientSession : IAsyncDisposable
     // A shorter connection counts as a failed attempt, because a server may accept sessions and drop them immediately.
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(1);
     // A request that breaks every connection must not be repeated for ever.
-    private const int MostRepeats = 8;
+    private const int MaxRepeats = 8;
     private readonly CoordinationClientOptions _options;
     private readonly WatchBook _watches;
     private readonly ILogger _logger;
@@ -135,8 +135,8 @@ internal sealed partial class ClientSession : IAsyncDisposable
     {
         ServerAddress server = _servers.Next();
         // Short enough to try all servers before the session expires.
-        var patience = TimeSpan.FromMilliseconds(Math.Max(1_000, Proof.TimeoutMs * 2 / 3 / _servers.Count));
-        using var late = new CancellationTokenSource(patience, _options.TimeProvider);
+        var timeout = TimeSpan.FromMilliseconds(Math.Max(1_000, Proof.TimeoutMs * 2 / 3 / _servers.Count));
+        using var late = new CancellationTokenSource(timeout, _options.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, _stop.Token);
         try
         {
@@ -148,7 +148,7 @@ internal sealed partial class ClientSession : IAsyncDisposable
         }
         catch (OperationCanceledException e) when (late.IsCancellationRequested)
         {
-            throw new TimeoutException($"{server} did not answer within {patience.TotalMilliseconds:0} ms", e);
+            throw new TimeoutException($"{server} did not answer within {timeout.TotalMilliseconds:0} ms", e);
         }
     }
 
@@ -205,7 +205,7 @@ internal sealed partial class ClientSession : IAsyncDisposable
             {
                 continue;
             }
-            if (request.IsRepeatable && _options.RetryReads && !request.IsAbandoned && request.TimesSent <= MostRepeats)
+            if (request.IsRepeatable && _options.RetryReads && !request.IsAbandoned && request.TimesSent <= MaxRepeats)
             {
                 _again.Add(request);
                 continue;

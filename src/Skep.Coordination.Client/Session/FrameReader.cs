@@ -14,7 +14,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes)
     private const int TrustedBytes = 1024 * 1024;
 
     // The answers to connect requests and credentials have about 50 bytes.
-    private const int MostGreetingBytes = 16 * 1024;
+    private const int MaxGreetingBytes = 16 * 1024;
     private readonly byte[] _ahead = new byte[16 * 1024];
     private int _start;
     private int _end;
@@ -40,7 +40,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes)
     public async ValueTask<byte[]> ReadGreetingAsync(CancellationToken ct)
     {
         int length = await ReadLengthAsync(ct).ConfigureAwait(false);
-        return length is >= 0 and <= MostGreetingBytes
+        return length is >= 0 and <= MaxGreetingBytes
             ? await ReadBodyAsync(length, ct).ConfigureAwait(false)
             : throw new JuteFormatException(
                 $"the first answer claims to have {length} bytes: the server does not speak ZooKeeper's protocol");

@@ -10,15 +10,15 @@ namespace Skep.Coordination.Client.Session;
 /// </summary>
 internal static class WritableSearch
 {
-    private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan Most = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan AnswerPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Min = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Max = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns when it has found a server that accepts writes.</summary>
     public static async Task<ServerAddress> FindAsync(
         IReadOnlyList<ServerAddress> servers, CoordinationClientOptions options, CancellationToken ct)
     {
-        for (TimeSpan wait = Least; ; wait = wait * 2 < Most ? wait * 2 : Most)
+        for (TimeSpan wait = Min; ; wait = wait * 2 < Max ? wait * 2 : Max)
         {
             await Task.Delay(wait, options.TimeProvider, ct).ConfigureAwait(false);
             foreach (ServerAddress server in servers)
@@ -33,7 +33,7 @@ internal static class WritableSearch
 
     private static async Task<bool> IsWritableAsync(ServerAddress server, CoordinationClientOptions options, CancellationToken ct)
     {
-        using var late = new CancellationTokenSource(AnswerPatience, options.TimeProvider);
+        using var late = new CancellationTokenSource(ResponseTimeout, options.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, ct);
         try
         {

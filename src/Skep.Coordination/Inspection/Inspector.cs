@@ -48,9 +48,9 @@ public sealed class Inspector
     });
 
     /// <summary>The names of at most so many children of a znode, in no order; none if the znode is missing or not readable.</summary>
-    public IReadOnlyList<string> Children(string path, int most) => _member.Look(v =>
+    public IReadOnlyList<string> Children(string path, int max) => _member.Look(v =>
     {
-        v.Tree.GetChildren(Anyone, path, out GetChildren2Response answer, most);
+        v.Tree.GetChildren(Anyone, path, out GetChildren2Response answer, max);
         return answer.Children;
     });
 

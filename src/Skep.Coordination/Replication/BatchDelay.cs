@@ -10,12 +10,12 @@ internal sealed class BatchDelay
     /// <summary>
     /// The longest wait, in ms. Most commands take less, so that the timer, which is started anew for each, seldom goes off.
     /// </summary>
-    public const int PatienceMs = 2;
+    public const int TimeoutMs = 2;
 
     /// <summary>With this many writes a command waits for no more.</summary>
     private const int Enough = 64;
 
-    private const int MostCommandsWithoutWait = 1023;
+    private const int MaxCommandsWithoutWait = 1023;
 
     // How many writes are expected for the next command, and since when: as many as clients were just answered, or wrote meanwhile.
     private int _expected;
@@ -39,14 +39,14 @@ internal sealed class BatchDelay
     /// <summary>Whether the writes that are here wait for more; to be asked when a write comes, and when the wait is over.</summary>
     public bool Await(int here, long nowMs)
     {
-        if (here < _expected && nowMs - _sinceMs < PatienceMs && (IsAwaiting || _commandsWithoutWaitLeft == 0))
+        if (here < _expected && nowMs - _sinceMs < TimeoutMs && (IsAwaiting || _commandsWithoutWaitLeft == 0))
         {
             return IsAwaiting = true;
         }
         if (IsAwaiting)
         {
             _commandsWithoutWait = here < _expected
-                ? Math.Min((_commandsWithoutWait * 2) + 1, MostCommandsWithoutWait)
+                ? Math.Min((_commandsWithoutWait * 2) + 1, MaxCommandsWithoutWait)
                 : _commandsWithoutWait / 2;
             _commandsWithoutWaitLeft = _commandsWithoutWait;
         }

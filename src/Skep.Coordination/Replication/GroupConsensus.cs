@@ -7,7 +7,7 @@ namespace Skep.Coordination.Replication;
 internal sealed class GroupConsensus(ulong memberId) : IConsensus
 {
     // A follower of an idle group answers several heartbeats in this time.
-    private const int LongestSilenceMs = 2_000;
+    private const int MaxSilenceMs = 2_000;
     private ReplicaGroup? _group;
     private Learners _learners = Learners.None;
     private Task _snapshot = Task.CompletedTask;
@@ -122,7 +122,7 @@ internal sealed class GroupConsensus(ulong memberId) : IConsensus
             return;
         }
         List<ReplicaProgress> connected = [.. (await asked).Where(
-            s => s.Id != memberId && s.SilentMs < LongestSilenceMs)];
+            s => s.Id != memberId && s.SilentMs < MaxSilenceMs)];
         int Synced(IReadOnlyList<RaftMember> of) => connected.Count(s => s.IsCaughtUp && of.Any(m => m.Id == s.Id));
         Volatile.Write(ref _learners, new Learners(connected.Count, Synced(members.Voters), Synced(members.Learners)));
     }

@@ -45,7 +45,7 @@ internal sealed class WriteQueue
     /// <param name="nowMs">A clock that only goes forward, in ms.</param>
     /// <param name="wallMs">The time of day, in ms since 1970: commands carry the leader's.</param>
     /// <param name="enforcesQuotas">Whether hard quotas refuse writes while this member leads.</param>
-    /// <param name="startDelayTimer">Has <see cref="EndDelay"/> called after <see cref="BatchDelay.PatienceMs"/>, on another thread;
+    /// <param name="startDelayTimer">Has <see cref="EndDelay"/> called after <see cref="BatchDelay.TimeoutMs"/>, on another thread;
     /// null where no write waits for others to share its command.</param>
     public WriteQueue(
         IConsensus consensus, Func<long> nowMs, Func<long> wallMs, bool enforcesQuotas = false, Action? startDelayTimer = null)

@@ -21,7 +21,7 @@ internal sealed class Authentication(
         string? proof = packet.Auth is { } auth ? Encoding.UTF8.GetString(auth.Span) : null;
         switch (packet.Scheme)
         {
-            case "digest" when connection.Peer.MayProveByPassword && proof is { Length: <= ConnectionCloser.MostProofLength }:
+            case "digest" when connection.Peer.MayProveByPassword && proof is { Length: <= ConnectionCloser.MaxProofLength }:
                 var identity = new AclId("digest", Digest(proof));
                 if (connection.IsReadOnly)
                 {

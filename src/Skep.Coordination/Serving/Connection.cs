@@ -49,7 +49,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
     /// <summary>Bytes of requests that may wait over all connections.</summary>
     public const long MaxPendingBytes = 64L * 1024 * 1024;
 
-    private const int LeastBufferBytes = 256;
+    private const int MinBufferBytes = 256;
     private const int MaxOutBytes = 1024 * 1024;
     private byte[] _out = [];
     private int _outLength;
@@ -194,7 +194,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
         {
             return;
         }
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(LeastBufferBytes, Math.Max(_outLength + by, _out.Length * 2)));
+        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(MinBufferBytes, Math.Max(_outLength + by, _out.Length * 2)));
         _out.AsSpan(0, _outLength).CopyTo(larger);
         if (_out.Length > 0)
         {

@@ -19,10 +19,10 @@ internal sealed class ConnectionCloser(
     public const int HandshakeMs = 15_000;
 
     /// <summary>A client that reads nothing is turned away once so much waits for it.</summary>
-    public const int MostOutBytes = 32 * 1024 * 1024;
+    public const int MaxOutBytes = 32 * 1024 * 1024;
 
     /// <summary>The longest name with its password. It is kept with the session, in every snapshot.</summary>
-    public const int MostProofLength = 64 * 1024;
+    public const int MaxProofLength = 64 * 1024;
 
     /// <summary>Where the log is told why clients are turned away.</summary>
     public Refusals Refusals { get; } = new(options.Log, options.NowMs);
@@ -97,10 +97,10 @@ internal sealed class ConnectionCloser(
         }
     }
 
-    /// <summary>Closes the connection of a client that reads so little that more than <see cref="MostOutBytes"/> wait for it.</summary>
+    /// <summary>Closes the connection of a client that reads so little that more than <see cref="MaxOutBytes"/> wait for it.</summary>
     public void TurnAwayNotReading(Connection connection) => TurnAway(
         connection,
-        $"{MostOutBytes / 1024 / 1024} MiB wait for it that it does not read",
+        $"{MaxOutBytes / 1024 / 1024} MiB wait for it that it does not read",
         "see whether the client hangs, or have it watch less");
 
     /// <summary>Closes the connection of a client that tried to prove who it is in a way that is not taken.</summary>
@@ -110,7 +110,7 @@ internal sealed class ConnectionCloser(
         (string wrong, string remedy) = scheme != "digest"
             ? ("it wants to prove who it is by a scheme that is not known here", "use digest, SASL or a certificate")
             : connection.Peer.MayProveByPassword
-            ? ($"a name with its password has {MostProofLength} characters at most, and it sent more", "use a shorter password")
+            ? ($"a name with its password has {MaxProofLength} characters at most, and it sent more", "use a shorter password")
             : (
                 "it sent a password over a connection that can be overheard",
                 "connect by TLS, or start swarmd with --coordination-insecure where the network is trusted");

@@ -31,7 +31,7 @@ internal sealed class ConnectionUpkeep(
         // After a pause between ticks nobody can have confirmed that the leader is in contact: it is asked first.
         bool hasPaused = nowMs - _tickedMs > IdleEveryMs;
         _tickedMs = nowMs;
-        if (figures.Outstanding > 0 || clients.HasAttaching || nowMs - contact.LastMs > MemberOptions.LeastTimeoutMs / 3
+        if (figures.Outstanding > 0 || clients.HasAttaching || nowMs - contact.LastMs > MemberOptions.MinTimeoutMs / 3
             || nowMs - _lookedMs >= IdleEveryMs)
         {
             _lookedMs = nowMs;

@@ -20,7 +20,7 @@ internal sealed class EnsembleNode(
     /// Right after a start clients may be served before this member's address is in the node. A client that reads the node then is
     /// answered after this time at most, with what is known.
     /// </summary>
-    private const int AddressPatienceMs = 5_000;
+    private const int AddressTimeoutMs = 5_000;
 
     // The path as it stands in requests: behind its length.
     private static readonly byte[] PathInRequests = [0, 0, 0, (byte)ConfigPath.Length, .. "/zookeeper/config"u8];
@@ -48,7 +48,7 @@ internal sealed class EnsembleNode(
     {
         replica.Tree.Exists(ConfigPath, out Stat stat);
         (string Members, string? Client, long Zxid) now = (consensus.Members, options.ClientAddress(), stat.Mzxid);
-        if (now.Members.Length == 0 || now == _upToDateFor || (now == _sentFor && nowMs - _sentMs < RequestPipeline.LeastResendMs))
+        if (now.Members.Length == 0 || now == _upToDateFor || (now == _sentFor && nowMs - _sentMs < RequestPipeline.MinResendMs))
         {
             return;
         }
@@ -94,7 +94,7 @@ internal sealed class EnsembleNode(
         {
             return;
         }
-        int overdue = _awaitingAddress.FindIndex(read => nowMs - read.Request.CameMs < AddressPatienceMs);
+        int overdue = _awaitingAddress.FindIndex(read => nowMs - read.Request.CameMs < AddressTimeoutMs);
         Release(overdue < 0 ? _awaitingAddress.Count : overdue);
         _awaitingAddress.RemoveAll(static read => read.Connection.State != ConnectionState.Open);
     }

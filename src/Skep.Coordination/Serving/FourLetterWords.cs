@@ -146,7 +146,7 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
         }
         text.Append(
             CultureInfo.InvariantCulture,
-            $"Latency min/avg/max: {v.Figures.Latencies.LeastMs}/{v.Figures.Latencies.AverageMs:0.####}/{v.Figures.Latencies.MostMs}\n");
+            $"Latency min/avg/max: {v.Figures.Latencies.MinMs}/{v.Figures.Latencies.AverageMs:0.####}/{v.Figures.Latencies.MaxMs}\n");
         text.Append(
             CultureInfo.InvariantCulture,
             $"Received: {v.Figures.Received}\nSent: {v.Figures.Sent}\nConnections: {v.Connections.Count}\nOutstanding: "
@@ -171,7 +171,7 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
                 + $"{(long)xid:x},lzxid=0x{zxid:x}");
             text.Append(
                 CultureInfo.InvariantCulture,
-                $",lresp={atMs},llat={latencyMs},minlat={all.LeastMs},avglat={all.AverageMs:0},maxlat={all.MostMs}");
+                $",lresp={atMs},llat={latencyMs},minlat={all.MinMs},avglat={all.AverageMs:0},maxlat={all.MaxMs}");
         }
         return text.Append(')').ToString();
     }

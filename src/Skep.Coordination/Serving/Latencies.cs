@@ -5,19 +5,19 @@ internal sealed class Latencies
 {
     private long _answers, _sumMs;
 
-    public long LeastMs { get; private set; }
+    public long MinMs { get; private set; }
 
-    public long MostMs { get; private set; }
+    public long MaxMs { get; private set; }
 
     public double AverageMs => _answers == 0 ? 0 : (double)_sumMs / _answers;
 
     public void Add(long latencyMs)
     {
-        LeastMs = _answers == 0 ? latencyMs : Math.Min(LeastMs, latencyMs);
-        MostMs = Math.Max(MostMs, latencyMs);
+        MinMs = _answers == 0 ? latencyMs : Math.Min(MinMs, latencyMs);
+        MaxMs = Math.Max(MaxMs, latencyMs);
         _sumMs += latencyMs;
         _answers++;
     }
 
-    public void Reset() => (_answers, _sumMs, LeastMs, MostMs) = (0, 0, 0, 0);
+    public void Reset() => (_answers, _sumMs, MinMs, MaxMs) = (0, 0, 0, 0);
 }

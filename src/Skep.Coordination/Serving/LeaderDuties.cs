@@ -38,7 +38,7 @@ internal sealed class LeaderDuties(
                 figures.ExpiredSessions++;
 
                 // The write may be lost; then it is sent again at this deadline.
-                expiry.Set(sessionId, RequestPipeline.LongestResendMs, nowMs);
+                expiry.Set(sessionId, RequestPipeline.MaxResendMs, nowMs);
                 outbox.AddWrite(Write.Expire(sessionId, session.Epoch));
             }
             else

@@ -9,9 +9,9 @@ namespace Skep.Coordination.Serving;
 internal sealed record MemberOptions
 {
     /// <summary>The shortest and longest time-outs that sessions get, in ms: ZooKeeper's, 2 and 20 of its ticks.</summary>
-    public const int LeastTimeoutMs = 4_000;
+    public const int MinTimeoutMs = 4_000;
 
-    public const int LongestTimeoutMs = 40_000;
+    public const int MaxTimeoutMs = 40_000;
 
     /// <summary>Whether every read is as one that follows a sync.</summary>
     public bool LinearizableReads { get; init; }
@@ -41,7 +41,7 @@ internal sealed record MemberOptions
     public required Func<long> WallMs { get; init; }
 
     /// <summary>
-    /// Has <see cref="Member.EndDelay"/> called after <see cref="Replication.BatchDelay.PatienceMs"/>, on another thread; null where no
+    /// Has <see cref="Member.EndDelay"/> called after <see cref="Replication.BatchDelay.TimeoutMs"/>, on another thread; null where no
     /// write waits for others to share its command.
     /// </summary>
     public Action? StartDelayTimer { get; init; }

@@ -26,8 +26,8 @@ internal static class NamedFigures
         ("uptime", "Milliseconds since this member started.", static v => v.UptimeMs),
         ("looking_count", "Times that this member knew of no leader any more.", static v => v.Figures.LeadersLost),
         ("avg_latency", "Milliseconds that an answer took, on average.", static v => v.Figures.Latencies.AverageMs),
-        ("max_latency", "Milliseconds that the slowest answer took.", static v => v.Figures.Latencies.MostMs),
-        ("min_latency", "Milliseconds that the fastest answer took.", static v => v.Figures.Latencies.LeastMs),
+        ("max_latency", "Milliseconds that the slowest answer took.", static v => v.Figures.Latencies.MaxMs),
+        ("min_latency", "Milliseconds that the fastest answer took.", static v => v.Figures.Latencies.MinMs),
         ("packets_received", "Requests that came to this member.", static v => v.Figures.Received),
         ("packets_sent", "Answers and events that this member sent.", static v => v.Figures.Sent),
         ("num_alive_connections", "Clients connected to this member.", static v => v.Connections.Count),
@@ -44,7 +44,7 @@ internal static class NamedFigures
         ("stale_sessions_expired", "Sessions that this member, as leader, ended since their clients were silent.", static v =>
             v.Figures.ExpiredSessions),
         ("open_file_descriptor_count", "Files and connections that this process has open.", static v => v.OpenFiles.Count),
-        ("max_file_descriptor_count", "Files and connections that this process may have open.", static v => v.OpenFiles.Most),
+        ("max_file_descriptor_count", "Files and connections that this process may have open.", static v => v.OpenFiles.Max),
     ];
 
     private static double? OfLeader(MemberView view, double figure) => view.GroupStatus.Leads && !view.IsAlone ? figure : null;

@@ -10,13 +10,13 @@ namespace Skep.Coordination.Serving;
 internal sealed class OpenFiles
 {
     // /proc/self/fdinfo has as many entries as fd, whose links would each be followed, which takes ten times as long.
-    private const string Folder = "/proc/self/fdinfo";
+    private const string Directory = "/proc/self/fdinfo";
     private const string Limits = "/proc/self/limits";
     private const string LimitsLine = "Max open files";
 
     public OpenFiles()
     {
-        Most = ReadMost();
+        Max = ReadMost();
         Look();
     }
 
@@ -24,7 +24,7 @@ internal sealed class OpenFiles
     public long Count { get; private set; }
 
     /// <summary>How many there may be; 0 where the system does not tell.</summary>
-    public long Most { get; }
+    public long Max { get; }
 
     /// <summary>Counts them anew.</summary>
     public void Look()
@@ -32,7 +32,7 @@ internal sealed class OpenFiles
         try
         {
             // The folder itself is open while it is read.
-            Count = new FileSystemEnumerable<byte>(Folder, static (ref FileSystemEntry _) => 0).Count() - 1;
+            Count = new FileSystemEnumerable<byte>(Directory, static (ref FileSystemEntry _) => 0).Count() - 1;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -47,8 +47,8 @@ internal sealed class OpenFiles
         {
             string line = File.ReadLines(Limits).FirstOrDefault(static l => l.StartsWith(LimitsLine, StringComparison.Ordinal), LimitsLine);
             string soft = line[LimitsLine.Length..].Trim().Split(' ')[0];
-            return long.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out long most)
-                ? most
+            return long.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out long max)
+                ? max
                 : soft == "unlimited" ? long.MaxValue : 0;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

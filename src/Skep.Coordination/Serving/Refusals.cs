@@ -4,7 +4,7 @@ namespace Skep.Coordination.Serving;
 
 /// <summary>
 /// Tells the log why clients are turned away. Most clients try again at once, so there is one line a minute at most for one address and one
-/// fault, and <see cref="MostTold"/> lines in all.
+/// fault, and <see cref="MaxReported"/> lines in all.
 /// </summary>
 /// <param name="nowMs">A clock that only goes forward, in ms.</param>
 internal sealed partial class Refusals(ILogger log, Func<long> nowMs)
@@ -12,7 +12,7 @@ internal sealed partial class Refusals(ILogger log, Func<long> nowMs)
     private const int PeriodMs = 60_000;
 
     /// <summary>Lines a minute at most, whatever the number of addresses: one client can have millions of them by IPv6.</summary>
-    private const int MostTold = 100;
+    private const int MaxReported = 100;
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Address, string Remedy), (long ToldMs, long Untold)> _told = [];
 
@@ -44,7 +44,7 @@ internal sealed partial class Refusals(ILogger log, Func<long> nowMs)
 
     private bool HasRoom(long now)
     {
-        if (_told.Count >= MostTold)
+        if (_told.Count >= MaxReported)
         {
             foreach (((string, string) key, (long toldMs, _)) in _told)
             {
@@ -54,7 +54,7 @@ internal sealed partial class Refusals(ILogger log, Func<long> nowMs)
                 }
             }
         }
-        return _told.Count < MostTold;
+        return _told.Count < MaxReported;
     }
 
     [LoggerMessage(

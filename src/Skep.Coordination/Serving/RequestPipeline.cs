@@ -11,9 +11,9 @@ internal sealed class RequestPipeline(
     MemberOptions options, Replica replica, ReadRequests reads, AuditTrail audit, ConnectionCloser closer, Outbox outbox)
 {
     /// <summary>How long a write goes unanswered before it is sent again: at first, and at most.</summary>
-    public const int LeastResendMs = 1_000;
+    public const int MinResendMs = 1_000;
 
-    public const int LongestResendMs = 8_000;
+    public const int MaxResendMs = 8_000;
 
     // Reads for which no leader answered: it is asked again at the next tick.
     private readonly List<WaitingRequest> _unanswered = [];
@@ -115,7 +115,7 @@ internal sealed class RequestPipeline(
         long nowMs = options.NowMs();
         audit.Add(connection, first, answer);
         connection.SentMs = nowMs;
-        connection.ResendAfterMs = connection.Pending.Count == 0 ? 0 : LeastResendMs;
+        connection.ResendAfterMs = connection.Pending.Count == 0 ? 0 : MinResendMs;
         if (first.Proof is not null)
         {
             connection.Reply(
@@ -135,7 +135,7 @@ internal sealed class RequestPipeline(
     {
         if (connection.ResendAfterMs > 0 && nowMs - connection.SentMs >= connection.ResendAfterMs)
         {
-            connection.ResendAfterMs = Math.Min(LongestResendMs, connection.ResendAfterMs * 2);
+            connection.ResendAfterMs = Math.Min(MaxResendMs, connection.ResendAfterMs * 2);
             Resend(connection, nowMs);
         }
     }
@@ -145,7 +145,7 @@ internal sealed class RequestPipeline(
     {
         if (connection.ResendAfterMs > 0)
         {
-            connection.ResendAfterMs = LeastResendMs;
+            connection.ResendAfterMs = MinResendMs;
             Resend(connection, nowMs);
         }
     }
@@ -205,7 +205,7 @@ internal sealed class RequestPipeline(
         request.IsSent = true;
         if (connection.ResendAfterMs == 0)
         {
-            (connection.SentMs, connection.ResendAfterMs) = (options.NowMs(), LeastResendMs);
+            (connection.SentMs, connection.ResendAfterMs) = (options.NowMs(), MinResendMs);
         }
         outbox.AddWrite(request.Write);
     }

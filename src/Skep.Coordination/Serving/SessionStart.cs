@@ -21,7 +21,7 @@ internal sealed class SessionStart(
     public void Begin(Connection connection, ConnectRequest asked, bool isCutOff, long nowMs)
     {
         connection.Asked = asked with { Password = null };
-        connection.TimeoutMs = Math.Clamp(asked.TimeoutMs, MemberOptions.LeastTimeoutMs, MemberOptions.LongestTimeoutMs);
+        connection.TimeoutMs = Math.Clamp(asked.TimeoutMs, MemberOptions.MinTimeoutMs, MemberOptions.MaxTimeoutMs);
         if (asked.ReadOnly == true && isCutOff)
         {
             BeginReadOnly(connection, asked);
@@ -30,7 +30,7 @@ internal sealed class SessionStart(
         connection.State = ConnectionState.Attaching;
         connection.Token = RandomNumber();
         connection.SentMs = nowMs;
-        connection.ResendAfterMs = RequestPipeline.LeastResendMs;
+        connection.ResendAfterMs = RequestPipeline.MinResendMs;
         clients.AddAttaching(connection);
         var claim = new SessionClaim(connection.Token, connection.TimeoutMs, connection.Peer.Identities);
         if (asked.SessionId == 0)

@@ -41,7 +41,7 @@ internal sealed class WatchNotifier(
             static (WatchEvent e, ref JuteWriter w) => new WatcherEvent(e.Type, Connected, e.Path).Write(ref w));
         figures.WatchesFired++;
         outbox.Wake(connection);
-        if (connection.OutLength > ConnectionCloser.MostOutBytes)
+        if (connection.OutLength > ConnectionCloser.MaxOutBytes)
         {
             closer.TurnAwayNotReading(connection);
         }

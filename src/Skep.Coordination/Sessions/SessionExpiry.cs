@@ -7,7 +7,7 @@ namespace Skep.Coordination.Sessions;
 internal sealed class SessionExpiry
 {
     /// <summary>Ticks further apart than this say that this process stood still, not that clients were silent.</summary>
-    private const long LongestTickMs = 1_000;
+    private const long MaxTickMs = 1_000;
 
     private readonly Dictionary<long, (long DeadlineMs, int TimeoutMs)> _deadlines = [];
     private long _lastTickMs;
@@ -47,7 +47,7 @@ internal sealed class SessionExpiry
     /// <summary>The sessions whose time is over.</summary>
     public List<long> Expired(long nowMs)
     {
-        long stoodStillMs = nowMs - _lastTickMs - LongestTickMs;
+        long stoodStillMs = nowMs - _lastTickMs - MaxTickMs;
         _lastTickMs = nowMs;
         var expired = new List<long>();
         if (stoodStillMs <= 0 && nowMs < _noneBeforeMs)

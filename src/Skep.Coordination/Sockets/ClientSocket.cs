@@ -9,7 +9,7 @@ namespace Skep.Coordination.Sockets;
 /// <summary>Carries the bytes of one client's connection. Nothing more is read from a client that does not read its answers.</summary>
 internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
 {
-    private const int LargeAnswerBytes = 1024 * 1024;
+    private const int LargeResponseBytes = 1024 * 1024;
 
     /// <summary>So often in a row a client that always has more to say is read from before the thread serves others.</summary>
     private const int MaxInARow = 4;
@@ -17,7 +17,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
     private const int AtRest = 0;
     private const int Sending = 1;
     private const int Again = 2;
-    private static readonly TimeSpan LastWordPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LastWordTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Member _member;
     private readonly Socket _socket;
@@ -52,7 +52,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
             await Task.WhenAny(ReceiveAsync(), _closing.Task).Unwrap();
 
             // The last answers are still sent, but a client that does not read them is not waited for.
-            await _over.Task.WaitAsync(LastWordPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _over.Task.WaitAsync(LastWordTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
         {
@@ -206,7 +206,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
                     TellRoom();
 
                     // Large answers would hold up the other clients that are served on the same thread.
-                    _isOneOfFew &= output.Length < LargeAnswerBytes;
+                    _isOneOfFew &= output.Length < LargeResponseBytes;
                     try
                     {
                         await _stream.WriteAsync(output.Buffer.AsMemory(0, output.Length));

@@ -10,20 +10,20 @@ namespace Skep.Coordination.Sockets;
 
 internal sealed partial class Listener
 {
-    private static readonly TimeSpan HandshakePatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Answers a client's TLS, and adds whom its certificate names.</summary>
     /// <exception cref="TurnedAwayException">It does not speak TLS, or not as is expected.</exception>
     private async Task<Stream> SecureAsync(
         Socket socket, Stream stream, Func<IPAddress, SslServerAuthenticationOptions> tls, List<AclId> identities)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        patience.CancelAfter(HandshakePatience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        timeout.CancelAfter(HandshakeTimeout);
         byte[] first = new byte[1];
         var secured = new SslStream(stream);
         try
         {
-            if (await socket.ReceiveAsync(first, SocketFlags.Peek, patience.Token) == 0)
+            if (await socket.ReceiveAsync(first, SocketFlags.Peek, timeout.Token) == 0)
             {
                 // The client connected and hung up, as health checks do.
                 throw new IOException("the client closed the connection and said nothing");
@@ -34,12 +34,12 @@ internal sealed partial class Listener
                     "it speaks without TLS, and this port is served by TLS",
                     "have it use TLS (in Java zookeeper.client.secure=true, in kazoo use_ssl=True)");
             }
-            await secured.AuthenticateAsServerAsync(tls(Plain((socket.LocalEndPoint as IPEndPoint)?.Address)), patience.Token);
+            await secured.AuthenticateAsServerAsync(tls(Plain((socket.LocalEndPoint as IPEndPoint)?.Address)), timeout.Token);
         }
         catch (OperationCanceledException e) when (!_stop.IsCancellationRequested)
         {
             throw new TurnedAwayException(
-                $"its TLS handshake was not over within {HandshakePatience.TotalSeconds:0} s", "see whether the network loses packets", e);
+                $"its TLS handshake was not over within {HandshakeTimeout.TotalSeconds:0} s", "see whether the network loses packets", e);
         }
         catch (AuthenticationException e)
         {

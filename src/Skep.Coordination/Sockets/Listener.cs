@@ -138,8 +138,8 @@ internal sealed partial class Listener : IAsyncDisposable
     private (string Wrong, string Remedy)? Refusal(IPAddress address)
     {
         int all = Interlocked.Increment(ref _count);
-        int most = _options.MaxConnectionsPerAddress;
-        bool isOneTooMany = _perAddress.AddOrUpdate(address, 1, static (_, n) => n + 1) > most && most > 0;
+        int max = _options.MaxConnectionsPerAddress;
+        bool isOneTooMany = _perAddress.AddOrUpdate(address, 1, static (_, n) => n + 1) > max && max > 0;
         if (all <= MaxConnections && !isOneTooMany)
         {
             return null;
@@ -147,7 +147,7 @@ internal sealed partial class Listener : IAsyncDisposable
         Uncount(address);
         return all > MaxConnections
             ? ($"{MaxConnections} clients are connected, which is as many as one manager serves", "connect to another manager")
-            : ($"its address has {most} connections already, which is as many as one may have",
+            : ($"its address has {max} connections already, which is as many as one may have",
                 "have the programs there share connections, or start swarmd with a higher "
                 + "--coordination-max-connections-per-address (0 for any number)");
     }

@@ -5,9 +5,9 @@ namespace Skep.Coordination.Sockets;
 /// <param name="remedy">How to mend it.</param>
 /// <param name="cause">What the system said of it.</param>
 internal sealed class TurnedAwayException(string wrong, string remedy, Exception? cause = null)
-    : Exception(string.Concat(wrong.Take(MostCharacters).Select(static c => char.IsControl(c) ? '?' : c)), cause)
+    : Exception(string.Concat(wrong.Take(MaxCharacters).Select(static c => char.IsControl(c) ? '?' : c)), cause)
 {
-    private const int MostCharacters = 500;
+    private const int MaxCharacters = 500;
 
     public string Remedy => remedy;
 }

@@ -14,7 +14,7 @@ namespace Skep.Coordination.Tree;
 /// <param name="ByteHardLimit">Bytes that they may have there.</param>
 internal readonly record struct QuotaFigures(long Count, long Bytes, long CountHardLimit, long ByteHardLimit)
 {
-    private const int MostChars = 1024;
+    private const int MaxChars = 1024;
     private static readonly SearchValues<char> Separators = SearchValues.Create(",;");
 
     public static readonly QuotaFigures None = new(-1, -1, -1, -1);
@@ -23,7 +23,7 @@ internal readonly record struct QuotaFigures(long Count, long Bytes, long CountH
     public static QuotaFigures Parse(ReadOnlySpan<byte> data)
     {
         QuotaFigures read = None;
-        string text = data.Length > MostChars ? "" : Encoding.UTF8.GetString(data);
+        string text = data.Length > MaxChars ? "" : Encoding.UTF8.GetString(data);
         foreach (Range range in text.AsSpan().SplitAny(Separators))
         {
             string[] pair = text[range].Split('=');

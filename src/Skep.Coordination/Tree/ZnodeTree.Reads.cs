@@ -26,7 +26,7 @@ internal sealed partial class ZnodeTree
         return err;
     }
 
-    public ErrorCode GetChildren(Caller caller, string path, out GetChildren2Response answer, int most = int.MaxValue)
+    public ErrorCode GetChildren(Caller caller, string path, out GetChildren2Response answer, int max = int.MaxValue)
     {
         answer = new GetChildren2Response([], default);
         ErrorCode err = Look(caller, path, Permissions.Read, out int id);
@@ -34,7 +34,7 @@ internal sealed partial class ZnodeTree
         {
             return err;
         }
-        string[] children = new string[Math.Min(_nodes[id].ChildCount, most)];
+        string[] children = new string[Math.Min(_nodes[id].ChildCount, max)];
         int at = 0;
         for (int child = _nodes[id].FirstChild; at < children.Length; child = _nodes[child].Next)
         {

@@ -70,8 +70,8 @@ internal sealed partial class ZnodeTree
     /// <summary>
     /// Containers that had children and have none, and nodes whose time to live is over: the leader proposes deleteContainer for each.
     /// </summary>
-    public IReadOnlyList<string> Passed(long nowMs, int most) =>
-        [.. _passing.Where(id => HasPassed(_nodes[id], nowMs)).Take(most).Select(PathOf)];
+    public IReadOnlyList<string> Passed(long nowMs, int max) =>
+        [.. _passing.Where(id => HasPassed(_nodes[id], nowMs)).Take(max).Select(PathOf)];
 
     /// <summary>
     /// Whether such a node is still to be removed: since the leader proposed it, a client may have written to it, or created it anew.

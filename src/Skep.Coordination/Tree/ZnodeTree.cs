@@ -65,8 +65,8 @@ internal sealed partial class ZnodeTree
         {
             return 0;
         }
-        int most = Encoding.UTF8.GetMaxByteCount(path.Length);
-        byte[]? rented = most > 512 ? System.Buffers.ArrayPool<byte>.Shared.Rent(most) : null;
+        int max = Encoding.UTF8.GetMaxByteCount(path.Length);
+        byte[]? rented = max > 512 ? System.Buffers.ArrayPool<byte>.Shared.Rent(max) : null;
         Span<byte> bytes = rented ?? stackalloc byte[512];
         ReadOnlySpan<byte> rest = bytes[..Encoding.UTF8.GetBytes(path.AsSpan(1), bytes)];
         int at = Root;

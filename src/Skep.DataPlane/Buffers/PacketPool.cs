@@ -60,11 +60,11 @@ public unsafe class PacketPool : IDisposable
     }
 
     /// <summary>For a pool with memory from another source.</summary>
-    private protected PacketPool(int buffers, int bufferBytes, int mostBytes)
+    private protected PacketPool(int buffers, int bufferBytes, int maxBytes)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(buffers, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(bufferBytes, MinBufferBytes);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(bufferBytes, mostBytes);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(bufferBytes, maxBytes);
         (Buffers, BufferBytes) = (buffers, bufferBytes);
     }
 

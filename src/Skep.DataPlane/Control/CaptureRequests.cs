@@ -9,7 +9,7 @@ namespace Skep.DataPlane.Control;
 /// <summary>Validates requests for captures.</summary>
 internal static class CaptureRequests
 {
-    private const int LongestFrameBytes = 9_216;
+    private const int MaxFrameBytes = 9_216;
 
     public static (CaptureFilter Filter, int MaxFrameBytes) Read(CaptureRequest request, IReadOnlyList<OpenPort> ports)
     {
@@ -31,7 +31,7 @@ internal static class CaptureRequests
         };
         Require(request.Port <= ushort.MaxValue, $"port {request.Port}: expected 1 to 65535");
         Require(
-            request.MaxFrameBytes <= LongestFrameBytes, $"{request.MaxFrameBytes} bytes of a frame: the maximum is {LongestFrameBytes}");
+            request.MaxFrameBytes <= MaxFrameBytes, $"{request.MaxFrameBytes} bytes of a frame: the maximum is {MaxFrameBytes}");
         IpAddr? host = null;
         try
         {
@@ -43,7 +43,7 @@ internal static class CaptureRequests
         }
         return (
             new CaptureFilter(host, request.Port == 0 ? null : (ushort)request.Port, protocol, request.Protocol == "arp", port),
-            request.MaxFrameBytes == 0 ? LongestFrameBytes : (int)request.MaxFrameBytes);
+            request.MaxFrameBytes == 0 ? MaxFrameBytes : (int)request.MaxFrameBytes);
     }
 
     private static void Require(bool holds, string otherwise)

@@ -37,7 +37,7 @@ internal static class TopTalkersToApi
 
     private static ulong Others(HeavyHitters sketch, int count, Func<long, long> error)
     {
-        long most = sketch.Top(count + 1) is { } more && more.Count > count ? Math.Max(more[count].Count, sketch.Floor) : sketch.Floor;
-        return (ulong)(most + error(most));
+        long max = sketch.Top(count + 1) is { } more && more.Count > count ? Math.Max(more[count].Count, sketch.Floor) : sketch.Floor;
+        return (ulong)(max + error(max));
     }
 }

@@ -151,6 +151,6 @@ public sealed class DeviceBinder(DeviceTree tree, Action<string, string>? write 
 
     private string? Driver(PciDevice device) => DeviceTree.LinkName(Path.Combine(tree.Bus, "devices", device.Address), "driver");
 
-    private void Write(string folder, string driver, string file, string word) =>
-        _write(Path.Combine(tree.Bus, folder, driver, file), word);
+    private void Write(string directory, string driver, string file, string word) =>
+        _write(Path.Combine(tree.Bus, directory, driver, file), word);
 }

@@ -15,12 +15,12 @@ public sealed class DeviceTree(string root = "/")
     /// <summary>Returns network controllers, and other devices that an installed DPDK driver supports or uses, sorted by address.</summary>
     public IReadOnlyList<PciDevice> List()
     {
-        string folder = Path.Combine(Bus, "devices");
-        if (!Directory.Exists(folder))
+        string directory = Path.Combine(Bus, "devices");
+        if (!Directory.Exists(directory))
         {
             return [];
         }
-        string[] paths = [.. Directory.GetDirectories(folder).Order(StringComparer.Ordinal)];
+        string[] paths = [.. Directory.GetDirectories(directory).Order(StringComparer.Ordinal)];
         Dictionary<string, PciId> ids = paths.ToDictionary(p => p, Id);
         var names = PciNames.Read(Root, ids.Values);
         var modules = new KernelModules(Root);
@@ -60,10 +60,10 @@ public sealed class DeviceTree(string root = "/")
     /// </summary>
     public IReadOnlyList<string> OthersInGroup(PciDevice device)
     {
-        string folder = Path.Combine(Root, "sys/kernel/iommu_groups", device.IommuGroup ?? "-", "devices");
-        return !Directory.Exists(folder) ? [] :
+        string directory = Path.Combine(Root, "sys/kernel/iommu_groups", device.IommuGroup ?? "-", "devices");
+        return !Directory.Exists(directory) ? [] :
         [
-            .. Directory.GetFileSystemEntries(folder)
+            .. Directory.GetFileSystemEntries(directory)
             .Select(f => Path.GetFileName(f)).Where(a => a != device.Address).Order(StringComparer.Ordinal)
                 .Select(a => (Address: a, Driver: LinkName(Path.Combine(Bus, "devices", a), "driver")))
                 .Where(o => o.Driver is not (null or "pcieport") && !PciDevice.UserDrivers.Contains(o.Driver)).Select(
@@ -75,8 +75,8 @@ public sealed class DeviceTree(string root = "/")
     internal bool IsLoaded(string driver) => Directory.Exists(Path.Combine(Bus, "drivers", driver));
 
     /// <summary>The last part of a symbolic link's target; null if the link does not exist.</summary>
-    internal static string? LinkName(string folder, string link) =>
-        new FileInfo(Path.Combine(folder, link)).LinkTarget is { } target ? Path.GetFileName(target.TrimEnd('/')) : null;
+    internal static string? LinkName(string directory, string link) =>
+        new FileInfo(Path.Combine(directory, link)).LinkTarget is { } target ? Path.GetFileName(target.TrimEnd('/')) : null;
 
     /// <summary>The text of a file; empty if it does not exist.</summary>
     internal static string Text(params string[] path)

@@ -11,15 +11,15 @@ internal sealed class KernelModules
     public KernelModules(string root)
     {
         Release = DeviceTree.Text(root, "proc/sys/kernel/osrelease");
-        string folder = Path.Combine(root, "lib/modules", Release);
-        foreach (string line in Lines(folder, "modules.alias"))
+        string directory = Path.Combine(root, "lib/modules", Release);
+        foreach (string line in Lines(directory, "modules.alias"))
         {
             if (line.StartsWith("alias pci:", StringComparison.Ordinal) && line.Split(' ') is [_, var pattern, var module])
             {
                 _aliases.Add((pattern, module));
             }
         }
-        foreach (string line in Lines(folder, "modules.dep").Concat(Lines(folder, "modules.builtin")))
+        foreach (string line in Lines(directory, "modules.dep").Concat(Lines(directory, "modules.builtin")))
         {
             string file = Path.GetFileName(line.Split(':')[0]);
             _names.Add(file[..Math.Max(0, file.IndexOf(".ko", StringComparison.Ordinal))].Replace('_', '-'));
@@ -39,6 +39,6 @@ internal sealed class KernelModules
             : _aliases.Where(a => FileSystemName.MatchesSimpleExpression(a.Pattern, modalias, ignoreCase: false))
                 .Select(a => a.Module).Distinct();
 
-    private static IEnumerable<string> Lines(string folder, string name) =>
-        File.Exists(Path.Combine(folder, name)) ? File.ReadLines(Path.Combine(folder, name)) : [];
+    private static IEnumerable<string> Lines(string directory, string name) =>
+        File.Exists(Path.Combine(directory, name)) ? File.ReadLines(Path.Combine(directory, name)) : [];
 }

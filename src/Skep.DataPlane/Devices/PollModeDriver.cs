@@ -25,10 +25,10 @@ internal sealed record PollModeDriver(
     public static IReadOnlyList<PollModeDriver> ReadAll(string root)
     {
         List<PollModeDriver> drivers = [];
-        foreach (string folder in Libraries.Select(l => Path.Combine(root, l)).Where(Directory.Exists).SelectMany(Folders))
+        foreach (string directory in Libraries.Select(l => Path.Combine(root, l)).Where(Directory.Exists).SelectMany(Directories))
         {
             // Other names of the same library are symbolic links.
-            foreach (FileInfo file in new DirectoryInfo(folder).EnumerateFiles("*.so*").Where(
+            foreach (FileInfo file in new DirectoryInfo(directory).EnumerateFiles("*.so*").Where(
                 f => f.LinkTarget is null && f.Length <= MaxLibraryBytes))
             {
                 drivers.AddRange(Read(File.ReadAllBytes(file.FullName)));
@@ -72,7 +72,7 @@ internal sealed record PollModeDriver(
         }
     }
 
-    private static IEnumerable<string> Folders(string library) =>
+    private static IEnumerable<string> Directories(string library) =>
         new[] { library }.Concat(Directory.GetDirectories(library, "*-linux-*"))
             .Select(l => Path.Combine(l, "dpdk")).Where(Directory.Exists).SelectMany(d => Directory.GetDirectories(d, "pmds-*"));
 }

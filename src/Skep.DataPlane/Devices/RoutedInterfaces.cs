@@ -42,15 +42,15 @@ internal sealed record RoutedInterfaces(IReadOnlySet<string> All, IReadOnlySet<s
     // In sysfs, an interface has links to those that are based on it: master (a bond or bridge) and upper_NAME (these and VLANs).
     private static HashSet<string> Above(string root, string name, HashSet<string> seen)
     {
-        string folder = Path.Combine(root, "sys/class/net", name);
-        if (seen.Add(name) && Directory.Exists(folder))
+        string directory = Path.Combine(root, "sys/class/net", name);
+        if (seen.Add(name) && Directory.Exists(directory))
         {
-            foreach (string upper in Directory.GetFileSystemEntries(folder, "upper_*").Select(
+            foreach (string upper in Directory.GetFileSystemEntries(directory, "upper_*").Select(
                 static u => Path.GetFileName(u)["upper_".Length..]))
             {
                 Above(root, upper, seen);
             }
-            if (DeviceTree.LinkName(folder, "master") is { } master)
+            if (DeviceTree.LinkName(directory, "master") is { } master)
             {
                 Above(root, master, seen);
             }

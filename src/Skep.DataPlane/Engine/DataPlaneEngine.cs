@@ -13,7 +13,7 @@ namespace Skep.DataPlane.Engine;
 /// <summary>A running data plane: its ports, its workers with their threads, the table and the counters.</summary>
 public sealed class DataPlaneEngine : IAsyncDisposable
 {
-    private static readonly TimeSpan WorkersPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WorkersTimeout = TimeSpan.FromSeconds(2);
     private readonly IReadOnlyList<PacketPool> _pools;
     private readonly SketchSeed _seed = SketchSeed.Create();
     private readonly WorkerTelemetry[] _traffic;
@@ -100,7 +100,7 @@ public sealed class DataPlaneEngine : IAsyncDisposable
     {
         foreach (WorkerTelemetry traffic in _traffic)
         {
-            if (traffic.Take(WorkersPatience) is { } counted)
+            if (traffic.Take(WorkersTimeout) is { } counted)
             {
                 Traffic.Add(counted);
             }

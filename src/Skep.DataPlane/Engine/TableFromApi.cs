@@ -13,7 +13,7 @@ internal static class TableFromApi
 {
     private const int MaxServices = 10_000;
     private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestInterval = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromHours(1);
 
     /// <summary>Converts a table.</summary>
     /// <exception cref="BalancerConfigException">The table is invalid; the message says why, and how to fix it.</exception>
@@ -118,10 +118,10 @@ internal static class TableFromApi
         {
             throw new BalancerConfigException($"{which} has an {what} that is not a duration");
         }
-        return time >= ShortestInterval && time <= LongestInterval
+        return time >= ShortestInterval && time <= MaxInterval
             ? time
             : throw new BalancerConfigException(
-                $"{which} has {what} {time.TotalSeconds} s: expected {ShortestInterval.TotalSeconds} to {LongestInterval.TotalSeconds} s");
+                $"{which} has {what} {time.TotalSeconds} s: expected {ShortestInterval.TotalSeconds} to {MaxInterval.TotalSeconds} s");
     }
 
     private static int Times(uint given, int otherwise, string which, string what) => given <= 100

@@ -91,10 +91,10 @@ internal static unsafe class Bpf
     /// <summary>Returns the link that attaches a program to a device; null if there is none, or it is not available.</summary>
     public static uint? LinkOf(uint program, int device)
     {
-        const int most = 65_536;
+        const int max = 65_536;
         Span<byte> attribute = stackalloc byte[AttributeBytes], info = stackalloc byte[InfoBytes];
         uint id = 0;
-        for (int i = 0; i < most; i++)
+        for (int i = 0; i < max; i++)
         {
             attribute.Clear();
             Put(attribute, 0, id);

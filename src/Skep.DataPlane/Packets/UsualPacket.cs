@@ -11,14 +11,14 @@ namespace Skep.DataPlane.Packets;
 internal static class UsualPacket
 {
     private const int TransportOffset = PacketParser.EthernetBytes + IpParser.V4Bytes;
-    private const int LeastBytes = TransportOffset + TransportParser.TcpBytes;
+    private const int MinBytes = TransportOffset + TransportParser.TcpBytes;
 
     /// <summary>Parses the headers if the packet is of the common kind.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryParse(ReadOnlySpan<byte> frame, out PacketHeaders h)
     {
         Unsafe.SkipInit(out h);
-        if (frame.Length is < LeastBytes or > ushort.MaxValue)
+        if (frame.Length is < MinBytes or > ushort.MaxValue)
         {
             return false;
         }
@@ -33,7 +33,7 @@ internal static class UsualPacket
         int total = (int)(lengthAndId >> 16);
         uint source = Load32(ref start, 26);
         // The datagram is whole: no more fragments, and no offset. The flag "do not fragment" does not matter.
-        if (total < LeastBytes - PacketParser.EthernetBytes || total > frame.Length - PacketParser.EthernetBytes
+        if (total < MinBytes - PacketParser.EthernetBytes || total > frame.Length - PacketParser.EthernetBytes
             || (fragmentTtlProtocol & 0x3FFF_0000) != 0 || source >= 0xE000_0000)
         {
             return false;

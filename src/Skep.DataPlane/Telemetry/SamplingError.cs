@@ -22,7 +22,7 @@ internal static class SamplingError
     public static long OfBytes(long counted, TrafficSketch traffic) =>
         traffic.SampledPackets == 0
             ? 0
-            : Of(Math.Min(counted, traffic.SampledPackets * traffic.LongestSampledBytes), traffic.LongestSampledBytes);
+            : Of(Math.Min(counted, traffic.SampledPackets * traffic.MaxSampledBytes), traffic.MaxSampledBytes);
 
     private static long Of(long counted, long unit) =>
         (long)Math.Ceiling(Errors * Math.Sqrt((double)Others * counted * unit)) + Errors * Errors * Others * unit;

@@ -25,7 +25,7 @@ internal sealed class TrafficSketch(SketchSeed seed)
     public long SampledPackets { get; private set; }
 
     /// <summary>The longest frame that was counted by sampling.</summary>
-    public int LongestSampledBytes { get; private set; }
+    public int MaxSampledBytes { get; private set; }
 
     /// <summary>Counts a packet of a client.</summary>
     /// <param name="sizeBytes">The length of the packet.</param>
@@ -41,7 +41,7 @@ internal sealed class TrafficSketch(SketchSeed seed)
         if (weight > 1)
         {
             SampledPackets += weight;
-            LongestSampledBytes = Math.Max(LongestSampledBytes, sizeBytes);
+            MaxSampledBytes = Math.Max(MaxSampledBytes, sizeBytes);
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class TrafficSketch(SketchSeed seed)
         Packets.Merge(other.Packets);
         Bytes.Merge(other.Bytes);
         SampledPackets += other.SampledPackets;
-        LongestSampledBytes = Math.Max(LongestSampledBytes, other.LongestSampledBytes);
+        MaxSampledBytes = Math.Max(MaxSampledBytes, other.MaxSampledBytes);
     }
 }
 

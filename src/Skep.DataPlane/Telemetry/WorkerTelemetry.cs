@@ -29,17 +29,17 @@ internal sealed class WorkerTelemetry(SketchSeed seed) : IDisposable
     }
 
     /// <summary>Returns what was counted since the last time.</summary>
-    /// <param name="patience">
+    /// <param name="timeout">
     /// How long to wait for the worker, which exchanges its sketch at least ten times a second while it is running.
     /// </param>
     /// <returns>Null if the worker did not exchange its sketch in time.</returns>
-    public TrafficSketch? Take(TimeSpan patience)
+    public TrafficSketch? Take(TimeSpan timeout)
     {
         lock (_reading)
         {
             _exchanged.Reset();
             Volatile.Write(ref _offered, new TrafficSketch(seed));
-            if (!_exchanged.Wait(patience) && Interlocked.Exchange(ref _offered, null) is not null)
+            if (!_exchanged.Wait(timeout) && Interlocked.Exchange(ref _offered, null) is not null)
             {
                 return null;
             }

@@ -11,23 +11,23 @@ public sealed class StateDirectory
     public StateDirectory(string root)
     {
         Root = Path.GetFullPath(root);
-        CertificatesFolder = Path.Combine(Root, "certificates");
+        CertificatesDirectory = Path.Combine(Root, "certificates");
     }
 
     /// <summary>The state directory itself, an absolute path.</summary>
     public string Root { get; }
 
     /// <summary>The folder for the certificates, with mode 0700.</summary>
-    public string CertificatesFolder { get; }
+    public string CertificatesDirectory { get; }
 
     /// <summary>The node's certificate and its intermediates, as PEM.</summary>
-    public string NodeCertificate => Path.Combine(CertificatesFolder, "swarm-node.crt");
+    public string NodeCertificate => Path.Combine(CertificatesDirectory, "swarm-node.crt");
 
     /// <summary>The node's private key, as PEM, with the data keys in its headers.</summary>
-    public string NodeKey => Path.Combine(CertificatesFolder, "swarm-node.key");
+    public string NodeKey => Path.Combine(CertificatesDirectory, "swarm-node.key");
 
     /// <summary>The root CA's bundle, as PEM.</summary>
-    public string RootCertificate => Path.Combine(CertificatesFolder, "swarm-root-ca.crt");
+    public string RootCertificate => Path.Combine(CertificatesDirectory, "swarm-root-ca.crt");
 
     /// <summary>The managers that this node knows.</summary>
     public string KnownManagers => Path.Combine(Root, "state.json");
@@ -35,7 +35,7 @@ public sealed class StateDirectory
     /// <summary>Creates the folders, accessible only to the owner.</summary>
     public void Create()
     {
-        WholeFile.MakeOwnerOnlyFolder(Root);
-        WholeFile.MakeOwnerOnlyFolder(CertificatesFolder);
+        WholeFile.MakeOwnerOnlyDirectory(Root);
+        WholeFile.MakeOwnerOnlyDirectory(CertificatesDirectory);
     }
 }

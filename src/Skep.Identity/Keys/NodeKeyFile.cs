@@ -80,7 +80,7 @@ public sealed class NodeKeyFile
         }
     }
 
-    private string CertificateBeside => Path.Combine(_state.CertificatesFolder, ".swarm-node.crt");
+    private string CertificateBeside => Path.Combine(_state.CertificatesDirectory, ".swarm-node.crt");
 
     /// <summary>Reads the key and its headers.</summary>
     /// <exception cref="KeyLockedException">The key is locked, and the unlock key is missing or wrong.</exception>
@@ -110,11 +110,11 @@ public sealed class NodeKeyFile
             {
                 throw new CertificateException(
                     $"{_state.NodeCertificate} is not the certificate of {_state.NodeKey}; remove "
-                    + $"{_state.CertificatesFolder} and join again");
+                    + $"{_state.CertificatesDirectory} and join again");
             }
 
             File.Move(CertificateBeside, _state.NodeCertificate, overwrite: true);
-            WholeFile.SyncFolder(_state.CertificatesFolder);
+            WholeFile.SyncDirectory(_state.CertificatesDirectory);
             return written;
         }
     }
@@ -129,7 +129,7 @@ public sealed class NodeKeyFile
             WholeFile.Write(CertificateBeside, certificatePem, WholeFile.Public);
             WriteKey(new NodeKey(privateKeyPem.ToArray(), dataKeys), _kek);
             File.Move(CertificateBeside, _state.NodeCertificate, overwrite: true);
-            WholeFile.SyncFolder(_state.CertificatesFolder);
+            WholeFile.SyncDirectory(_state.CertificatesDirectory);
         }
     }
 

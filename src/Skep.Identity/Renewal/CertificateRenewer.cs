@@ -25,7 +25,7 @@ public sealed class CertificateRenewer(
     private static readonly TimeSpan MaxRetry = TimeSpan.FromHours(1);
 
     // Timers stand still while a machine is suspended, so the clock is read again this often.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     private readonly Channel<bool> _wanted = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -92,7 +92,7 @@ public sealed class CertificateRenewer(
         while (due - time.GetUtcNow() is { Ticks: > 0 } left)
         {
             using var waiting = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            var timer = Task.Delay(left < LongestWait ? left : LongestWait, time, waiting.Token);
+            var timer = Task.Delay(left < MaxWait ? left : MaxWait, time, waiting.Token);
             Task<bool> wanted = _wanted.Reader.WaitToReadAsync(waiting.Token).AsTask();
             Task first = await Task.WhenAny(timer, wanted);
             await waiting.CancelAsync();

@@ -9,7 +9,7 @@ namespace Skep.Identity.Tls;
 public static class BrokerStream
 {
     private static readonly SslApplicationProtocol Protocol = new("skep-streams/1");
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Connects to the broker on a node.</summary>
     /// <param name="source">The identity of this node.</param>
@@ -19,13 +19,13 @@ public static class BrokerStream
     /// <exception cref="IOException">The broker cannot be reached, or another node answers.</exception>
     public static async Task<Stream> DialAsync(NodeIdentitySource source, string nodeId, string address, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(Timeout);
         SslStream? secure = null;
         try
         {
-            secure = new SslStream(await ManagerChannel.ConnectAsync(ManagerChannel.ParseAddress(address), patience.Token));
-            await secure.AuthenticateAsClientAsync(ClientTls.WithName(ClientTls.As(source.Current), nodeId, Protocol), patience.Token);
+            secure = new SslStream(await ManagerChannel.ConnectAsync(ManagerChannel.ParseAddress(address), timeout.Token));
+            await secure.AuthenticateAsClientAsync(ClientTls.WithName(ClientTls.As(source.Current), nodeId, Protocol), timeout.Token);
             return secure;
         }
         catch (Exception e) when (e is SocketException or AuthenticationException or FormatException or OperationCanceledException
@@ -44,14 +44,14 @@ public static class BrokerStream
     /// <exception cref="IOException">It is not.</exception>
     public static async Task<Stream> AcceptAsync(ServerTls tls, Stream plain, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(Timeout);
         var secure = new SslStream(plain);
         try
         {
             SslServerAuthenticationOptions options = tls.ForClients();
             options.ApplicationProtocols = [Protocol];
-            await secure.AuthenticateAsServerAsync(options, patience.Token);
+            await secure.AuthenticateAsServerAsync(options, timeout.Token);
             return secure.RemoteCertificate is X509Certificate2
                 ? secure
                 : throw new AuthenticationException("a broker shows the certificate of its node");

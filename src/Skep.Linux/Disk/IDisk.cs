@@ -7,7 +7,7 @@ namespace Skep.Linux;
 public interface IDisk
 {
     /// <summary>The folder's path, for messages.</summary>
-    string Folder { get; }
+    string Directory { get; }
 
     IReadOnlyList<string> List();
 
@@ -20,12 +20,12 @@ public interface IDisk
 
     IDiskFile Open(string name);
 
-    /// <summary>Gives a file another name, in one step; durable after <see cref="SyncFolder"/>.</summary>
+    /// <summary>Gives a file another name, in one step; durable after <see cref="SyncDirectory"/>.</summary>
     void Rename(string from, string to);
 
     void Delete(string name);
 
-    void SyncFolder();
+    void SyncDirectory();
 }
 
 public interface IDiskFile : IDisposable

@@ -3,24 +3,24 @@ namespace Skep.Linux;
 /// <summary>A folder of mode 0700 with files of mode 0600.</summary>
 public sealed class PosixDisk : IDisk
 {
-    private const UnixFileMode FolderMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+    private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode FileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    public PosixDisk(string folder)
+    public PosixDisk(string directory)
     {
-        Folder = Path.GetFullPath(folder);
-        Directory.CreateDirectory(Folder, FolderMode);
-        File.SetUnixFileMode(Folder, FolderMode);
+        Directory = Path.GetFullPath(directory);
+        System.IO.Directory.CreateDirectory(Directory, DirectoryMode);
+        File.SetUnixFileMode(Directory, DirectoryMode);
     }
 
-    public string Folder { get; }
+    public string Directory { get; }
 
     public IReadOnlyList<string> List() =>
-        [.. Directory.EnumerateFiles(Folder).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal)];
+        [.. System.IO.Directory.EnumerateFiles(Directory).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal)];
 
     public IDiskFile Create(string name, long sizeBytes, Action? rest = null)
     {
-        string path = Path.Combine(Folder, name);
+        string path = Path.Combine(Directory, name);
         PosixFile file = OpenFile(path, System.IO.FileMode.Create);
         try
         {
@@ -39,25 +39,25 @@ public sealed class PosixDisk : IDisk
         }
     }
 
-    public IDiskFile Open(string name) => OpenFile(Path.Combine(Folder, name), System.IO.FileMode.Open);
+    public IDiskFile Open(string name) => OpenFile(Path.Combine(Directory, name), System.IO.FileMode.Open);
 
     public void Rename(string from, string to)
     {
-        if (Libc.Rename(Path.Combine(Folder, from), Path.Combine(Folder, to)) != 0)
+        if (Libc.Rename(Path.Combine(Directory, from), Path.Combine(Directory, to)) != 0)
         {
-            throw Libc.Error("rename", Path.Combine(Folder, from));
+            throw Libc.Error("rename", Path.Combine(Directory, from));
         }
     }
 
     public void Delete(string name)
     {
-        if (Libc.Unlink(Path.Combine(Folder, name)) != 0)
+        if (Libc.Unlink(Path.Combine(Directory, name)) != 0)
         {
-            throw Libc.Error("unlink", Path.Combine(Folder, name));
+            throw Libc.Error("unlink", Path.Combine(Directory, name));
         }
     }
 
-    public void SyncFolder() => WholeFile.SyncFolder(Folder);
+    public void SyncDirectory() => WholeFile.SyncDirectory(Directory);
 
     private static PosixFile OpenFile(string path, System.IO.FileMode mode)
     {

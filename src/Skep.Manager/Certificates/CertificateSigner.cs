@@ -54,11 +54,11 @@ public sealed class CertificateSigner : ManagerLoop
         }
     }
 
-    private async Task GatherAsync(StoreSubscription subscription, HashSet<string> wanted, TimeSpan patience, CancellationToken ct)
+    private async Task GatherAsync(StoreSubscription subscription, HashSet<string> wanted, TimeSpan timeout, CancellationToken ct)
     {
         try
         {
-            if (!await subscription.Commits.WaitToReadAsync(ct).AsTask().WaitAsync(patience, Time, ct))
+            if (!await subscription.Commits.WaitToReadAsync(ct).AsTask().WaitAsync(timeout, Time, ct))
             {
                 throw new StoreLaggedException();
             }

@@ -9,7 +9,7 @@ using State = Docker.Swarmkit.V1.IssuanceStatus.Types.State;
 namespace Skep.Manager.Certificates;
 
 /// <summary>What a cluster starts with.</summary>
-public sealed record FoundingSettings
+public sealed record BootstrapSettings
 {
     /// <summary>Locks the managers from the start with this key; null leaves autolock off.</summary>
     public byte[]? UnlockKey { get; init; }
@@ -44,7 +44,7 @@ public static class FirstCluster
     /// <param name="clusterId">Its id, the organization in every certificate.</param>
     /// <param name="root">Its root CA, with the key.</param>
     /// <param name="settings">What else it starts with.</param>
-    public static Cluster Create(string clusterId, RootCa root, FoundingSettings settings)
+    public static Cluster Create(string clusterId, RootCa root, BootstrapSettings settings)
     {
         var cluster = new Cluster
         {
@@ -76,7 +76,7 @@ public static class FirstCluster
     }
 
     /// <summary>The first manager's node: it signed its own certificate, so there is no request.</summary>
-    public static Node CreateManager(string nodeId, FoundingSettings settings)
+    public static Node CreateManager(string nodeId, BootstrapSettings settings)
     {
         return new Node
         {
@@ -98,7 +98,7 @@ public static class FirstCluster
         };
     }
 
-    private static ClusterSpec Spec(FoundingSettings settings) => new()
+    private static ClusterSpec Spec(BootstrapSettings settings) => new()
     {
         Annotations = new Annotations { Name = ClusterObject.Name },
         Orchestration = new OrchestrationConfig { TaskHistoryRetentionLimit = TaskHistoryLimit },

@@ -18,7 +18,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
 {
     private const int MaxNameLength = 256;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public override Task Exec(
         IAsyncStreamReader<ClientFrame> requestStream, IServerStreamWriter<TaskFrame> responseStream, ServerCallContext context) =>
@@ -52,14 +52,14 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         try
         {
             await context.WriteResponseHeadersAsync([]);
-            PipeWriter agent = await connection.Agent.WaitAsync(Patience, time, ending.Token);
+            PipeWriter agent = await connection.Agent.WaitAsync(Timeout, time, ending.Token);
             sending = CopyAsync(bytesOf(context).Input, agent, ending.Token);
             await connection.Ended.WaitAsync(ending.Token);
         }
         catch (TimeoutException)
         {
             throw ConnectionBroker.Refused(
-                StatusCode.Unavailable, $"the task's node did not answer within {Patience.TotalSeconds:0} s; try again");
+                StatusCode.Unavailable, $"the task's node did not answer within {Timeout.TotalSeconds:0} s; try again");
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
@@ -124,7 +124,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
     {
         try
         {
-            bool came = await client.MoveNext(ct).WaitAsync(Patience, time, ct);
+            bool came = await client.MoveNext(ct).WaitAsync(Timeout, time, ct);
             return came && client.Current.Request is { } request && request.KindCase == kind && IsWhole(request)
                 ? request
                 : throw ConnectionBroker.Refused(
@@ -133,7 +133,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         }
         catch (TimeoutException)
         {
-            throw ConnectionBroker.Refused(StatusCode.InvalidArgument, $"no request came within {Patience.TotalSeconds:0} s");
+            throw ConnectionBroker.Refused(StatusCode.InvalidArgument, $"no request came within {Timeout.TotalSeconds:0} s");
         }
     }
 

@@ -11,7 +11,7 @@ namespace Skep.Manager.Loops;
 public abstract partial class ManagerLoop : IAsyncDisposable
 {
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestBackoff = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private CancellationTokenSource? _stopping;
@@ -98,7 +98,7 @@ public abstract partial class ManagerLoop : IAsyncDisposable
             {
                 LogFailed(Logger, e, GetType().Name, backoff.TotalMilliseconds);
             }
-            backoff = Time.GetElapsedTime(started) > LongestBackoff ? FirstBackoff : backoff;
+            backoff = Time.GetElapsedTime(started) > MaxBackoff ? FirstBackoff : backoff;
             try
             {
                 await Task.Delay(backoff, Time, ct);
@@ -107,7 +107,7 @@ public abstract partial class ManagerLoop : IAsyncDisposable
             {
                 return;
             }
-            backoff = Backoff.Next(backoff, LongestBackoff);
+            backoff = Backoff.Next(backoff, MaxBackoff);
         }
     }
 

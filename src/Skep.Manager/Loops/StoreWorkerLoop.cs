@@ -8,7 +8,7 @@ internal abstract class StoreWorkerLoop(ClusterStore store, StoreWorker worker, 
     : ManagerLoop(time, logger)
 {
     // Longer waits are made of several; timers cannot be set for years.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
     protected override async Task RunAsync(CancellationToken ct)
     {
@@ -55,7 +55,7 @@ internal abstract class StoreWorkerLoop(ClusterStore store, StoreWorker worker, 
             return;
         }
         using var timer = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        await Task.WhenAny(commits, Task.Delay(wait < LongestWait ? wait : LongestWait, Time, timer.Token));
+        await Task.WhenAny(commits, Task.Delay(wait < MaxWait ? wait : MaxWait, Time, timer.Token));
         await timer.CancelAsync();
     }
 }

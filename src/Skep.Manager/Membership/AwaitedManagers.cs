@@ -10,7 +10,7 @@ public sealed class AwaitedManagers(TimeProvider time)
 {
     // Who cannot manage tries again, and tells it again, each half a minute at the latest.
     private static readonly TimeSpan HoldsFor = TimeSpan.FromMinutes(2);
-    private const int LongestReason = 1000;
+    private const int MaxReasonLength = 1000;
 
     private readonly ConcurrentDictionary<string, (string Why, long At)> _told = [];
 
@@ -24,7 +24,7 @@ public sealed class AwaitedManagers(TimeProvider time)
                 _told.TryRemove(id, out _);
             }
         }
-        _told[nodeId] = (why.Length <= LongestReason ? why : why[..LongestReason] + "…", time.GetTimestamp());
+        _told[nodeId] = (why.Length <= MaxReasonLength ? why : why[..MaxReasonLength] + "…", time.GetTimestamp());
     }
 
     /// <summary>Why a node that is no member of the managers' group is none; null where it is not to be one.</summary>

@@ -15,7 +15,7 @@ public sealed class ManagerRoster(
     public const int MaxManagers = 7;
 
     /// <summary>A member that has not answered its leader for this long is taken for unreachable.</summary>
-    internal static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(2);
+    internal static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
 
     private volatile Dictionary<ulong, MemberProgress> _progress = [];
 
@@ -61,7 +61,7 @@ public sealed class ManagerRoster(
     internal bool IsReachable(MembersView view, ulong id) =>
         id == view.SelfId
         || (view.IsLeading && _progress.TryGetValue(id, out MemberProgress? known)
-            ? known.Silence < LongestSilence
+            ? known.Silence < MaxSilence
             : members.IsConnected(id));
 
     /// <summary>Asks the group anew how its members fare.</summary>

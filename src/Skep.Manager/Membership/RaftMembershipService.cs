@@ -82,11 +82,11 @@ public sealed partial class RaftMembershipService(
 
     private async Task ReachAsync(ClusterMember joiner, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(ReachTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(ReachTimeout);
         try
         {
-            await reach(joiner.Id, joiner.Address, patience.Token);
+            await reach(joiner.Id, joiner.Address, timeout.Token);
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {

@@ -23,7 +23,7 @@ public sealed partial class ManagerRoles(
     : ManagerLoop(time, logger)
 {
     /// <summary>How long a manager that is to leave waits for a service's group that has no leader.</summary>
-    private static readonly TimeSpan PatienceWithoutLeader = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeoutWithoutLeader = TimeSpan.FromSeconds(30);
 
     /// <summary>After so many looks without anything to do the loop looks less often.</summary>
     internal const int QuietLooks = 20;
@@ -34,7 +34,7 @@ public sealed partial class ManagerRoles(
 
     // Commands wait during a transfer, and the other manager may transfer back, because its disk is full.
     private static readonly TimeSpan FirstTransferPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestTransferPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxTransferPause = TimeSpan.FromSeconds(30);
 
     // Since when a manager that is to leave has waited for a group without a leader.
     private readonly Dictionary<string, long> _waitsSince = [];
@@ -105,7 +105,7 @@ public sealed partial class ManagerRoles(
         {
             _waitsSince.Remove(service.Name);
         }
-        bool isWaitedFor = !_waitsSince.TryGetValue(service.Name, out long since) || Time.GetElapsedTime(since) < PatienceWithoutLeader;
+        bool isWaitedFor = !_waitsSince.TryGetValue(service.Name, out long since) || Time.GetElapsedTime(since) < TimeoutWithoutLeader;
         return new(service.Name, view, isWaitedFor);
     }
 
@@ -123,7 +123,7 @@ public sealed partial class ManagerRoles(
                     LogStep(Logger, change.Why);
                     if (groups.Find(static g => !g.IsWaitedFor) is { } leaderless && members.View.Members.Count > change.Members.Count)
                     {
-                        LogNotWaitedFor(Logger, leaderless.Name, PatienceWithoutLeader.TotalSeconds);
+                        LogNotWaitedFor(Logger, leaderless.Name, TimeoutWithoutLeader.TotalSeconds);
                     }
                     break;
                 case RoleStep.Wait wait:
@@ -162,10 +162,10 @@ public sealed partial class ManagerRoles(
     {
         if (step.CanWait)
         {
-            bool isLongAgo = _transferredAt == 0 || Time.GetElapsedTime(_transferredAt) > LongestTransferPause * 2;
+            bool isLongAgo = _transferredAt == 0 || Time.GetElapsedTime(_transferredAt) > MaxTransferPause * 2;
             _transferPause = isLongAgo
                 ? FirstTransferPause
-                : _transferPause * 2 < LongestTransferPause ? _transferPause * 2 : LongestTransferPause;
+                : _transferPause * 2 < MaxTransferPause ? _transferPause * 2 : MaxTransferPause;
             _transferredAt = Time.GetTimestamp();
         }
     }
@@ -197,7 +197,7 @@ public sealed partial class ManagerRoles(
     [LoggerMessage(
         EventId = 1213,
         Level = LogLevel.Warning,
-        Message = "The {Group} group had no leader for {PatienceS} s: a manager leaves although it may still be in it. If the group "
+        Message = "The {Group} group had no leader for {TimeoutS} s: a manager leaves although it may still be in it. If the group "
             + "loses its majority by that, restart a manager that is left with --force-new-cluster")]
-    private static partial void LogNotWaitedFor(ILogger logger, string group, double patienceS);
+    private static partial void LogNotWaitedFor(ILogger logger, string group, double timeoutS);
 }

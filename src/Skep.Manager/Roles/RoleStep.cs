@@ -12,7 +12,7 @@ internal sealed record ServiceGroupView(string Name, MembersView View, bool IsWa
 /// <summary>The next step that the managers' leader takes about who manages; a pure function of what the leader sees.</summary>
 internal abstract record RoleStep
 {
-    private static readonly TimeSpan LongestSilenceOfVoters = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxSilenceOfVoters = TimeSpan.FromMilliseconds(500);
 
     /// <param name="view">The managers' group as its leader sees it.</param>
     /// <param name="progress">What the leader knows of the members.</param>
@@ -62,7 +62,7 @@ internal abstract record RoleStep
         MembersView view, IReadOnlyDictionary<ulong, MemberProgress> progress, IReadOnlyCollection<Node> nodes) =>
         view.Members.FirstOrDefault(m => m.Kind == MemberKind.Learner && IsWanted(m, nodes)
             && progress.GetValueOrDefault(m.Id) is { IsCaughtUp: true } known
-            && known.Silence < LongestSilenceOfVoters) is { } learner
+            && known.Silence < MaxSilenceOfVoters) is { } learner
             ? new([.. view.Members.Where(m => m != learner), learner with
             {
                 Kind = MemberKind.Voter,
@@ -136,7 +136,7 @@ internal abstract record RoleStep
             && Furthest(
                 view, progress, (v, id) => isReachable(v, id) && !Observers.Has(observed.Name, id, view, nodes), services) is { } next
             && observed.View.Find(next.Id)?.Kind == MemberKind.Voter
-            && progress.GetValueOrDefault(next.Id) is { IsCaughtUp: true } known && known.Silence < LongestSilenceOfVoters
+            && progress.GetValueOrDefault(next.Id) is { IsCaughtUp: true } known && known.Silence < MaxSilenceOfVoters
             ? new(next.Id, $"This manager only observes {observed.Name}: {next.Id:x} at {next.Address} gets the leadership")
             {
                 CanWait = true,

@@ -27,7 +27,7 @@ public sealed partial class ServiceGroupMembers(
     private static readonly TimeSpan CatchUpPace = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LeadersPace = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RestPace = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestTransferPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxTransferPause = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<ServiceGroup, Progress> _progress = [];
 
@@ -128,9 +128,9 @@ public sealed partial class ServiceGroupMembers(
                     break;
                 case ServiceGroupStep.Transfer transfer:
                     its.MayTransferAtOnce = false;
-                    (its.SettlesSince, its.TransferPause) = (Time.GetTimestamp(), its.TransferPause * 2 < LongestTransferPause
+                    (its.SettlesSince, its.TransferPause) = (Time.GetTimestamp(), its.TransferPause * 2 < MaxTransferPause
                         ? its.TransferPause * 2
-                        : LongestTransferPause);
+                        : MaxTransferPause);
                     await service.Members.TransferAsync(transfer.To, ct);
                     LogStep(Logger, transfer.Why);
                     break;

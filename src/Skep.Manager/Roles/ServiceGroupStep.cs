@@ -11,7 +11,7 @@ namespace Skep.Manager.Roles;
 /// </summary>
 internal abstract record ServiceGroupStep
 {
-    private static readonly TimeSpan LongestSilenceOfVoters = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxSilenceOfVoters = TimeSpan.FromMilliseconds(500);
 
     /// <param name="name">The service's group.</param>
     /// <param name="managers">The managers' group as this member sees it.</param>
@@ -66,7 +66,7 @@ internal abstract record ServiceGroupStep
     }
 
     private static bool IsHeard(MembersView view, IReadOnlyDictionary<ulong, MemberProgress> progress, ulong id) =>
-        id == view.SelfId || (progress.GetValueOrDefault(id) is { } known && known.Silence < ManagerRoster.LongestSilence);
+        id == view.SelfId || (progress.GetValueOrDefault(id) is { } known && known.Silence < ManagerRoster.MaxSilence);
 
     private static bool IsDue(string name, MembersView managers, ulong id, IReadOnlyCollection<Node> nodes) =>
         managers.Find(id) is { Kind: MemberKind.Voter } manager && RoleStep.IsWanted(manager, nodes)
@@ -97,7 +97,7 @@ internal abstract record ServiceGroupStep
             : null;
 
     private static bool MayVote(IReadOnlyDictionary<ulong, MemberProgress> progress, ulong id) =>
-        progress.GetValueOrDefault(id) is { IsCaughtUp: true } known && known.Silence < LongestSilenceOfVoters;
+        progress.GetValueOrDefault(id) is { IsCaughtUp: true } known && known.Silence < MaxSilenceOfVoters;
 
     private static ChangeMembers? Joining(string name, MembersView view, IEnumerable<ClusterMember> wanted) =>
         wanted.FirstOrDefault(w => view.Find(w.Id) is null) is { } joiner

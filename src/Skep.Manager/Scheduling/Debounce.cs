@@ -11,7 +11,7 @@ internal sealed class Debounce(TimeProvider time)
     public static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(50);
 
     /// <summary>How long the first change waits at most.</summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan WaitPerUnplaced = TimeSpan.FromMicroseconds(500);
 
@@ -31,7 +31,7 @@ internal sealed class Debounce(TimeProvider time)
         {
             TimeSpan quiet = Gap - time.GetElapsedTime(_last);
             TimeSpan wait = Gap + (WaitPerUnplaced * Unplaced);
-            TimeSpan bound = (wait < LongestWait ? wait : LongestWait) - time.GetElapsedTime(_first);
+            TimeSpan bound = (wait < MaxWait ? wait : MaxWait) - time.GetElapsedTime(_first);
             return quiet < bound ? quiet : bound;
         }
     }

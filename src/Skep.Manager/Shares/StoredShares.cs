@@ -9,13 +9,13 @@ namespace Skep.Manager.Shares;
 public static class StoredShares
 {
     /// <summary>The most roles with settings.</summary>
-    public const int MostRoles = 1_000;
+    public const int MaxRoles = 1_000;
 
     // So that the sums over all roles cannot overflow.
-    private const long MostNanoCpus = 1_000_000_000_000_000;
-    private const long MostMemoryBytes = 1L << 52;
-    private const double LeastWeight = 0.001;
-    private const double MostWeight = 1_000_000;
+    private const long MaxNanoCpus = 1_000_000_000_000_000;
+    private const long MaxMemoryBytes = 1L << 52;
+    private const double MinWeight = 0.001;
+    private const double MaxWeight = 1_000_000;
 
     /// <summary>The roles whose settings are not the usual ones.</summary>
     public static StoredKind<RoleSetting> Roles { get; } = new("skep.role.v1", RoleSetting.Parser);
@@ -31,14 +31,14 @@ public static class StoredShares
     /// <param name="roles">How many roles have settings, this one included.</param>
     public static string? Fault(RoleSetting setting, int roles) => RolePaths.Fault(setting.Name) ?? setting switch
     {
-        { Weight: not (>= LeastWeight and <= MostWeight) } => $"the weight is {setting.Weight}: expected {LeastWeight} to {MostWeight}",
-        { LimitNanoCpus: < 0 or > MostNanoCpus } or { KeepNanoCpus: < 0 or > MostNanoCpus } => "expected 0 to 1000000 CPUs",
-        { LimitMemoryBytes: < 0 or > MostMemoryBytes } or { KeepMemoryBytes: < 0 or > MostMemoryBytes } => "expected 0 to 4 PiB of memory",
+        { Weight: not (>= MinWeight and <= MaxWeight) } => $"the weight is {setting.Weight}: expected {MinWeight} to {MaxWeight}",
+        { LimitNanoCpus: < 0 or > MaxNanoCpus } or { KeepNanoCpus: < 0 or > MaxNanoCpus } => "expected 0 to 1000000 CPUs",
+        { LimitMemoryBytes: < 0 or > MaxMemoryBytes } or { KeepMemoryBytes: < 0 or > MaxMemoryBytes } => "expected 0 to 4 PiB of memory",
         _ when setting.KeepNanoCpus > setting.LimitNanoCpus || setting.KeepMemoryBytes > setting.LimitMemoryBytes =>
             $"more would be kept for {setting.Name} than its limit lets it use",
         _ when setting.KeepNanoCpus + setting.KeepMemoryBytes > 0 && RolePaths.ParentOf(setting.Name) is not null =>
             $"resources can be kept only for a role at the top, such as {setting.Name.Split('/')[0]}",
-        _ when roles > MostRoles && !setting.Equals(Usual(setting.Name)) => $"{MostRoles} roles have settings: remove some first",
+        _ when roles > MaxRoles && !setting.Equals(Usual(setting.Name)) => $"{MaxRoles} roles have settings: remove some first",
         _ => null,
     };
 

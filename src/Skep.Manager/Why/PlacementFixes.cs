@@ -147,13 +147,13 @@ internal sealed class PlacementFixes
 
     private void RaiseReplicasPerNode()
     {
-        ServiceSpec Allowing(long most) => Changed(s => s.Task.Placement.MaxReplicas = (ulong)most);
+        ServiceSpec Allowing(long max) => Changed(s => s.Task.Placement.MaxReplicas = (ulong)max);
         if (_asked.MaxReplicas == 0 || (Try(Allowing(0)) is var best && !Helps(best)))
         {
             return;
         }
-        long least = FirstWhere((long)_asked.MaxReplicas + 1, (long)best.WantedTasks, m => Placed(Try(Allowing(m))) >= Placed(best));
-        Offer(Allowing(least), $"Allow {least} replicas on a node", "--replicas-max-per-node", $"{least}");
+        long min = FirstWhere((long)_asked.MaxReplicas + 1, (long)best.WantedTasks, m => Placed(Try(Allowing(m))) >= Placed(best));
+        Offer(Allowing(min), $"Allow {min} replicas on a node", "--replicas-max-per-node", $"{min}");
     }
 
     private void RollBack()

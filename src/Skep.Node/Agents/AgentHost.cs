@@ -80,7 +80,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _renewer = new CertificateRenewer(source, renewal.RenewAsync, time, random, logs.CreateLogger<CertificateRenewer>());
         _upgrade = new NodeUpgrade(
             options,
-            new NodePrograms(AppContext.BaseDirectory),
+            new NodeBinaries(AppContext.BaseDirectory),
             new PackageStore(Path.Combine(options.StateDirectory, "packages"), AppContext.BaseDirectory),
             () => ManagerChannel.As(source, AnyManager()),
             time,
@@ -89,7 +89,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _agent = new NodeAgent(
             new AgentOptions
             {
-                Folder = Path.Combine(options.StateDirectory, "worker"),
+                Directory = Path.Combine(options.StateDirectory, "worker"),
                 Remotes = remotes,
                 OpenChannel = manager => ManagerChannel.As(source, AddressOf(manager)),
                 UntilCertificateIsValid = renewal.UntilValidAsync,

@@ -26,7 +26,7 @@ internal static class NodeExecutors
             {
                 StateDir = options.StateDirectory,
                 AllowRootTasks = options.AllowRootTasks,
-                ProgramFolder = Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory),
+                BinaryDirectory = Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory),
                 Env = StreamsFlags.AddressHere(options.ServiceFlags) is { } broker ? [$"{StreamsLabel.Variable}={broker}"] : [],
             },
             logs),

@@ -9,7 +9,7 @@ namespace Skep.Node.Agents;
 /// <summary>The tasks of a node whose daemon has stopped.</summary>
 public static class NodeTasks
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>Ends all of them and removes what they leave on the machine.</summary>
     /// <exception cref="NodeStartException">The node's daemon still runs, or a task does not end.</exception>
@@ -20,7 +20,7 @@ public static class NodeTasks
         var agent = new NodeAgent(
             new AgentOptions
             {
-                Folder = Path.Combine(options.StateDirectory, "worker"),
+                Directory = Path.Combine(options.StateDirectory, "worker"),
                 Remotes = new Remotes([], new Random()),
                 OpenChannel = static _ => throw new IOException("this node has left"),
                 TlsInfo = static () => null,
@@ -29,16 +29,16 @@ public static class NodeTasks
             executor,
             logs.CreateLogger<NodeAgent>());
         agent.Leave();
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(Timeout);
         try
         {
-            await agent.RunAsync(patience.Token);
+            await agent.RunAsync(timeout.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             throw new NodeStartException(
-                $"the node's tasks have not ended within {Patience.TotalMinutes:0} minutes. If there are containers among them, start the "
+                $"the node's tasks have not ended within {Timeout.TotalMinutes:0} minutes. If there are containers among them, start the "
                 + "container engine and try again");
         }
     }

@@ -25,7 +25,7 @@ public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerF
     public async Task RunAsync(CancellationToken ct)
     {
         await using DataPlaneEngine engine = Open();
-        using var kept = new KeptTable(options.StateFolder, _logger);
+        using var kept = new KeptTable(options.StateDirectory, _logger);
         (DataPlaneTable Table, string Digest)? given = options.TableFile is { } file ? Read(file) : null;
         using var service = new DataPlaneService(engine, time, () => kept.Save(() => engine.Table));
         await using DataPlaneServer server = await DataPlaneServer.StartAsync(options.Socket, service, logs);
@@ -102,7 +102,7 @@ public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerF
         catch (BalancerConfigException e)
         {
             // The ports may have changed. Whoever starts it can apply another table, which needs it to run.
-            LogNotResumed(_logger, options.StateFolder, e.Message);
+            LogNotResumed(_logger, options.StateDirectory, e.Message);
             return false;
         }
         catch (StaleTableException)
@@ -131,9 +131,9 @@ public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerF
     [LoggerMessage(
         EventId = 6104,
         Level = LogLevel.Error,
-        Message = "The table kept in {Folder} does not fit these ports and is not used. Without --table nothing is balanced until "
+        Message = "The table kept in {Directory} does not fit these ports and is not used. Without --table nothing is balanced until "
             + "another is applied: {Reason}")]
-    private static partial void LogNotResumed(ILogger logger, string folder, string reason);
+    private static partial void LogNotResumed(ILogger logger, string directory, string reason);
 
     [LoggerMessage(EventId = 6101, Level = LogLevel.Information, Message = "The data plane listens on {Socket}, as user {User}")]
     private static partial void LogListening(ILogger logger, string socket, string user);

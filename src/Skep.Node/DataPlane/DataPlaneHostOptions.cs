@@ -12,7 +12,7 @@ public sealed record DataPlaneHostOptions
     public required DataPlaneOptions Engine { get; init; }
 
     /// <summary>Folder that keeps the table in force for the next start.</summary>
-    public required string StateFolder { get; init; }
+    public required string StateDirectory { get; init; }
 
     /// <summary>A table in JSON to start with, unless one was applied since the last start with this very file; null for none.</summary>
     public string? TableFile { get; init; }

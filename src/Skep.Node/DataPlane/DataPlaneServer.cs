@@ -55,8 +55,8 @@ internal sealed class DataPlaneServer : IAsyncDisposable
     /// <summary>Stops listening; calls that are under way have a moment to end.</summary>
     public async ValueTask DisposeAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-        await _app.StopAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
+        await _app.StopAsync(timeout.Token);
         await _app.DisposeAsync();
     }
 }

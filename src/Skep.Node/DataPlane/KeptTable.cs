@@ -18,7 +18,7 @@ internal sealed partial class KeptTable : IDisposable
     private static readonly JsonFormatter Formatter = new(
         new JsonFormatter.Settings(formatDefaultValues: false).WithPreserveProtoFieldNames(true).WithIndentation());
     private readonly Lock _gate = new();
-    private readonly string _folder;
+    private readonly string _directory;
     private readonly ILogger _logger;
     private readonly FileStream?[] _files = new FileStream?[2];
 
@@ -27,15 +27,15 @@ internal sealed partial class KeptTable : IDisposable
 
     /// <summary>Opens the folder, and makes it where it is missing.</summary>
     /// <param name="logger">Told what goes wrong: a table that cannot be kept is in force all the same.</param>
-    public KeptTable(string folder, ILogger logger)
+    public KeptTable(string directory, ILogger logger)
     {
-        (_folder, _logger) = (folder, logger);
+        (_directory, _logger) = (directory, logger);
         try
         {
-            WholeFile.MakeOwnerOnlyFolder(folder);
+            WholeFile.MakeOwnerOnlyDirectory(directory);
             for (int i = 0; i < _files.Length; i++)
             {
-                _files[i] = new FileStream(Path.Combine(folder, $"table-{i}.json"), new FileStreamOptions
+                _files[i] = new FileStream(Path.Combine(directory, $"table-{i}.json"), new FileStreamOptions
                 {
                     Mode = FileMode.OpenOrCreate,
                     Access = FileAccess.ReadWrite,
@@ -48,7 +48,7 @@ internal sealed partial class KeptTable : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            LogNotKept(logger, folder, e.Message);
+            LogNotKept(logger, directory, e.Message);
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed partial class KeptTable : IDisposable
             }
             catch (IOException e)
             {
-                LogNotKept(_logger, _folder, e.Message);
+                LogNotKept(_logger, _directory, e.Message);
             }
         }
     }
@@ -117,8 +117,8 @@ internal sealed partial class KeptTable : IDisposable
     [LoggerMessage(
         EventId = 6102,
         Level = LogLevel.Warning,
-        Message = "The table in force is not kept for the next start: {Reason}. --state-dir names the folder, which is {Folder}")]
-    private static partial void LogNotKept(ILogger logger, string folder, string reason);
+        Message = "The table in force is not kept for the next start: {Reason}. --state-dir names the folder, which is {Directory}")]
+    private static partial void LogNotKept(ILogger logger, string directory, string reason);
 
     [LoggerMessage(
         EventId = 6103,

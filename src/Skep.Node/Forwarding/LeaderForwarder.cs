@@ -29,7 +29,7 @@ internal sealed class LeaderForwarder : IDisposable
     // One message of the greatest size that a manager takes, and what gRPC puts around it.
     private const int MaxRequestSizeBytes = (4 * 1024 * 1024) + 1024;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
 
@@ -77,11 +77,11 @@ internal sealed class LeaderForwarder : IDisposable
             await AnswerAsync(http, next);
             return;
         }
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
+        timeout.CancelAfter(Timeout);
         try
         {
-            if (await RouteAsync(http, rule, next, patience.Token))
+            if (await RouteAsync(http, rule, next, timeout.Token))
             {
                 return;
             }
@@ -136,17 +136,17 @@ internal sealed class LeaderForwarder : IDisposable
     }
 
     /// <returns>Whether the call was answered; not where nobody can come to lead.</returns>
-    private async Task<bool> RouteAsync(HttpContext http, CallRule rule, RequestDelegate next, CancellationToken patience)
+    private async Task<bool> RouteAsync(HttpContext http, CallRule rule, RequestDelegate next, CancellationToken timeout)
     {
         while (!_watch.IsHopeless)
         {
             MembersView view = _store.Members.View;
             if (view.IsLeading)
             {
-                await FoundedAsync(patience);
-                if (rule.Answerer == Answerer.LeaderForReads && !await IsCurrentAsync(patience))
+                await FoundedAsync(timeout);
+                if (rule.Answerer == Answerer.LeaderForReads && !await IsCurrentAsync(timeout))
                 {
-                    await WaitForAsync(v => v != view, patience);
+                    await WaitForAsync(v => v != view, timeout);
                     continue;
                 }
                 await AnswerAsync(http, next);
@@ -155,17 +155,17 @@ internal sealed class LeaderForwarder : IDisposable
             if (view.LeaderId != view.SelfId && view.Find(view.LeaderId) is { } leader)
             {
                 Task replaced = _watch.UntilReplaced(leader.Id);
-                if (await ForwardAsync(http, rule, _store.Members.AddressOf(leader), replaced, patience))
+                if (await ForwardAsync(http, rule, _store.Members.AddressOf(leader), replaced, timeout))
                 {
                     return true;
                 }
 
                 // It was not reached: it may be gone without anyone having noticed yet.
-                await replaced.WaitAsync(RetryPause, _time, patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                patience.ThrowIfCancellationRequested();
+                await replaced.WaitAsync(RetryPause, _time, timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                timeout.ThrowIfCancellationRequested();
                 continue;
             }
-            await WaitForAsync(v => v.IsLeading || (v.LeaderId != 0 && v.LeaderId != v.SelfId && v.Find(v.LeaderId) is not null), patience);
+            await WaitForAsync(v => v.IsLeading || (v.LeaderId != 0 && v.LeaderId != v.SelfId && v.Find(v.LeaderId) is not null), timeout);
         }
         return false;
     }
@@ -220,7 +220,7 @@ internal sealed class LeaderForwarder : IDisposable
     }
 
     /// <returns>False when nothing was answered and the call may be sent again.</returns>
-    private async Task<bool> ForwardAsync(HttpContext http, CallRule rule, string address, Task replaced, CancellationToken patience)
+    private async Task<bool> ForwardAsync(HttpContext http, CallRule rule, string address, Task replaced, CancellationToken timeout)
     {
         CallerIdentity? caller;
         IDisposable? open;
@@ -235,12 +235,12 @@ internal sealed class LeaderForwarder : IDisposable
         }
         using (open)
         {
-            return await ForwardAsync(http, rule, address, caller, replaced, patience);
+            return await ForwardAsync(http, rule, address, caller, replaced, timeout);
         }
     }
 
     private async Task<bool> ForwardAsync(
-        HttpContext http, CallRule rule, string address, CallerIdentity? caller, Task replaced, CancellationToken patience)
+        HttpContext http, CallRule rule, string address, CallerIdentity? caller, Task replaced, CancellationToken timeout)
     {
         if (http.Request.Headers.ContainsKey(CallHeaders.Redirect))
         {
@@ -248,7 +248,7 @@ internal sealed class LeaderForwarder : IDisposable
             http.Response.Headers[CallHeaders.NotLeading] = address;
             return true;
         }
-        if (!rule.StreamsRequest && !await BufferAsync(http, patience))
+        if (!rule.StreamsRequest && !await BufferAsync(http, timeout))
         {
             GrpcRefusal.Write(http, StatusCode.ResourceExhausted, $"a request of more than {MaxRequestSizeBytes} bytes is not taken");
             return true;

@@ -19,7 +19,7 @@ internal sealed partial class GossipConnections : IAsyncDisposable
     private const int EnginesTried = 3;
     private const int BufferBytes = 16 * 1024;
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LongestConnection = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxConnectionAge = TimeSpan.FromSeconds(30);
 
     private readonly EngineAddresses _engines;
     private readonly TimeProvider _time;
@@ -119,8 +119,8 @@ internal sealed partial class GossipConnections : IAsyncDisposable
     {
         await Task.Yield();
         using Socket from = socket;
-        using var timeout = new CancellationTokenSource(LongestConnection, _time);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, timeout.Token);
+        using var deadline = new CancellationTokenSource(MaxConnectionAge, _time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, deadline.Token);
         try
         {
             using Socket? to = await ReachAsync(caller, end.Token);
@@ -140,8 +140,8 @@ internal sealed partial class GossipConnections : IAsyncDisposable
         foreach (IPAddress engine in _engines.OthersThan(caller, EnginesTried, Random.Shared))
         {
             var socket = new Socket(engine.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            using var patience = new CancellationTokenSource(ConnectTimeout, _time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+            using var timeout = new CancellationTokenSource(ConnectTimeout, _time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
             try
             {
                 await socket.ConnectAsync(new IPEndPoint(engine, _port), either.Token);

@@ -65,14 +65,14 @@ internal sealed partial class GossipRelay(
     // Until an engine came, went or moved, or the port may be free by now.
     private async Task ChangeAsync(EngineAddresses engines, StoreSubscription subscription, bool retry, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
         using ITimer? timer = retry ? Time.CreateTimer(
-            static source => ((CancellationTokenSource)source!).Cancel(), patience, RetryPause, Timeout.InfiniteTimeSpan) : null;
+            static source => ((CancellationTokenSource)source!).Cancel(), timeout, RetryPause, Timeout.InfiniteTimeSpan) : null;
         try
         {
             for (bool changed = false; !changed;)
             {
-                StoreCommit commit = await subscription.Commits.ReadAsync(patience.Token);
+                StoreCommit commit = await subscription.Commits.ReadAsync(timeout.Token);
                 foreach (StoreChange change in commit.Changes)
                 {
                     changed |= engines.Note(change);

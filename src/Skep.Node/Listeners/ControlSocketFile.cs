@@ -21,20 +21,20 @@ internal static partial class ControlSocketFile
             throw new NodeStartException(
                 $"{flag} {path}: the path has {length} bytes, a unix socket's may have {UnixSocket.MaxPathBytes}; choose a shorter one");
         }
-        string folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
-        if (!Directory.Exists(folder))
+        string directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        if (!Directory.Exists(directory))
         {
-            Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }
-        CheckOwner(folder, "the folder of the control socket", flag);
+        CheckOwner(directory, "the folder of the control socket", flag);
 
         // It may be a link, as /var/run mostly is, whose own mode says nothing: with a slash behind it, what it leads to is looked at.
-        string linked = Path.TrimEndingDirectorySeparator(folder) + Path.DirectorySeparatorChar;
+        string linked = Path.TrimEndingDirectorySeparator(directory) + Path.DirectorySeparatorChar;
         CheckOwner(linked, "the folder of the control socket", flag);
         if ((StatusOf(linked, flag).Mode & (OthersMayWrite | UnixFileMode.StickyBit)) is > 0 and < UnixFileMode.StickyBit)
         {
             throw new NodeStartException(
-                $"{flag} {path}: others may write to {folder} and could put their own socket there; take that right away (chmod go-w) "
+                $"{flag} {path}: others may write to {directory} and could put their own socket there; take that right away (chmod go-w) "
                 + "or choose a folder of your own");
         }
         var file = new FileInfo(path);

@@ -52,8 +52,8 @@ internal static class LockedNode
         finally
         {
             // The one who gave the key hears that it was right before the socket goes.
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-            await app.StopAsync(patience.Token);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
+            await app.StopAsync(timeout.Token);
         }
     }
 

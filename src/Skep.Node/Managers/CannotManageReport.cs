@@ -8,20 +8,20 @@ namespace Skep.Node.Managers;
 /// <summary>Tells the managers what keeps this node from being one, so that it is seen where the cluster is looked at.</summary>
 internal sealed class CannotManageReport(NodeIdentitySource identity, StateDirectory state)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Tells the first that answers, and nobody where none does in time: it is in this node's log all the same.</summary>
     public async Task SendAsync(string why, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(Timeout);
         foreach (KnownManager manager in Others())
         {
             try
             {
                 using Grpc.Net.Client.GrpcChannel channel = ManagerChannel.As(identity, manager.Address);
                 await new Skep.V1.Managers.ManagersClient(channel).CannotManageAsync(
-                    new CannotManageRequest { Why = why }, cancellationToken: patience.Token);
+                    new CannotManageRequest { Why = why }, cancellationToken: timeout.Token);
                 return;
             }
             catch (Exception) when (!ct.IsCancellationRequested)

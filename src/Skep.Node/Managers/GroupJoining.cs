@@ -27,10 +27,10 @@ internal sealed partial class GroupJoining(
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
 
     // Longer than any election takes where a majority is up.
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(5);
 
     public async Task RunAsync(CancellationToken ct)
     {
@@ -57,11 +57,11 @@ internal sealed partial class GroupJoining(
         while (IsIn(members.View))
         {
             await UntilMovedAsync(token => members.WaitForAsync(v => !IsIn(v) || v.LeaderId == 0, token), ct);
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            patience.CancelAfter(LongestSilence);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            timeout.CancelAfter(MaxSilence);
             try
             {
-                await members.WaitForAsync(v => !IsIn(v) || v.LeaderId != 0, patience.Token);
+                await members.WaitForAsync(v => !IsIn(v) || v.LeaderId != 0, timeout.Token);
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
@@ -106,7 +106,7 @@ internal sealed partial class GroupJoining(
                 }
             }
             await Task.Delay(pause, time, ct);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
         }
     }
 
@@ -119,11 +119,11 @@ internal sealed partial class GroupJoining(
 
     private async Task UntilHeardAsync(CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(CallTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(CallTimeout);
         try
         {
-            await members.WaitForAsync(IsHeard, patience.Token);
+            await members.WaitForAsync(IsHeard, timeout.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

@@ -9,28 +9,28 @@ namespace Skep.Node.Managers;
 internal sealed partial class LeadershipTransferAtStop(
     GroupMembers managers, ServiceGroups services, ILogger<LeadershipTransferAtStop> logger)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(1);
 
     /// <summary>A failure is logged, and the manager stops all the same.</summary>
     public async Task RunAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         try
         {
-            if (await NextAsync(managers, [.. services.Open.Select(static s => s.Members.View)], patience.Token)
+            if (await NextAsync(managers, [.. services.Open.Select(static s => s.Members.View)], timeout.Token)
                 is { } next)
             {
-                await LeadershipTransfer.RunAsync(managers, services.Open, next, patience.Token);
+                await LeadershipTransfer.RunAsync(managers, services.Open, next, timeout.Token);
                 LogTransferred(logger, next);
             }
 
             // Groups that the managers' next leader could not take, or of which this manager led nothing else.
             foreach (GroupMembers service in services.Open.Select(static s => s.Members))
             {
-                if (await NextAsync(service, [managers.View], patience.Token) is { } other)
+                if (await NextAsync(service, [managers.View], timeout.Token) is { } other)
                 {
-                    await service.TransferAsync(other, patience.Token);
+                    await service.TransferAsync(other, timeout.Token);
                 }
             }
         }
@@ -50,7 +50,7 @@ internal sealed partial class LeadershipTransferAtStop(
         }
         return (await group.ReadProgressAsync(ct))
             .Where(s => s.Id != view.SelfId && view.Voters.Any(v => v.Id == s.Id))
-            .OrderBy(static s => s.Silence > LongestSilence)
+            .OrderBy(static s => s.Silence > MaxSilence)
             .ThenByDescending(s => others.Count(o => o.LeaderId == s.Id))
             .ThenByDescending(s => others.Count(o => o.Find(s.Id)?.Kind == MemberKind.Voter))
             .ThenBy(static s => s.LagEntries)

@@ -163,7 +163,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
                 watch,
                 async token =>
                 {
-                    await ClusterFounding.CompleteAsync(store.Store, state, identity.Current, Settings(options), token);
+                    await ClusterBootstrap.CompleteAsync(store.Store, state, identity.Current, Settings(options), token);
                     await new ForcedCluster(state, logs.CreateLogger<ForcedCluster>()).CompleteAsync(store, nodeId, time, token);
                 },
                 time,
@@ -257,7 +257,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             ? node.Description?.Hostname is { Length: > 0 } name ? name : node.Id
             : member.ToString("x", System.Globalization.CultureInfo.InvariantCulture));
 
-    private static FoundingSettings Settings(NodeOptions options) => new()
+    private static BootstrapSettings Settings(NodeOptions options) => new()
     {
         UnlockKey = options.Autolock ? Skep.Identity.Tokens.UnlockKey.Generate() : null,
         AddressPools = AddressPoolFlags.Read(options),

@@ -56,7 +56,7 @@ internal sealed partial class ManagerLog : IAsyncDisposable
         (ulong member, bool founds) = TakePart(options, state, identity.Current.NodeId);
         var raft = new RaftHostOptions
         {
-            Folder = MemberFile.LogFolderIn(state),
+            Directory = MemberFile.LogDirectoryIn(state),
             DataKey = dataKeys.Writing,
             OlderDataKeys = dataKeys.Older,
             Member = new RaftMember(member, address),
@@ -130,7 +130,7 @@ internal sealed partial class ManagerLog : IAsyncDisposable
             var how = new DurableStoreOptions { Founds = founds, Time = time };
             var log = new ManagerLog(host, await DurableStore.OpenAsync(host, how, ct), time);
             var context = new ServiceContext(options, identity, log.Store, time, logs);
-            IReadOnlyList<INodeService> services = NodeServices.Create(context);
+            IReadOnlyList<IManagerService> services = NodeServices.Create(context);
             return (log, await ManagerServices.OpenAsync(context, log.Groups, services, ct));
         }
         catch
@@ -144,17 +144,18 @@ internal sealed partial class ManagerLog : IAsyncDisposable
     // is the founder. A member file without a log says nothing, since a node that has lost its log comes back as another member.
     private static (ulong Member, bool Founds) TakePart(NodeOptions options, StateDirectory state, string nodeId)
     {
-        bool hasLog = RaftRecovery.HasLog(MemberFile.LogFolderIn(state));
+        bool hasLog = RaftRecovery.HasLog(MemberFile.LogDirectoryIn(state));
         ulong? known = MemberFile.Read(state, nodeId);
         if (hasLog && known is { } member)
         {
             return (member, member == MemberIds.OfFounder(nodeId));
         }
-        bool founds = hasLog || ClusterFounding.IsUnderWay(state);
+        bool founds = hasLog || ClusterBootstrap.IsUnderWay(state);
         if (!founds && known is not null && options.JoinAddress is null && KnownManagers.Load(state).All(m => m.NodeId == nodeId))
         {
             throw new NodeStartException(
-                $"the log in {MemberFile.LogFolderIn(state)} is gone, and no other manager is known that has a copy: restore a backup into "
+                $"the log in {MemberFile.LogDirectoryIn(state)} is gone, and no other manager is known that has a "
+                + "copy: restore a backup into "
                 + "an empty directory with --restore FILE");
         }
         ulong begun = founds ? MemberIds.OfFounder(nodeId) : MemberIds.OfJoiner(nodeId, Random.Shared);
@@ -165,7 +166,7 @@ internal sealed partial class ManagerLog : IAsyncDisposable
     [LoggerMessage(
         EventId = 2223,
         Level = LogLevel.Error,
-        Message = "The disk of {Folder} is full, and a manager's log needs room to be opened; this manager waits until "
+        Message = "The disk of {Directory} is full, and a manager's log needs room to be opened; this manager waits until "
             + "there is some: {Reason}")]
-    private static partial void LogNoRoom(ILogger logger, string folder, string reason);
+    private static partial void LogNoRoom(ILogger logger, string directory, string reason);
 }

@@ -21,7 +21,7 @@ internal sealed partial class ManagerRole(
     : IAsyncDisposable
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
 
     private readonly CannotManageReport _report = new(source, state);
     private readonly CancellationTokenSource _stopping = new();
@@ -104,7 +104,7 @@ internal sealed partial class ManagerRole(
                 await _report.SendAsync(e.Message, ct);
             }
             await Task.Delay(pause, time, ct);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
         }
     }
 

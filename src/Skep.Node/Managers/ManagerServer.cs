@@ -96,8 +96,8 @@ internal sealed class ManagerServer : IAsyncDisposable
     /// <summary>Stops listening; calls that are under way have a moment to end.</summary>
     public async ValueTask DisposeAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-        await _app.StopAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
+        await _app.StopAsync(timeout.Token);
         await _app.DisposeAsync();
         _forwarder.Dispose();
     }

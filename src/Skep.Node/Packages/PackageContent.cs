@@ -9,7 +9,7 @@ namespace Skep.Node.Packages;
 internal static class PackageContent
 {
     /// <summary>More than the programs of any build have, unpacked.</summary>
-    private const long MaxUnpackedBytes = 2L * 1024 * 1024 * 1024;
+    private const long MaxDecompressedBytes = 2L * 1024 * 1024 * 1024;
 
     private const int ElfHeaderBytes = 20;
 
@@ -44,7 +44,7 @@ internal static class PackageContent
         // Else a file whose end is missing would pass. .NET reads this switch once, and nothing else in this process unpacks before.
         AppContext.SetSwitch("System.IO.Compression.UseStrictValidation", true);
         string? architecture = null;
-        var missing = OwnPrograms.Names.ToHashSet(StringComparer.Ordinal);
+        var missing = OwnBinaries.Names.ToHashSet(StringComparer.Ordinal);
         long unpacked = 0;
         try
         {
@@ -52,9 +52,9 @@ internal static class PackageContent
             await using var archive = new TarReader(plain, leaveOpen: true);
             while (await archive.GetNextEntryAsync(copyData: false, ct) is { } entry)
             {
-                if ((unpacked += entry.Length) > MaxUnpackedBytes)
+                if ((unpacked += entry.Length) > MaxDecompressedBytes)
                 {
-                    throw Refused($"it unpacks to more than {MaxUnpackedBytes >> 20} MiB");
+                    throw Refused($"it unpacks to more than {MaxDecompressedBytes >> 20} MiB");
                 }
 
                 string[] path = entry.Name.Split('/');

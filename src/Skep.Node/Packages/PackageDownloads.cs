@@ -9,7 +9,7 @@ namespace Skep.Node.Packages;
 internal sealed class PackageDownloads(PackageStore store, TimeProvider time)
 {
     private const string Prefix = "/skep/package/";
-    private const int MostAtATime = 16;
+    private const int MaxAtATime = 16;
 
     // Whoever reads more slowly must not keep others out for ever.
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(30);
@@ -32,14 +32,14 @@ internal sealed class PackageDownloads(PackageStore store, TimeProvider time)
             return;
         }
 
-        if (Interlocked.Increment(ref _running) > MostAtATime)
+        if (Interlocked.Increment(ref _running) > MaxAtATime)
         {
             Interlocked.Decrement(ref _running);
             http.Response.Headers.RetryAfter = "5";
             await RefuseAsync(
                 http,
                 StatusCodes.Status503ServiceUnavailable,
-                $"{MostAtATime} machines fetch packages from this manager; ask again in some seconds, or ask another manager");
+                $"{MaxAtATime} machines fetch packages from this manager; ask again in some seconds, or ask another manager");
             return;
         }
 

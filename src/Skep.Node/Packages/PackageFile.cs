@@ -4,7 +4,7 @@ using Grpc.Core;
 namespace Skep.Node.Packages;
 
 /// <summary>Writes a package's file, and ends that as soon as it is too large or the disk too full.</summary>
-internal sealed class PackageFile(FileStream file, string folder) : Stream
+internal sealed class PackageFile(FileStream file, string directory) : Stream
 {
     /// <summary>The largest file.</summary>
     public const long MaxBytes = 512L * 1024 * 1024;
@@ -32,11 +32,11 @@ internal sealed class PackageFile(FileStream file, string folder) : Stream
     public string Digest => Convert.ToHexStringLower(_hash.GetCurrentHash());
 
     /// <summary>Refuses a file that there is no room for.</summary>
-    /// <param name="folder">Where it is to lie.</param>
+    /// <param name="directory">Where it is to lie.</param>
     /// <param name="written">How much of it is there already.</param>
     /// <param name="size">What it will have, as far as known.</param>
     /// <exception cref="PackageException">It is too large, or the disk too full.</exception>
-    public static void CheckRoom(string folder, long written, long size)
+    public static void CheckRoom(string directory, long written, long size)
     {
         if (size > MaxBytes)
         {
@@ -44,13 +44,13 @@ internal sealed class PackageFile(FileStream file, string folder) : Stream
                 StatusCode.ResourceExhausted, $"a package has at most {MaxBytes >> 20} MiB, and this one has more; is it the right file?");
         }
 
-        long free = new DriveInfo(folder).AvailableFreeSpace;
+        long free = new DriveInfo(directory).AvailableFreeSpace;
         long needed = size - written + ReserveBytes;
         if (free < needed)
         {
             throw new PackageException(
                 StatusCode.ResourceExhausted,
-                $"the disk with {folder} has {free >> 20} MiB free, and the package needs {needed >> 20} MiB there, of which "
+                $"the disk with {directory} has {free >> 20} MiB free, and the package needs {needed >> 20} MiB there, of which "
                 + $"{ReserveBytes >> 20} MiB stay free; make room on this manager");
         }
     }
@@ -95,7 +95,7 @@ internal sealed class PackageFile(FileStream file, string folder) : Stream
         long size = _written + next.Length;
         if (size > MaxBytes || size > _lookAt)
         {
-            CheckRoom(folder, _written, size);
+            CheckRoom(directory, _written, size);
             _lookAt = size + LookEveryBytes;
         }
 

@@ -15,15 +15,15 @@ internal sealed record KeptPackage(PackageDescription Description, string Path);
 /// The packages that this node has: those that it was given, and its own programs, which it packs when somebody first asks for them. Each
 /// lies in a file that has its digest as name, with its description beside it.
 /// </summary>
-/// <param name="folder">Where they lie; it is created when it is needed.</param>
+/// <param name="directory">Where they lie; it is created when it is needed.</param>
 /// <param name="programs">The folder with this node's own programs.</param>
-internal sealed class PackageStore(string folder, string programs)
+internal sealed class PackageStore(string directory, string programs)
 {
     /// <summary>How many packages are kept: the newest.</summary>
-    public const int MostKept = 3;
+    public const int MaxKept = 3;
 
     private const int DigestLength = 64;
-    private const int MostTextLength = 64;
+    private const int MaxTextLength = 64;
     private const string About = ".about";
     private const string Part = ".part";
 
@@ -70,7 +70,7 @@ internal sealed class PackageStore(string folder, string programs)
                 // Whoever asked first may hang up; the others still wait for it.
                 _own = Task.Run(
                     () => WriteAsync(
-                        file => OwnPrograms.PackAsync(programs, file, CancellationToken.None),
+                        file => OwnBinaries.PackAsync(programs, file, CancellationToken.None),
                         new PackageDescription { Version = SkepMark.Version },
                         CancellationToken.None),
                     CancellationToken.None);
@@ -86,15 +86,15 @@ internal sealed class PackageStore(string folder, string programs)
     /// <exception cref="PackageException">It is no package, not the one that was described, or there is no room for it.</exception>
     public async Task<KeptPackage> WriteAsync(Func<Stream, Task> write, PackageDescription said, CancellationToken ct)
     {
-        if (said.Version.Length > MostTextLength || said.Architecture.Length > MostTextLength)
+        if (said.Version.Length > MaxTextLength || said.Architecture.Length > MaxTextLength)
         {
             throw new PackageException(
-                StatusCode.InvalidArgument, $"the version and the architecture of a package have at most {MostTextLength} characters");
+                StatusCode.InvalidArgument, $"the version and the architecture of a package have at most {MaxTextLength} characters");
         }
 
-        WholeFile.MakeOwnerOnlyFolder(folder);
-        PackageFile.CheckRoom(folder, 0, said.SizeBytes);
-        string part = Path.Combine(folder, Path.GetRandomFileName() + Part);
+        WholeFile.MakeOwnerOnlyDirectory(directory);
+        PackageFile.CheckRoom(directory, 0, said.SizeBytes);
+        string part = Path.Combine(directory, Path.GetRandomFileName() + Part);
         try
         {
             PackageDescription description;
@@ -105,7 +105,7 @@ internal sealed class PackageStore(string folder, string programs)
                 UnixCreateMode = WholeFile.Secret,
             }))
             {
-                await using var written = new PackageFile(file, folder);
+                await using var written = new PackageFile(file, directory);
                 await write(written);
                 description = new PackageDescription
                 {
@@ -124,16 +124,16 @@ internal sealed class PackageStore(string folder, string programs)
             }
 
             // The description first, so that no package is without one.
-            string path = Path.Combine(folder, description.Digest);
+            string path = Path.Combine(directory, description.Digest);
             WholeFile.Write(path + About, description.ToByteArray());
             File.Move(part, path, overwrite: true);
             Prune(path);
-            WholeFile.SyncFolder(folder);
+            WholeFile.SyncDirectory(directory);
             return new KeptPackage(description, path);
         }
         catch (IOException e)
         {
-            throw new PackageException(StatusCode.ResourceExhausted, $"the package cannot be written to {folder}: {e.Message}");
+            throw new PackageException(StatusCode.ResourceExhausted, $"the package cannot be written to {directory}: {e.Message}");
         }
         finally
         {
@@ -143,7 +143,7 @@ internal sealed class PackageStore(string folder, string programs)
 
     private KeptPackage? Look(string digest)
     {
-        string path = Path.Combine(folder, digest);
+        string path = Path.Combine(directory, digest);
         try
         {
             return File.Exists(path)
@@ -179,10 +179,10 @@ internal sealed class PackageStore(string folder, string programs)
     /// <param name="newest">The file that came just now, whatever the clock says.</param>
     private void Prune(string newest)
     {
-        FileInfo[] files = new DirectoryInfo(folder).GetFiles();
+        FileInfo[] files = new DirectoryInfo(directory).GetFiles();
         IEnumerable<FileInfo> old = files.Where(static f => f.Name.Length == DigestLength && f.Extension.Length == 0)
             .OrderByDescending(f => f.FullName == Path.GetFullPath(newest)).ThenByDescending(static f => f.LastWriteTimeUtc)
-            .Skip(MostKept);
+            .Skip(MaxKept);
         foreach (FileInfo file in old)
         {
             file.Delete();

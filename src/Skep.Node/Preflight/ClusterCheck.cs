@@ -12,7 +12,7 @@ internal static class ClusterCheck
     /// <param name="joinsAnother">Whether the join token is of another cluster than the directory's.</param>
     public static CheckResult Decide(StateFacts state, bool joinsAnother) => state switch
     {
-        { IsReadable: false } => new(Name, CheckLevel.Ok, $"cannot tell: user {state.User} may not read {state.Folder}"),
+        { IsReadable: false } => new(Name, CheckLevel.Ok, $"cannot tell: user {state.User} may not read {state.Directory}"),
         { Member: null } => new(Name, CheckLevel.Ok, "this machine is in no cluster yet"),
         { Member: { } member } when joinsAnother => new(
             Name,
@@ -27,8 +27,8 @@ internal static class ClusterCheck
 }
 
 /// <summary>What the state directory says.</summary>
-/// <param name="Folder">The directory.</param>
+/// <param name="Directory">The directory.</param>
 /// <param name="User">Who looked.</param>
 /// <param name="IsReadable">Whether that user may look into it; so it is where there is none.</param>
 /// <param name="Member">Who this node is; null where it is in no cluster.</param>
-internal sealed record StateFacts(string Folder, string User, bool IsReadable, NodeSubject? Member);
+internal sealed record StateFacts(string Directory, string User, bool IsReadable, NodeSubject? Member);

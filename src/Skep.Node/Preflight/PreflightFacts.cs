@@ -24,7 +24,7 @@ internal sealed class PreflightFacts
     public PreflightFacts(NodeOptions options, CancellationToken ct)
     {
         Options = options;
-        _state = new(() => StateFolder.Read(options.StateDirectory));
+        _state = new(() => StateProbe.Read(options.StateDirectory));
         _manager = new(() => AskManagerAsync(ct));
     }
 

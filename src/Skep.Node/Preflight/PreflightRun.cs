@@ -16,7 +16,7 @@ namespace Skep.Node.Preflight;
 public static class PreflightRun
 {
     /// <summary>How long one check may take. All run side by side, so that the whole is over within two seconds.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.6);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1.6);
 
     private static readonly Check[] All =
     [
@@ -25,16 +25,16 @@ public static class PreflightRun
         new(PortCheck.Name, IsRare: true, static (run, _) => Task.FromResult(PortCheck.Decide(run.Ports(), run.Part))),
         new(JoinChecks.JoinName, IsRare: true, JoinAsync),
         new(JoinChecks.ClockName, IsRare: true, static async (run, _) => JoinChecks.Clock(await run.Manager)),
-        new(RightsCheck.Name, IsRare: false, static (run, _) => Task.FromResult(Rights(run))),
+        new(PermissionsCheck.Name, IsRare: false, static (run, _) => Task.FromResult(Rights(run))),
         new(EngineCheck.Name, IsRare: false, EngineAsync),
-        new(RoomChecks.ResourcesName, IsRare: false, static (_, _) => Task.FromResult(RoomChecks.Resources(
+        new(CapacityChecks.ResourcesName, IsRare: false, static (_, _) => Task.FromResult(CapacityChecks.Resources(
             Environment.ProcessorCount,
-            MachineRoom.Load(),
-            MachineRoom.MemoryBytes("MemAvailable"),
-            MachineRoom.MemoryBytes("MemTotal")))),
-        new(RoomChecks.SpaceName, IsRare: false, static (run, _) => Task.FromResult(RoomChecks.Space(
-            run.Options.StateDirectory, MachineRoom.FreeBytes(run.Options.StateDirectory)))),
-        new(RoomChecks.DiskName, IsRare: true, static (run, ct) => Task.FromResult(Disk(run, ct))),
+            MachineCapacity.Load(),
+            MachineCapacity.MemoryBytes("MemAvailable"),
+            MachineCapacity.MemoryBytes("MemTotal")))),
+        new(CapacityChecks.SpaceName, IsRare: false, static (run, _) => Task.FromResult(CapacityChecks.Space(
+            run.Options.StateDirectory, MachineCapacity.FreeBytes(run.Options.StateDirectory)))),
+        new(CapacityChecks.DiskName, IsRare: true, static (run, ct) => Task.FromResult(Disk(run, ct))),
         new(SystemChecks.CgroupName, IsRare: true, static (_, _) => Task.FromResult(Cgroup())),
         new(SystemChecks.NamesName, IsRare: true, NamesAsync),
     ];
@@ -56,7 +56,7 @@ public static class PreflightRun
     /// <summary>The id of the cluster that the machine is in, if the join token belongs to another one; otherwise null.</summary>
     public static string? ClusterInTheWay(NodeOptions options)
     {
-        StateFacts state = StateFolder.Read(options.StateDirectory);
+        StateFacts state = StateProbe.Read(options.StateDirectory);
         return JoinsAnother(state, options) ? state.Member?.ClusterId : null;
     }
 
@@ -95,11 +95,11 @@ public static class PreflightRun
         try
         {
             // Some calls cannot be cancelled, such as those to a disk that hangs: the wait for them can.
-            return await Task.Run(() => check.Run(run, ending), ending).WaitAsync(Patience, ct);
+            return await Task.Run(() => check.Run(run, ending), ending).WaitAsync(Timeout, ct);
         }
         catch (Exception e) when (!ct.IsCancellationRequested && e is not NodeStartException)
         {
-            string why = e is TimeoutException ? $"no answer within {Patience.TotalSeconds} s" : e.GetBaseException().Message;
+            string why = e is TimeoutException ? $"no answer within {Timeout.TotalSeconds} s" : e.GetBaseException().Message;
             return new CheckResult(check.Name, CheckLevel.Ok, $"cannot tell: {why}");
         }
     }
@@ -135,9 +135,9 @@ public static class PreflightRun
         JoinToken.TryParse(run.Options.JoinToken, out JoinToken? token) ? token : null,
         isMember: run.State.Member is not null);
 
-    private static CheckResult Rights(PreflightFacts run) => RightsCheck.Decide(
-        (run.Options.StateDirectory, StateFolder.CanWrite(run.Options.StateDirectory)),
-        (run.Options.ControlSocket, StateFolder.CanWrite(Path.GetDirectoryName(run.Options.ControlSocket)!)),
+    private static CheckResult Rights(PreflightFacts run) => PermissionsCheck.Decide(
+        (run.Options.StateDirectory, StateProbe.CanWrite(run.Options.StateDirectory)),
+        (run.Options.ControlSocket, StateProbe.CanWrite(Path.GetDirectoryName(run.Options.ControlSocket)!)),
         Environment.UserName,
         run.Part);
 
@@ -150,8 +150,8 @@ public static class PreflightRun
 
     private static CheckResult Disk(PreflightFacts run, CancellationToken ct)
     {
-        (TimeSpan? time, string why) = MachineRoom.SyncTime(run.Options.StateDirectory, ct);
-        return RoomChecks.Disk(run.Options.StateDirectory, time, why);
+        (TimeSpan? time, string why) = MachineCapacity.SyncTime(run.Options.StateDirectory, ct);
+        return CapacityChecks.Disk(run.Options.StateDirectory, time, why);
     }
 
     private static CheckResult Cgroup()

@@ -38,17 +38,17 @@ internal sealed partial class ForcedCluster(StateDirectory state, ILogger<Forced
     /// <exception cref="NodeStartException">This node is no manager, or its log cannot be gone on with.</exception>
     public async Task RunAsync(NodeIdentity self, NodeKeyFile keys, string address, CancellationToken ct)
     {
-        string folder = MemberFile.LogFolderIn(state);
+        string directory = MemberFile.LogDirectoryIn(state);
         if (self.Role != NodeRole.Manager)
         {
             throw new NodeStartException(
                 $"{Flag}: {state.Root} is a worker's, which holds nothing of the cluster's state; use a manager's state directory, or "
                 + "restore a backup with --restore FILE");
         }
-        if (!RaftRecovery.HasLog(folder) || keys.Read().DataKeys is not { Writing: { } dataKey } dataKeys)
+        if (!RaftRecovery.HasLog(directory) || keys.Read().DataKeys is not { Writing: { } dataKey } dataKeys)
         {
             throw new NodeStartException(
-                $"{Flag}: there is no log in {folder}, so there is nothing to go on with; use the state directory of a manager that has "
+                $"{Flag}: there is no log in {directory}, so there is nothing to go on with; use the state directory of a manager that has "
                 + "one, or restore a backup with --restore FILE");
         }
         ulong member = MemberFile.Read(state, self.NodeId) ?? MemberIds.OfFounder(self.NodeId);
@@ -58,7 +58,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, ILogger<Forced
             found = await RaftRecovery.ForceSingleAsync(
                 new RaftRecoveryOptions
                 {
-                    Folder = folder,
+                    Directory = directory,
                     DataKey = dataKey,
                     OlderDataKeys = dataKeys.Older,
                     GroupId = DurableStore.GroupId,

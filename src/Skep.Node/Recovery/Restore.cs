@@ -146,11 +146,11 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
     {
         WholeFile.Write(MarkPath, System.Text.Encoding.UTF8.GetBytes(File + "\n"));
         // What an attempt that was cut short has written, and nothing else: services keep their data here, too.
-        foreach (string folder in (string[])[state.CertificatesFolder, MemberFile.LogFolderIn(state)])
+        foreach (string directory in (string[])[state.CertificatesDirectory, MemberFile.LogDirectoryIn(state)])
         {
-            if (Directory.Exists(folder))
+            if (Directory.Exists(directory))
             {
-                Directory.Delete(folder, recursive: true);
+                Directory.Delete(directory, recursive: true);
             }
         }
         System.IO.File.Delete(MemberFile.PathIn(state));
@@ -161,7 +161,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         await RaftRecovery.SeedAsync(
             new RaftRecoveryOptions
             {
-                Folder = MemberFile.LogFolderIn(state),
+                Directory = MemberFile.LogDirectoryIn(state),
                 DataKey = dataKey,
                 GroupId = DurableStore.GroupId,
                 Member = new RaftMember(member, LocalAddress.Advertised(options)),
@@ -175,9 +175,9 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
             },
             groups,
             ct);
-        WholeFile.SyncFolder(state.Root);
+        WholeFile.SyncDirectory(state.Root);
         System.IO.File.Delete(MarkPath);
-        WholeFile.SyncFolder(state.Root);
+        WholeFile.SyncDirectory(state.Root);
         return unlockKey;
     }
 

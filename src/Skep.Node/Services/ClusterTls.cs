@@ -21,7 +21,7 @@ internal sealed partial class ClusterTls(
     ClusterStore store, NodeIdentitySource identity, IReadOnlyCollection<string> hosts, TimeProvider time, ILogger<ClusterTls> logger)
 {
     /// <summary>Addresses of this machine in one certificate. A machine with more has one made for those that are used.</summary>
-    private const int MostAddresses = 64;
+    private const int MaxAddresses = 64;
 
     /// <summary>How long a cluster without a key to sign with is not asked again: all clients wait while it is.</summary>
     private static readonly TimeSpan RefusedPause = TimeSpan.FromMinutes(1);
@@ -69,7 +69,7 @@ internal sealed partial class ClusterTls(
         {
             return false;
         }
-        if (_addresses.Count == MostAddresses)
+        if (_addresses.Count == MaxAddresses)
         {
             _addresses.Clear();
         }

@@ -22,7 +22,7 @@ using Skep.WebConsole.Web;
 namespace Skep.Node.Services;
 
 /// <summary>Users, logins and the audit list on every manager, and the console where <c>--console</c> says so.</summary>
-internal sealed class ConsoleOnManager : INodeService
+internal sealed class ConsoleOnManager : IManagerService
 {
     private readonly ServiceContext _node;
     private readonly Passwords _passwords;

@@ -16,7 +16,7 @@ using Skep.Store.Groups;
 namespace Skep.Node.Services;
 
 /// <summary>Coordination on a manager: serves clients of ZooKeeper's protocol where <c>--coordination</c> says so.</summary>
-internal sealed partial class CoordinationOnNode : INodeService
+internal sealed partial class CoordinationOnNode : IManagerService
 {
     private readonly ParseResult _flags;
     private readonly CoordinationOptions _how;

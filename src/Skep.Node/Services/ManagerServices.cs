@@ -23,14 +23,14 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     private readonly ServiceContext _node;
     private readonly ServiceGroups _groups;
     private readonly ILogger _logger;
-    private readonly IReadOnlyList<INodeService> _services;
-    private readonly List<(INodeService Service, IReadOnlyList<ServiceGroup> Groups)> _open = [];
-    private readonly List<INodeService> _later = [];
+    private readonly IReadOnlyList<IManagerService> _services;
+    private readonly List<(IManagerService Service, IReadOnlyList<ServiceGroup> Groups)> _open = [];
+    private readonly List<IManagerService> _later = [];
     private readonly List<Task> _running = [];
     private readonly ConcurrentBag<Meter> _meters = [];
     private readonly CancellationTokenSource _stopping = new();
 
-    private ManagerServices(ServiceContext node, ServiceGroups groups, IReadOnlyList<INodeService> services) =>
+    private ManagerServices(ServiceContext node, ServiceGroups groups, IReadOnlyList<IManagerService> services) =>
         (_node, _groups, _services, _logger) = (node, groups, services, node.Logs.CreateLogger<ManagerServices>());
 
     /// <summary>The parts that fail when the manager cannot go on; known from <see cref="StartAsync"/> on.</summary>
@@ -49,12 +49,12 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     /// <exception cref="NodeStartException">The log's part of a service cannot be read.</exception>
     /// <exception cref="LogFullException">There is no room to begin.</exception>
     public static async Task<ManagerServices> OpenAsync(
-        ServiceContext node, ServiceGroups groups, IReadOnlyList<INodeService> services, CancellationToken ct)
+        ServiceContext node, ServiceGroups groups, IReadOnlyList<IManagerService> services, CancellationToken ct)
     {
         var all = new ManagerServices(node, groups, services);
         try
         {
-            foreach (INodeService service in services)
+            foreach (IManagerService service in services)
             {
                 if (!service.Groups.All(g => groups.HasBegun(g.Options.GroupId)))
                 {
@@ -80,7 +80,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     /// <summary>Adds what the services' routes need.</summary>
     public void AddRouteServices(IServiceCollection services)
     {
-        foreach (INodeService service in _services)
+        foreach (IManagerService service in _services)
         {
             service.AddRouteServices(services);
         }
@@ -89,7 +89,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     /// <summary>Maps the services' routes.</summary>
     public void MapRoutes(IEndpointRouteBuilder routes)
     {
-        foreach (INodeService service in _services)
+        foreach (IManagerService service in _services)
         {
             service.MapRoutes(routes);
         }
@@ -99,7 +99,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     public async Task<ServicesBackup> BackUpAsync(CancellationToken ct)
     {
         var backup = new ServicesBackup();
-        foreach (INodeService service in _services)
+        foreach (IManagerService service in _services)
         {
             await service.BackUpAsync(backup, ct);
         }
@@ -110,12 +110,12 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     /// <exception cref="NodeStartException">One cannot, for a reason that the user can mend.</exception>
     public async Task StartAsync(CancellationToken ct)
     {
-        foreach ((INodeService service, IReadOnlyList<ServiceGroup> groups) in _open)
+        foreach ((IManagerService service, IReadOnlyList<ServiceGroup> groups) in _open)
         {
             await StartAsync(service, groups, ct);
             _running.Add(service.Failure);
         }
-        foreach (INodeService service in _later)
+        foreach (IManagerService service in _later)
         {
             string groups = string.Join(" and ", service.Groups.Select(static g => g.Name));
             LogLater(_logger, groups);
@@ -132,14 +132,14 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         {
             meter.Dispose();
         }
-        foreach (INodeService service in _services)
+        foreach (IManagerService service in _services)
         {
             await service.DisposeAsync();
         }
         _stopping.Dispose();
     }
 
-    private async Task RunLaterAsync(INodeService service, CancellationToken ct)
+    private async Task RunLaterAsync(IManagerService service, CancellationToken ct)
     {
         var groups = new List<ServiceGroup>();
         while (groups.Count < service.Groups.Count)
@@ -157,7 +157,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         await service.Failure.WaitAsync(ct);
     }
 
-    private Task StartAsync(INodeService service, IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
+    private Task StartAsync(IManagerService service, IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
     {
         foreach (ServiceGroup group in groups)
         {

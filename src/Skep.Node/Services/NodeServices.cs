@@ -35,7 +35,7 @@ public static class NodeServices
 
     /// <summary>Makes the services of a node that becomes a manager.</summary>
     /// <exception cref="NodeStartException">A flag is wrong.</exception>
-    internal static IReadOnlyList<INodeService> Create(ServiceContext node)
+    internal static IReadOnlyList<IManagerService> Create(ServiceContext node)
     {
         var streams = new StreamsOnManager(node);
         var console = new ConsoleOnManager(node, streams.Users);

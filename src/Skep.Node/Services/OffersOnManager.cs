@@ -21,7 +21,7 @@ using Skep.WebConsole.Accounts;
 namespace Skep.Node.Services;
 
 /// <summary>Frameworks on every manager that leads, and their port where <c>--offers</c> says so.</summary>
-internal sealed class OffersOnManager : INodeService
+internal sealed class OffersOnManager : IManagerService
 {
     private const int SessionTimeoutMs = 10_000;
 

@@ -17,7 +17,7 @@ using Skep.V1;
 namespace Skep.Node.Services;
 
 /// <summary>What a manager does for streams, whether or not its node is a broker.</summary>
-internal sealed class StreamsOnManager : INodeService
+internal sealed class StreamsOnManager : IManagerService
 {
     private readonly StreamsService _service;
     private readonly StreamsOverviewService _overview;

@@ -46,7 +46,7 @@ internal static class GivenUpFile
     public static void Remove(StateDirectory state)
     {
         File.Delete(PathIn(state));
-        WholeFile.SyncFolder(state.Root);
+        WholeFile.SyncDirectory(state.Root);
     }
 
     private static string PathIn(StateDirectory state) => Path.Combine(state.Root, "managers-given-up");

@@ -11,7 +11,7 @@ internal static class MemberFile
     private const int MaxSizeBytes = 64;
 
     /// <summary>Where a state directory has the managers' log.</summary>
-    public static string LogFolderIn(StateDirectory state) => Path.Combine(state.Root, "raft");
+    public static string LogDirectoryIn(StateDirectory state) => Path.Combine(state.Root, "raft");
 
     /// <summary>Where a state directory has the file.</summary>
     public static string PathIn(StateDirectory state) => Path.Combine(state.Root, "raft-member");
@@ -44,13 +44,13 @@ internal static class MemberFile
     /// <summary>Removes the file and the log of a node that is no manager any more.</summary>
     public static void Remove(StateDirectory state)
     {
-        string logFolder = LogFolderIn(state);
-        if (Directory.Exists(logFolder))
+        string logDirectory = LogDirectoryIn(state);
+        if (Directory.Exists(logDirectory))
         {
-            Directory.Delete(logFolder, recursive: true);
+            Directory.Delete(logDirectory, recursive: true);
         }
         File.Delete(PathIn(state));
         MemberAddressFile.Remove(state);
-        WholeFile.SyncFolder(state.Root);
+        WholeFile.SyncDirectory(state.Root);
     }
 }

@@ -22,8 +22,8 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
 
     private readonly string _stateDirectory;
     private readonly string? _whyNot;
-    private readonly UpgradeFolder _folder;
-    private readonly NodePrograms _programs;
+    private readonly UpgradeDirectory _directory;
+    private readonly NodeBinaries _programs;
     private readonly PackageStore _packages;
     private readonly Func<GrpcChannel> _connect;
     private readonly TimeProvider _time;
@@ -44,14 +44,14 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
     /// <param name="logger">Told what happens.</param>
     public NodeUpgrade(
         NodeOptions options,
-        NodePrograms programs,
+        NodeBinaries programs,
         PackageStore packages,
         Func<GrpcChannel> connect,
         TimeProvider time,
         ILogger<NodeUpgrade> logger)
     {
         _stateDirectory = options.StateDirectory;
-        (_folder, _programs) = (new UpgradeFolder(_stateDirectory), programs);
+        (_directory, _programs) = (new UpgradeDirectory(_stateDirectory), programs);
         (_packages, _connect, _time, _logger) = (packages, connect, time, logger);
         _whyNot = _programs.WhyNot(options);
         Tell();
@@ -95,13 +95,13 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
 
     private async Task RunAsync(Task serving, CancellationToken ct)
     {
-        if (_folder.Trial is { } overtaken && !_programs.IsFrom(_folder.Next) && !_programs.IsFrom(_folder.Before))
+        if (_directory.Trial is { } overtaken && !_programs.IsFrom(_directory.Next) && !_programs.IsFrom(_directory.Before))
         {
             Fail(overtaken, $"other binaries were installed on the node during the upgrade; {AskAgain}", rollBack: false);
         }
-        else if (_folder.Trial is { } trial)
+        else if (_directory.Trial is { } trial)
         {
-            if (!_programs.IsFrom(_folder.Next))
+            if (!_programs.IsFrom(_directory.Next))
             {
                 Fail(trial, "the machine stopped while the programs were exchanged", rollBack: true);
                 _restart.TrySetResult();
@@ -109,9 +109,9 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
             }
 
             await serving.WaitAsync(ct);
-            if (_folder.Trial == trial)
+            if (_directory.Trial == trial)
             {
-                _folder.Succeed(trial, _programs.Mark);
+                _directory.Succeed(trial, _programs.Mark);
                 LogServes(_logger, trial);
                 Tell();
             }
@@ -135,16 +135,16 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
     private async Task AdoptBinariesAsync(CancellationToken ct)
     {
         string mark = _programs.Mark;
-        if (_folder.Served == mark)
+        if (_directory.Served == mark)
         {
             return;
         }
 
         string? waiting = await _firstRequest.Task.WaitAsync(ct);
-        if (_folder.Installed(mark) is null && waiting is not null)
+        if (_directory.Installed(mark) is null && waiting is not null)
         {
             _ = await HandleAsync(waiting, mayPredateBinaries: true, ct);
-            if (waiting == _folder.Fulfilled)
+            if (waiting == _directory.Fulfilled)
             {
                 string digest = PackageLabels.DigestOf(waiting);
                 LogKeeps(_logger, digest);
@@ -153,7 +153,7 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
 
         try
         {
-            _folder.NoteServed(mark);
+            _directory.NoteServed(mark);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -171,14 +171,15 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
 
         try
         {
-            var history = new UpgradeHistory(_folder.Fulfilled, _folder.Installed(_programs.Mark) is not null, _folder.Failed?.Request);
+            var history = new UpgradeHistory(
+                _directory.Fulfilled, _directory.Installed(_programs.Mark) is not null, _directory.Failed?.Request);
             switch (history.StepFor(request, mayPredateBinaries))
             {
                 case UpgradeStep.Install:
                     await ExchangeAsync(request, ct);
                     return true;
                 case UpgradeStep.Confirm:
-                    _folder.Succeed(request, _programs.Mark);
+                    _directory.Succeed(request, _programs.Mark);
                     Tell();
                     break;
                 case UpgradeStep.RefuseOverOtherInstallation:
@@ -203,13 +204,13 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
         LogBegins(_logger, digest);
         KeptPackage package = await _packages.FindAsync(digest, ct)
             ?? await FetchAsync(digest, ct);
-        _folder.Prepare();
-        await PackagePrograms.UnpackAsync(package.Path, _folder.Next, ct);
-        await NodePrograms.TryAsync(Path.Combine(_folder.Next, "swarmd"), ct);
-        _programs.CopyTo(_folder.Before);
+        _directory.Prepare();
+        await PackageBinaries.UnpackAsync(package.Path, _directory.Next, ct);
+        await NodeBinaries.TryAsync(Path.Combine(_directory.Next, "swarmd"), ct);
+        _programs.CopyTo(_directory.Before);
         // First the note, so that a start after a power cut knows of the exchange.
-        _folder.Try(request);
-        await _programs.InstallAsync(package.Path, _folder.Next, ct);
+        _directory.Try(request);
+        await _programs.InstallAsync(package.Path, _directory.Next, ct);
         UpgradeWatch.Start(_stateDirectory, _programs.Daemon);
     }
 
@@ -218,12 +219,12 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
         LogFailed(_logger, request, why);
         try
         {
-            if (rollBack && _folder.Trial is not null)
+            if (rollBack && _directory.Trial is not null)
             {
-                _programs.Replace(_folder.Before);
+                _programs.Replace(_directory.Before);
             }
 
-            _folder.Fail(request, why);
+            _directory.Fail(request, why);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -274,9 +275,9 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
             return;
         }
 
-        string? installed = _folder.Installed(_programs.Mark);
+        string? installed = _directory.Installed(_programs.Mark);
         _labels[PackageLabels.Installed] = installed ?? "";
-        if (_folder.Failed is { } failed && failed.Request != installed)
+        if (_directory.Failed is { } failed && failed.Request != installed)
         {
             _labels[PackageLabels.Failed] = $"{failed.Request} {failed.Why}";
         }

@@ -26,8 +26,8 @@ public static class UpgradeWatch
     /// <summary>Starts to watch, if programs are being tried and nobody watches yet.</summary>
     internal static void Start(string stateDirectory, string program)
     {
-        var folder = new UpgradeFolder(stateDirectory);
-        if (folder.Trial is null || TakeLock(folder) is not { } free)
+        var directory = new UpgradeDirectory(stateDirectory);
+        if (directory.Trial is null || TakeLock(directory) is not { } free)
         {
             return;
         }
@@ -36,7 +36,7 @@ public static class UpgradeWatch
         // By way of a shell that ends at once: the watcher is nobody's child, who would have to wait for it.
         string[] arguments =
         [
-            "-c", "\"$0\" \"$@\" &", Path.Combine(folder.Before, "swarmd"), Command, stateDirectory, program,
+            "-c", "\"$0\" \"$@\" &", Path.Combine(directory.Before, "swarmd"), Command, stateDirectory, program,
             .. Environment.GetCommandLineArgs()[1..],
         ];
         using var shell = Process.Start("/bin/sh", arguments);
@@ -47,11 +47,11 @@ public static class UpgradeWatch
     /// Waits while the watcher puts the former programs back. systemd may start the daemon in the middle of that, and the daemon must not
     /// read the upgrade's folder before the watcher has noted that the trial failed.
     /// </summary>
-    internal static async Task WaitForReturnAsync(UpgradeFolder folder, TimeProvider time, CancellationToken ct)
+    internal static async Task WaitForReturnAsync(UpgradeDirectory directory, TimeProvider time, CancellationToken ct)
     {
-        while (folder.Why is not null)
+        while (directory.Why is not null)
         {
-            using FileStream? free = TakeLock(folder);
+            using FileStream? free = TakeLock(directory);
             if (free is not null)
             {
                 return;
@@ -70,28 +70,28 @@ public static class UpgradeWatch
             return Fail($"{Command} is started by swarmd itself, when its programs are exchanged");
         }
 
-        var folder = new UpgradeFolder(stateDirectory);
-        using FileStream? watching = TakeLock(folder);
-        if (watching is null || folder.Trial is not { } request
-            || await WhyNotAsync(folder, stateDirectory) is not { } why)
+        var directory = new UpgradeDirectory(stateDirectory);
+        using FileStream? watching = TakeLock(directory);
+        if (watching is null || directory.Trial is not { } request
+            || await WhyNotAsync(directory, stateDirectory) is not { } why)
         {
             return 0;
         }
 
-        NoteWhy(folder, why);
-        new NodePrograms(Path.GetDirectoryName(program)!).Replace(folder.Before);
-        folder.Fail(request, why);
+        NoteWhy(directory, why);
+        new NodeBinaries(Path.GetDirectoryName(program)!).Replace(directory.Before);
+        directory.Fail(request, why);
         await Console.Error.WriteLineAsync($"The new programs do not serve, and the former ones are back: {why}");
         await EndAsync(stateDirectory);
         return Environment.GetEnvironmentVariable(ServiceVariable) is null ? Fail(OwnProcess.GoOnAs(program, flags)) : 0;
     }
 
     // A full disk must not keep the former programs from coming back.
-    private static void NoteWhy(UpgradeFolder folder, string why)
+    private static void NoteWhy(UpgradeDirectory directory, string why)
     {
         try
         {
-            folder.Explain(why);
+            directory.Explain(why);
         }
         catch (IOException e)
         {
@@ -100,12 +100,12 @@ public static class UpgradeWatch
     }
 
     // Null once the new programs serve.
-    private static async Task<string?> WhyNotAsync(UpgradeFolder folder, string stateDirectory)
+    private static async Task<string?> WhyNotAsync(UpgradeDirectory directory, string stateDirectory)
     {
         long began = Stopwatch.GetTimestamp(), seen = began;
-        while (folder.Trial is not null)
+        while (directory.Trial is not null)
         {
-            if (folder.Why is { } said)
+            if (directory.Why is { } said)
             {
                 return said;
             }
@@ -120,7 +120,7 @@ public static class UpgradeWatch
             }
 
             // A locked manager waits for a person.
-            if (folder.IsLocked)
+            if (directory.IsLocked)
             {
                 began = Stopwatch.GetTimestamp();
             }
@@ -150,11 +150,11 @@ public static class UpgradeWatch
         }
     }
 
-    private static FileStream? TakeLock(UpgradeFolder folder)
+    private static FileStream? TakeLock(UpgradeDirectory directory)
     {
         try
         {
-            return new FileStream(folder.WatchLock, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return new FileStream(directory.WatchLock, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException)
         {

@@ -8,7 +8,7 @@ namespace Skep.Offers.Allocation;
 internal sealed class Round
 {
     /// <summary>An offer has at least this much of CPU or of memory.</summary>
-    public static readonly Quantities Least = new(10_000_000, 32 << 20);
+    public static readonly Quantities MinOffer = new(10_000_000, 32 << 20);
 
     private readonly RoleLedger _roles;
     private readonly ShareOrder<Client> _order;
@@ -75,11 +75,11 @@ internal sealed class Round
     }
 
     private static bool IsEnough(Bundle offer) =>
-        offer.Whole.Quantities is var q && (q.NanoCpus >= Least.NanoCpus || q.MemoryBytes >= Least.MemoryBytes);
+        offer.Whole.Quantities is var q && (q.NanoCpus >= MinOffer.NanoCpus || q.MemoryBytes >= MinOffer.MemoryBytes);
 
     // A role that may have no more CPU is offered no memory either, and the reverse.
     private static Bundle Cut(Bundle offer, string role, Quantities room) => offer.With(
-        room.Contains(Least) ? offer.Unreserved with { Quantities = offer.Unreserved.Quantities.Min(room) } : default,
+        room.Contains(MinOffer) ? offer.Unreserved with { Quantities = offer.Unreserved.Quantities.Min(room) } : default,
         key => RolePaths.IsWithin(role, key.Role));
 
     private bool Wants(Client client)
@@ -94,7 +94,7 @@ internal sealed class Round
         {
             // Its room may grow by what happens on other agents.
             _agent.QuietUntilMs = Math.Min(_agent.QuietUntilMs, _nowMs + Allocator.IntervalMs);
-            if (!room.Contains(Least) && _agent.Unoffered.Reserved.Count == 0)
+            if (!room.Contains(MinOffer) && _agent.Unoffered.Reserved.Count == 0)
             {
                 return false;
             }

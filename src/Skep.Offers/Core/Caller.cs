@@ -43,8 +43,8 @@ internal sealed record Caller(Person? Person)
     private static bool Covers(string label, string role) =>
         label.Length == 0 || (label.Split('=', 2) is [RolePaths.Label, var given] && RolePaths.IsWithin(role, given));
 
-    private bool Has(Grant.Types.Role least, Func<string, bool> isFor) =>
-        Person?.Grants.Any(g => g.Role >= least && isFor(g.Label)) != false;
+    private bool Has(Grant.Types.Role min, Func<string, bool> isFor) =>
+        Person?.Grants.Any(g => g.Role >= min && isFor(g.Label)) != false;
 }
 
 /// <summary>A request is answered with an HTTP status and one line of text.</summary>

@@ -12,7 +12,7 @@ internal sealed class EventStream(string id, Action wake)
     public const int CrowdedBytes = 256 * 1024;
 
     /// <summary>Beyond this size, the subscriber is cut off.</summary>
-    public const int MostBytes = 8 * 1024 * 1024;
+    public const int MaxBytes = 8 * 1024 * 1024;
 
     private readonly Channel<(IMessage Event, int Bytes)> _events = Channel.CreateUnbounded<(IMessage, int)>(new() { SingleReader = true });
     private long _bytes;
@@ -29,7 +29,7 @@ internal sealed class EventStream(string id, Action wake)
     public void Send(IMessage message)
     {
         int bytes = message.CalculateSize();
-        if (Interlocked.Add(ref _bytes, bytes) > MostBytes)
+        if (Interlocked.Add(ref _bytes, bytes) > MaxBytes)
         {
             CutOff();
         }

@@ -9,11 +9,11 @@ namespace Skep.Offers.Core;
 /// <summary>Checks what a framework says about itself.</summary>
 internal static class FrameworkRules
 {
-    public const int MostRoles = 64;
+    public const int MaxRoles = 64;
     public const int LargestInfoBytes = 16 * 1024;
 
     // What Mesos can count in nanoseconds.
-    private const double LongestTimeoutSeconds = 9.2e9;
+    private const double MaxTimeoutSeconds = 9.2e9;
 
     /// <summary>What is wrong; null if nothing is.</summary>
     public static string? Fault(Subscribe call)
@@ -23,7 +23,7 @@ internal static class FrameworkRules
         return info switch
         {
             _ when info.CalculateSize() > LargestInfoBytes => $"framework_info may have {LargestInfoBytes} bytes",
-            _ when roles.Count > MostRoles => $"a framework may have {MostRoles} roles",
+            _ when roles.Count > MaxRoles => $"a framework may have {MaxRoles} roles",
             { Id.Value.Length: > 0 } when MesosIds.Fault(info.Id.Value) is { } fault => fault,
             { HasRole: true } when info.Has(Capability.MultiRole) && info.Role != RolePaths.OfFrameworks =>
                 "a framework with the capability MULTI_ROLE names `roles`, not `role`",
@@ -32,8 +32,8 @@ internal static class FrameworkRules
             _ when roles.Distinct().Count() < roles.Count => "`roles` names a role twice",
             _ when call.SuppressedRoles.Except(roles).FirstOrDefault() is { } other =>
                 $"the suppressed role '{UserText.Short(other)}' is not among the framework's roles",
-            { FailoverTimeout: not (>= 0 and <= LongestTimeoutSeconds) } =>
-                $"failover_timeout is {info.FailoverTimeout}: expected 0 to {LongestTimeoutSeconds:0} seconds",
+            { FailoverTimeout: not (>= 0 and <= MaxTimeoutSeconds) } =>
+                $"failover_timeout is {info.FailoverTimeout}: expected 0 to {MaxTimeoutSeconds:0} seconds",
             _ => null,
         };
     }

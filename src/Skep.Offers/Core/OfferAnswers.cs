@@ -15,10 +15,10 @@ namespace Skep.Offers.Core;
 internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations reservations)
 {
     /// <summary>The most tasks of a framework that run, or whose end it has not acknowledged.</summary>
-    public const int MostTasks = 100_000;
+    public const int MaxTasks = 100_000;
 
     private const double UsualRefuseSeconds = 5;
-    private const double LongestRefuseSeconds = 365 * 24 * 3600;
+    private const double MaxRefuseSeconds = 365 * 24 * 3600;
 
     public void Decline(Framework framework, Decline call)
     {
@@ -53,7 +53,7 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
     private static Bundle Sum(IEnumerable<OpenOffer> offers) => offers.Aggregate(Bundle.Empty, static (sum, o) => sum + o.Resources);
 
     private static long RefuseMs(Filters? filters) =>
-        (long)(1000 * (filters?.RefuseSeconds is >= 0 and double seconds ? Math.Min(seconds, LongestRefuseSeconds) : UsualRefuseSeconds));
+        (long)(1000 * (filters?.RefuseSeconds is >= 0 and double seconds ? Math.Min(seconds, MaxRefuseSeconds) : UsualRefuseSeconds));
 
     public static IEnumerable<TaskInfo> TasksOf(Operation operation) => operation.Type switch
     {
@@ -155,7 +155,7 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
         Bundle resources = TaskRules.Check(info, node.Agent.Id, client.Role);
         string? fault = IsUnderWay(framework, info) ? "the framework has a task with this id: an id can come again after its last update"
             : !accepted.Left.Contains(resources) ? $"it uses more resources ({resources}) than available ({accepted.Left})"
-            : framework.Tasks.Count >= MostTasks ? $"the framework has {MostTasks} tasks that run, or whose end it has not acknowledged"
+            : framework.Tasks.Count >= MaxTasks ? $"the framework has {MaxTasks} tasks that run, or whose end it has not acknowledged"
             : null;
         SwarmTask task = fault is null ? TaskSpecs.Translate(info, resources, launcher) : throw new LaunchRefusedException(fault);
         (task.Id, task.NodeId, task.Slot) = (Ids.New(books.Random), node.Agent.Id, framework.LastSlot + 1);

@@ -8,10 +8,10 @@ namespace Skep.Offers.Core;
 /// <summary>Runs rounds of allocation on what the scheduler's fleet has free, and sends their offers.</summary>
 internal sealed class Offering(Books books)
 {
-    private const int MostOffersInEvent = 200;
+    private const int MaxOffersInEvent = 200;
 
     // Finding the nodes for a waiting service looks at all nodes.
-    private const int MostWaitingServices = 32;
+    private const int MaxWaitingServices = 32;
 
     private readonly List<Agent> _awaited = [];
     private (IReadOnlyList<Unplaced> For, long AtMs)? _awaitedFound;
@@ -47,7 +47,7 @@ internal sealed class Offering(Books books)
         while (framework.Unsent.Count > 0 && framework.Stream is { HasRoom: true })
         {
             var offers = new Event.Types.Offers();
-            while (offers.Offers_.Count < MostOffersInEvent && framework.Unsent.TryDequeue(out OpenOffer? offer))
+            while (offers.Offers_.Count < MaxOffersInEvent && framework.Unsent.TryDequeue(out OpenOffer? offer))
             {
                 if (offer.Client.Offers.Contains(offer))
                 {
@@ -106,7 +106,7 @@ internal sealed class Offering(Books books)
         }
         _awaitedFound = (fleet.Unplaced, books.NowMs);
         var awaited = new HashSet<Agent>();
-        foreach (Unplaced waiting in fleet.Unplaced.Where(static u => !u.LacksRoomInCluster).Take(MostWaitingServices))
+        foreach (Unplaced waiting in fleet.Unplaced.Where(static u => !u.LacksRoomInCluster).Take(MaxWaitingServices))
         {
             awaited.UnionWith([.. NodesFor(waiting, fleet).Where(agent => !awaited.Contains(agent)).Take(waiting.Tasks)]);
         }
@@ -141,7 +141,7 @@ internal sealed class Offering(Books books)
         }
         IEnumerable<string> nodes = books.Allocator.Agents.CountBy(agent => Standing(agent, client, roles))
             .OrderByDescending(static count => count.Value).Select(static count => $"{UserText.Count(count.Value, "node")}: {count.Key}");
-        return string.Join("; ", roles.Shortage(client.Role, Round.Least) is { } shortage ? nodes.Prepend(shortage.Summary) : nodes);
+        return string.Join("; ", roles.Shortage(client.Role, Round.MinOffer) is { } shortage ? nodes.Prepend(shortage.Summary) : nodes);
     }
 
     private string Standing(Agent agent, Client client, RoleLedger roles) => agent switch

@@ -92,9 +92,9 @@ internal sealed class OperatorChanges(Books books, Subscriptions subscriptions, 
 
     private void SetRoles(List<RoleSetting> settings)
     {
-        if (settings.Count > StoredShares.MostRoles)
+        if (settings.Count > StoredShares.MaxRoles)
         {
-            throw new CallRefusedException(400, $"a call may name {StoredShares.MostRoles} roles");
+            throw new CallRefusedException(400, $"a call may name {StoredShares.MaxRoles} roles");
         }
         int count = books.Roles.Keys.Union(settings.Select(static s => s.Name)).Count();
         if (settings.Select(s => StoredShares.Fault(s, count)).OfType<string>().FirstOrDefault() is { } fault)

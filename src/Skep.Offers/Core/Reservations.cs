@@ -9,7 +9,7 @@ namespace Skep.Offers.Core;
 /// <summary>Reserves resources of a node for a role, and gives them back.</summary>
 internal sealed class Reservations(Books books)
 {
-    public const int MostOnNode = 64;
+    public const int MaxPerNode = 64;
 
     private const int StoredBytes = 8 * 1024;
 
@@ -42,8 +42,8 @@ internal sealed class Reservations(Books books)
         node.Count(fleet, books.IngressPorts);
         Bundle after = node.Reserved + wanted;
         string? fault = !node.Free.Unreserved.Contains(wanted.Whole) ? $"{node.Facts.Hostname} has only {node.Free.Unreserved} free"
-            : after.Reserved.Count > MostOnNode || after.Whole.Ports.Count > ResourceMessages.MostPorts
-            ? $"a node may have {MostOnNode} reservations with {ResourceMessages.MostPorts} ports"
+            : after.Reserved.Count > MaxPerNode || after.Whole.Ports.Count > ResourceMessages.MaxPorts
+            ? $"a node may have {MaxPerNode} reservations with {ResourceMessages.MaxPorts} ports"
             : wanted.Reserved.Select(r => fleet.Roles.Shortage(r.Key.Role, wanted.Whole.Quantities)?.Summary)
                 .OfType<string>().FirstOrDefault();
         if (fault is null)

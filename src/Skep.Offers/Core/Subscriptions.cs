@@ -14,7 +14,7 @@ namespace Skep.Offers.Core;
 internal sealed class Subscriptions(Books books, TaskKeeper tasks)
 {
     /// <summary>The most roles of all frameworks together, and so the most frameworks.</summary>
-    public const int MostClients = 4_096;
+    public const int MaxClients = 4_096;
 
     /// <summary>So many removed frameworks are remembered: their ids are refused, and their tasks' logs can be read.</summary>
     public const int KeptRemoved = 50;
@@ -193,9 +193,9 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
             { IsRemoved: true } => $"Framework has been removed: {known.Stored.RemovedBecause}. Subscribe without an id",
             not null when known.Info.Principal != call.FrameworkInfo.Principal || !IsOwner(caller, known) =>
                 "the framework has another principal",
-            null when books.Frameworks.Count - _removed.Count >= MostClients => $"the cluster has {MostClients} frameworks",
-            _ when books.Allocator.ClientCount - (known?.Clients.Count ?? 0) + roles.Count > MostClients =>
-                $"all frameworks together may have {MostClients} roles",
+            null when books.Frameworks.Count - _removed.Count >= MaxClients => $"the cluster has {MaxClients} frameworks",
+            _ when books.Allocator.ClientCount - (known?.Clients.Count ?? 0) + roles.Count > MaxClients =>
+                $"all frameworks together may have {MaxClients} roles",
             _ => null,
         };
     }

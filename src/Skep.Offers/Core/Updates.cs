@@ -16,9 +16,9 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
     public const long FirstPauseMs = 10_000;
 
     /// <summary>A framework that has asked about so many tasks, and has not read the answers, is cut off.</summary>
-    public const int MostAsked = 250_000;
+    public const int MaxRequested = 250_000;
 
-    private const long LongestPauseMs = 600_000;
+    private const long MaxPauseMs = 600_000;
 
     private readonly PriorityQueue<LiveTask, long> _resends = new();
 
@@ -65,7 +65,7 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
         {
             framework.Asked.Enqueue(task);
         }
-        if (framework.Asked.Count > MostAsked)
+        if (framework.Asked.Count > MaxRequested)
         {
             framework.Stream?.CutOff();
         }
@@ -107,7 +107,7 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
         {
             if (task.ResendAtMs <= books.NowMs)
             {
-                Send(task, Math.Min(task.ResendPauseMs * 2, LongestPauseMs));
+                Send(task, Math.Min(task.ResendPauseMs * 2, MaxPauseMs));
             }
         }
         else if (state != task.Told && state != TaskStaging)

@@ -6,7 +6,7 @@ namespace Skep.Offers.Core;
 internal sealed class Watchers
 {
     /// <summary>A further one takes the place of the oldest.</summary>
-    public const int Most = 1_000;
+    public const int Max = 1_000;
 
     private readonly List<EventStream> _streams = [];
 
@@ -16,7 +16,7 @@ internal sealed class Watchers
     public void Add(EventStream stream)
     {
         _streams.RemoveAll(static s => s.IsEnded);
-        if (_streams.Count == Most)
+        if (_streams.Count == Max)
         {
             _streams[0].CutOff();
         }

@@ -14,12 +14,12 @@ internal static class ResourceMessages
     public const string Gpus = "gpus";
     public const string Ports = "ports";
 
-    public const int MostInList = 64;
-    public const int MostPorts = 1_024;
+    public const int MaxInList = 64;
+    public const int MaxPorts = 1_024;
 
     // So that no sum overflows.
-    private const double MostCpus = 1e6;
-    private const double MostMebibytes = 1e9;
+    private const double MaxCpus = 1e6;
+    private const double MaxMebibytes = 1e9;
     private const int LargestKeyBytes = 2_048;
 
     /// <summary>Writes a bundle.</summary>
@@ -59,9 +59,9 @@ internal static class ResourceMessages
     /// <exception cref="FormatException">A resource is wrong, or of a kind that Skep does not have.</exception>
     public static Bundle Read(IReadOnlyCollection<AgentResource> resources)
     {
-        if (resources.Count > MostInList)
+        if (resources.Count > MaxInList)
         {
-            throw new FormatException($"the list has {resources.Count} resources; at most {MostInList} are allowed");
+            throw new FormatException($"the list has {resources.Count} resources; at most {MaxInList} are allowed");
         }
         Bundle sum = Bundle.Empty;
         foreach (AgentResource resource in resources)
@@ -73,17 +73,17 @@ internal static class ResourceMessages
             }
             sum += Bundle.Of(KeyOf(resource), portion);
         }
-        return sum.Whole.Ports.Count <= MostPorts
+        return sum.Whole.Ports.Count <= MaxPorts
             ? sum
-            : throw new FormatException($"the list has {sum.Whole.Ports.Count} ports; at most {MostPorts} are allowed");
+            : throw new FormatException($"the list has {sum.Whole.Ports.Count} ports; at most {MaxPorts} are allowed");
     }
 
     /// <summary>Reads a number of CPUs, or of MiB for other names.</summary>
     /// <exception cref="FormatException">It is negative, too large, or no number.</exception>
     public static long Amount(string name, double value)
     {
-        double most = name is Cpus or Gpus ? MostCpus : MostMebibytes;
-        return !(value >= 0 && value <= most) ? throw new FormatException($"{name} is {value}: expected a number from 0 to {most}")
+        double max = name is Cpus or Gpus ? MaxCpus : MaxMebibytes;
+        return !(value >= 0 && value <= max) ? throw new FormatException($"{name} is {value}: expected a number from 0 to {max}")
             : name == Cpus ? MesosUnits.NanoCpus(value)
             : name != Gpus ? MesosUnits.Bytes(value)
             : double.IsInteger(value) ? (long)value

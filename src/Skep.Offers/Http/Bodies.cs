@@ -12,7 +12,7 @@ internal static class Bodies
     public const int LargestRequestBytes = 4 * 1024 * 1024;
 
     /// <summary>A subscriber that takes no event for this long is cut off.</summary>
-    public static readonly TimeSpan WritePatience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly MesosCodec[] Codecs = [MesosCodec.Json, MesosCodec.Protobuf];
 
@@ -90,7 +90,7 @@ internal static class Bodies
         {
             for (next ??= stream.Take(); next is not null; next = stream.Take())
             {
-                stall.Change(WritePatience, Timeout.InfiniteTimeSpan);
+                stall.Change(WriteTimeout, Timeout.InfiniteTimeSpan);
                 await http.Response.Body.WriteAsync(RecordIO.Frame(codec.Write(next)), http.RequestAborted);
             }
             stall.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

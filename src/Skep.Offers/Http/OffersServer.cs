@@ -13,11 +13,11 @@ namespace Skep.Offers.Http;
 internal sealed class OffersServer : IAsyncDisposable
 {
     // A framework has one connection for its events, and some for its calls.
-    private const int MostConnections = 16_384;
+    private const int MaxConnections = 16_384;
     private const int ReadAheadBytes = 64 * 1024;
 
-    private static readonly TimeSpan OpeningPatience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OpeningTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly WebApplication _app;
 
@@ -29,9 +29,9 @@ internal sealed class OffersServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Limits.MaxConcurrentConnections = MostConnections;
+            kestrel.Limits.MaxConcurrentConnections = MaxConnections;
             kestrel.Limits.MaxRequestBodySize = Bodies.LargestRequestBytes;
-            kestrel.Limits.RequestHeadersTimeout = OpeningPatience;
+            kestrel.Limits.RequestHeadersTimeout = OpeningTimeout;
             kestrel.Listen(options.Listen!, listen => Listen(listen, options.Tls));
         });
         _app = builder.Build();
@@ -42,8 +42,8 @@ internal sealed class OffersServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var patience = new CancellationTokenSource(StopPatience);
-        await _app.StopAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(StopTimeout);
+        await _app.StopAsync(timeout.Token);
         await _app.DisposeAsync();
     }
 
@@ -54,7 +54,7 @@ internal sealed class OffersServer : IAsyncDisposable
         {
             listen.UseHttps(new TlsHandshakeCallbackOptions
             {
-                HandshakeTimeout = OpeningPatience,
+                HandshakeTimeout = OpeningTimeout,
                 OnConnection = hello => new(tls(Logins.Plain(((IPEndPoint)hello.Connection.LocalEndPoint!).Address))),
             });
         }

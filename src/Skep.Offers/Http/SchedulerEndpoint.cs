@@ -12,8 +12,8 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
 {
     private const string StreamIdHeader = "Mesos-Stream-Id";
 
-    private const int MostOperations = 1_000;
-    private const int MostTasks = 5_000;
+    private const int MaxOperations = 1_000;
+    private const int MaxTasks = 5_000;
 
     private static readonly Event Heartbeat = new() { Type = Event.Types.Type.Heartbeat };
 
@@ -48,10 +48,10 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
                 "`framework_id` differs from `framework_info.id`",
             { Type: Kind.Acknowledge, Acknowledge.Uuid.Length: not Updates.UuidBytes } => $"`uuid` must have {Updates.UuidBytes} bytes",
             { Type: Kind.Accept, Accept.Operations: var operations }
-                when operations.Count > MostOperations || operations.SelectMany(OfferAnswers.TasksOf).Count() > MostTasks =>
-                $"an ACCEPT may have {MostOperations} operations with {MostTasks} tasks",
+                when operations.Count > MaxOperations || operations.SelectMany(OfferAnswers.TasksOf).Count() > MaxTasks =>
+                $"an ACCEPT may have {MaxOperations} operations with {MaxTasks} tasks",
             _ when NamedTasks(call).Any(static t => MesosIds.IsTooLong(t.TaskId.Value) || MesosIds.IsTooLong(t.AgentId?.Value ?? "")) =>
-                $"an id may have {MesosIds.LongestBytes} bytes",
+                $"an id may have {MesosIds.MaxBytes} bytes",
             _ when caller.Person is not null && info is { Principal.Length: > 0 }
                 && !info.Principal.Equals(caller.Name, StringComparison.OrdinalIgnoreCase) =>
                 $"`principal` is not {caller.Name}, who has logged in",

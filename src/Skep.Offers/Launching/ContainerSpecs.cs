@@ -11,7 +11,7 @@ namespace Skep.Offers.Launching;
 /// <summary>Translates a task with an image to a container.</summary>
 internal static class ContainerSpecs
 {
-    private const double LongestCheckSeconds = 24 * 3600;
+    private const double MaxCheckSeconds = 24 * 3600;
 
     /// <exception cref="LaunchRefusedException">Skep cannot run the container, or must not.</exception>
     public static void Fill(SwarmTask task, TaskInfo info, PortSet ports, Launcher launcher)
@@ -135,9 +135,9 @@ internal static class ContainerSpecs
         },
     };
 
-    private static Duration Time(double seconds) => seconds is >= 0 and <= LongestCheckSeconds
+    private static Duration Time(double seconds) => seconds is >= 0 and <= MaxCheckSeconds
         ? Duration.FromTimeSpan(TimeSpan.FromSeconds(seconds))
-        : throw new LaunchRefusedException($"its health_check has a time of {seconds} s: expected 0 to {LongestCheckSeconds}");
+        : throw new LaunchRefusedException($"its health_check has a time of {seconds} s: expected 0 to {MaxCheckSeconds}");
 
     private static void Connect(SwarmTask task, DockerInfo docker, PortSet ports, Launcher launcher)
     {

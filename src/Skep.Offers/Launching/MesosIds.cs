@@ -6,13 +6,13 @@ namespace Skep.Offers.Launching;
 /// <summary>Checks the ids that frameworks choose.</summary>
 internal static class MesosIds
 {
-    public const int LongestBytes = 255;
+    public const int MaxBytes = 255;
 
-    public static bool IsTooLong(string id) => Encoding.UTF8.GetByteCount(id) > LongestBytes;
+    public static bool IsTooLong(string id) => Encoding.UTF8.GetByteCount(id) > MaxBytes;
 
     /// <summary>What is wrong with an id; null if nothing is.</summary>
     public static string? Fault(string id) =>
         id is "" or "." or ".." || IsTooLong(id) || id.Any(static c => c is '/' or '\\' || char.IsControl(c))
-            ? $"'{UserText.Short(id)}' is no id: expected 1 to {LongestBytes} bytes without slashes and control characters, not . or .."
+            ? $"'{UserText.Short(id)}' is no id: expected 1 to {MaxBytes} bytes without slashes and control characters, not . or .."
             : null;
 }

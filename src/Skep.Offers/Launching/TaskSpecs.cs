@@ -15,7 +15,7 @@ internal static class TaskSpecs
 
     // Mesos's own default. It means "no particular user", so such a task gets a user id of its own.
     private const string Nobody = "nobody";
-    private const long LongestGraceSeconds = 7 * 24 * 3600;
+    private const long MaxGraceSeconds = 7 * 24 * 3600;
 
     /// <summary>Makes the spec, the ports and the networks of a task that has passed <see cref="TaskRules"/>.</summary>
     /// <exception cref="LaunchRefusedException">Skep cannot run the task, or must not.</exception>
@@ -79,7 +79,7 @@ internal static class TaskSpecs
         : [command.Value, .. command.Arguments.Skip(1)];
 
     public static Duration GraceOf(TaskInfo info, int usualSeconds) => info.KillPolicy?.GracePeriod is { } grace
-        ? Duration.FromTimeSpan(TimeSpan.FromSeconds(Math.Min(grace.Nanoseconds / 1e9, LongestGraceSeconds)))
+        ? Duration.FromTimeSpan(TimeSpan.FromSeconds(Math.Min(grace.Nanoseconds / 1e9, MaxGraceSeconds)))
         : new() { Seconds = usualSeconds };
 
     private static ProcessSpec ProcessOf(TaskInfo info, Launcher launcher)
@@ -109,14 +109,14 @@ internal static class TaskSpecs
         var limits = new Resources { MemoryBytes = isContainer ? asked.MemoryBytes : 0 };
         foreach ((string name, Scalar limit) in info.Limits)
         {
-            long least = name switch
+            long min = name switch
             {
                 ResourceMessages.Cpus => asked.NanoCpus,
                 ResourceMessages.Memory => asked.MemoryBytes,
                 _ => throw new LaunchRefusedException($"it has a limit of '{UserText.Short(name)}': expected cpus or mem"),
             };
             long amount = double.IsPositiveInfinity(limit.Value) ? 0 : ResourceMessages.Amount(name, limit.Value);
-            if (double.IsFinite(limit.Value) && amount < least)
+            if (double.IsFinite(limit.Value) && amount < min)
             {
                 throw new LaunchRefusedException($"its limit of {name} is below what it asks for");
             }

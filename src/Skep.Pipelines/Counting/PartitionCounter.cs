@@ -176,15 +176,15 @@ public sealed class PartitionCounter
     // Batches of the formats before 2, as old topics of Kafka's have them, begin with an offset and a length, too.
     private bool TrySkipOther(ref ReadOnlySpan<byte> batches, long nowMs)
     {
-        const int LengthEnd = 12, FormatAt = 16, TimeAt = 18, LeastBytes = TimeAt + sizeof(long);
+        const int LengthEnd = 12, FormatAt = 16, TimeAt = 18, MinBytes = TimeAt + sizeof(long);
         long lastOffset = BinaryPrimitives.ReadInt64BigEndian(batches);
         long length = LengthEnd + (long)BinaryPrimitives.ReadInt32BigEndian(batches[(LengthEnd - sizeof(int))..]);
-        if (length < LeastBytes)
+        if (length < MinBytes)
         {
             return false;
         }
 
-        long timeMs = batches[FormatAt] == 1 && batches.Length >= LeastBytes
+        long timeMs = batches[FormatAt] == 1 && batches.Length >= MinBytes
             ? BinaryPrimitives.ReadInt64BigEndian(batches[TimeAt..])
             : nowMs;
         batches = length < batches.Length ? batches[(int)length..] : default;

@@ -62,7 +62,7 @@ public sealed class RecordCounter(RecordFilter? filter, JsonPath? field, Measure
 
     private RecordFate Count(ReadOnlySpan<byte> key)
     {
-        if (key.Length > measure.MostKeyBytes)
+        if (key.Length > measure.MaxKeyBytes)
         {
             return RecordFate.KeyTooLong;
         }

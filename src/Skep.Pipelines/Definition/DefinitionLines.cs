@@ -9,15 +9,15 @@ internal readonly record struct DefinitionLine(int Number, string Key, string Va
 /// <summary>Reads the lines of a definition as people save and type them.</summary>
 internal static class DefinitionLines
 {
-    private const int MostBytes = 64 * 1024;
+    private const int MaxBytes = 64 * 1024;
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <exception cref="DefinitionException">A line is no setting.</exception>
     public static IEnumerable<DefinitionLine> Read(ReadOnlyMemory<byte> file)
     {
-        if (file.Length > MostBytes)
+        if (file.Length > MaxBytes)
         {
-            throw new DefinitionException($"the file has {file.Length} bytes; a pipeline's definition has at most {MostBytes}");
+            throw new DefinitionException($"the file has {file.Length} bytes; a pipeline's definition has at most {MaxBytes}");
         }
 
         string[] lines = Text(file.Span).ReplaceLineEndings("\n").Split('\n');

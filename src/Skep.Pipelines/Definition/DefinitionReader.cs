@@ -9,12 +9,12 @@ namespace Skep.Pipelines.Definition;
 /// <summary>Reads a pipeline's definition: lines of <c>key = value</c> or <c>key: value</c>.</summary>
 public static class DefinitionReader
 {
-    private const int LongestName = 50;
-    private const int LongestTopic = 249;
-    private const int MostTasks = 1000;
+    private const int MaxNameLength = 50;
+    private const int MaxTopicLength = 249;
+    private const int MaxTasks = 1000;
     private const string DefaultMemory = "256m";
     private static readonly TimeSpan ShortestWindow = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestWindow = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxWindow = TimeSpan.FromDays(1);
     private static readonly string[] Keys =
         ["name", "source", "filter", "field", "sketch", "window", "target", "start", "grace", "tasks", "memory"];
 
@@ -49,7 +49,7 @@ public static class DefinitionReader
             Sketch = Needed(given, "sketch", "what to count: sketch = distinct, sketch = top 10 or sketch = count", MeasureChoice.Parse),
             Window = Needed(
                 given, "window", "how long each result counts, for instance window = 1m",
-                static v => Time(v, ShortestWindow, LongestWindow)),
+                static v => Time(v, ShortestWindow, MaxWindow)),
             Target = Needed(given, "target", "the topic for the results, for instance target = visitors", Topic),
             Filter = Optional(given, "filter", static v => v.Length == 0 ? null : RecordFilter.Parse(v), null),
             Field = Optional(given, "field", static v => v.Length == 0 ? null : new JsonPath(v), (JsonPath?)null),
@@ -66,11 +66,11 @@ public static class DefinitionReader
     private static string NameOf(Dictionary<string, DefinitionLine> given, string? defaultName)
     {
         string name = given.TryGetValue("name", out DefinitionLine line) ? line.Value : defaultName ?? "";
-        bool isRight = name.Length is > 0 and <= LongestName && char.IsAsciiLetterOrDigit(name[^1])
+        bool isRight = name.Length is > 0 and <= MaxNameLength && char.IsAsciiLetterOrDigit(name[^1])
             && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
         return isRight ? name : throw new DefinitionException(
             $"{(line.Number > 0 ? $"line {line.Number}: " : "")}\"{name}\" is no name of a pipeline: expected at most "
-            + $"{LongestName} letters, digits, - and _, with a letter or digit at the end; give one with name = visitors");
+            + $"{MaxNameLength} letters, digits, - and _, with a letter or digit at the end; give one with name = visitors");
     }
 
     private static T Needed<T>(Dictionary<string, DefinitionLine> given, string key, string what, Func<string, T> read) =>
@@ -98,21 +98,21 @@ public static class DefinitionReader
         new($"line {line.Number}: {line.Key} = {line.Value}: {what}");
 
     private static string Topic(string name) =>
-        name.Length <= LongestTopic && name is not ("." or "..")
+        name.Length <= MaxTopicLength && name is not ("." or "..")
             && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_')
             ? name
-            : throw new FormatException($"a topic has at most {LongestTopic} letters, digits, dots, - and _");
+            : throw new FormatException($"a topic has at most {MaxTopicLength} letters, digits, dots, - and _");
 
     // People write "1 m" as well as "1m".
-    private static TimeSpan Time(string text, TimeSpan least, TimeSpan most) =>
+    private static TimeSpan Time(string text, TimeSpan min, TimeSpan max) =>
         GoDuration.TryParse(text.Replace(" ", "", StringComparison.Ordinal), out Google.Protobuf.WellKnownTypes.Duration? time)
-            && time.ToTimeSpan() is var span && span >= least && span <= most && span.Ticks % TimeSpan.TicksPerMillisecond == 0
+            && time.ToTimeSpan() is var span && span >= min && span <= max && span.Ticks % TimeSpan.TicksPerMillisecond == 0
             ? span
             : throw new FormatException(
-                $"expected a time from {GoDuration.Format(least)} to {GoDuration.Format(most)}, such as 30s, 1m or 1h30m");
+                $"expected a time from {GoDuration.Format(min)} to {GoDuration.Format(max)}, such as 30s, 1m or 1h30m");
 
     private static int Count(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count is > 0 and <= MostTasks
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count is > 0 and <= MaxTasks
             ? count
-            : throw new FormatException($"expected a number from 1 to {MostTasks}");
+            : throw new FormatException($"expected a number from 1 to {MaxTasks}");
 }

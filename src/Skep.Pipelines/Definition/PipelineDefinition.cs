@@ -9,7 +9,7 @@ namespace Skep.Pipelines.Definition;
 public sealed record PipelineDefinition
 {
     // How many windows a partition may be ahead of the results.
-    private const int LeastAhead = 2, MostAhead = 1000;
+    private const int MinAhead = 2, MaxAhead = 1000;
 
     // The program itself, and the records that it has just read.
     private const long FixedBytes = 128L * 1024 * 1024;
@@ -80,14 +80,14 @@ public sealed record PipelineDefinition
     public long BytesNeeded(int partitions)
     {
         // The task in slot 1 also merges the windows of all partitions, each of which can have one more that is further on.
-        long windows = ((partitions + Tasks - 1) / Tasks) + partitions + LeastAhead + 1;
+        long windows = ((partitions + Tasks - 1) / Tasks) + partitions + MinAhead + 1;
         return FixedBytes + (windows * Sketch.WindowBytes);
     }
 
     /// <summary>How many windows a partition may be ahead of the results: as many as half of the free memory holds.</summary>
     /// <param name="partitions">The partitions of the source.</param>
     public long WindowsAhead(int partitions) =>
-        Math.Clamp(LeastAhead + ((MemoryBytes - BytesNeeded(partitions)) / 2 / Sketch.WindowBytes), LeastAhead, MostAhead);
+        Math.Clamp(MinAhead + ((MemoryBytes - BytesNeeded(partitions)) / 2 / Sketch.WindowBytes), MinAhead, MaxAhead);
 
     /// <summary>The key of a window's result in the target.</summary>
     /// <param name="start">The window's start, in milliseconds since 1970.</param>

@@ -6,7 +6,7 @@ namespace Skep.Pipelines.Measures;
 public abstract class Measure
 {
     /// <summary>The longest key that is taken, in bytes.</summary>
-    public virtual int MostKeyBytes => int.MaxValue;
+    public virtual int MaxKeyBytes => int.MaxValue;
 
     /// <summary>Counts a record.</summary>
     public abstract void Add(ReadOnlySpan<byte> key);

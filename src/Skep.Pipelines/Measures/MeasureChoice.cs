@@ -30,8 +30,8 @@ public sealed class MeasureChoice
             [Count] => new MeasureChoice(Count),
             [Top] => new MeasureChoice(Top, DefaultKeys),
             [Top, var keys] when int.TryParse(keys, NumberStyles.None, CultureInfo.InvariantCulture, out int count)
-                && count is > 0 and <= TopMeasure.MostKeys => new MeasureChoice(Top, count),
-            [Top, var keys] => throw new FormatException($"\"top {keys}\": expected a number from 1 to {TopMeasure.MostKeys} after top"),
+                && count is > 0 and <= TopMeasure.MaxKeys => new MeasureChoice(Top, count),
+            [Top, var keys] => throw new FormatException($"\"top {keys}\": expected a number from 1 to {TopMeasure.MaxKeys} after top"),
             _ => throw new FormatException($"\"{text}\" is no sketch: expected distinct, top 10 or count"),
         };
     }

@@ -9,12 +9,12 @@ namespace Skep.Pipelines.Measures;
 public sealed class TopMeasure(HeavyHitters sketch, int count) : Measure
 {
     /// <summary>The longest key that is taken, in bytes: with it, the memory of a window is known before there is a record.</summary>
-    public const int LongestKey = 1024;
+    public const int MaxKeyLength = 1024;
 
     /// <summary>The most keys that an answer can have.</summary>
-    public const int MostKeys = 1000;
+    public const int MaxKeys = 1000;
 
-    private const int LeastCapacity = 1000;
+    private const int MinCapacity = 1000;
     private const int EntryBytes = 100;
 
     /// <summary>Counts nothing yet.</summary>
@@ -27,11 +27,11 @@ public sealed class TopMeasure(HeavyHitters sketch, int count) : Measure
     /// <summary>What has been counted.</summary>
     public HeavyHitters Sketch => sketch;
 
-    public override int MostKeyBytes => LongestKey;
+    public override int MaxKeyBytes => MaxKeyLength;
 
     /// <summary>The most memory that it needs, in bytes.</summary>
     public static long BytesFor(int count) =>
-        ((long)CapacityFor(count) * (LongestKey + EntryBytes)) + new CountMinSketch(EpsilonFor(count)).SizeBytes;
+        ((long)CapacityFor(count) * (MaxKeyLength + EntryBytes)) + new CountMinSketch(EpsilonFor(count)).SizeBytes;
 
     public override void Add(ReadOnlySpan<byte> key) => sketch.Add(key);
 
@@ -42,7 +42,7 @@ public sealed class TopMeasure(HeavyHitters sketch, int count) : Measure
     public override void WriteAnswer(Utf8JsonWriter writer) => SketchJson.Write(writer, sketch, count);
 
     // About ten times as many keys as the answer has.
-    private static int CapacityFor(int count) => Math.Max(LeastCapacity, 10 * count);
+    private static int CapacityFor(int count) => Math.Max(MinCapacity, 10 * count);
 
     // No key outside the table has more than this part of all counts, by the table's size alone.
     private static double EpsilonFor(int count) => 1.0 / CapacityFor(count);

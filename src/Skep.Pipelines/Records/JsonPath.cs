@@ -27,9 +27,9 @@ public enum JsonSearch
 public readonly struct JsonPath
 {
     /// <summary>The most levels of objects in a record.</summary>
-    public const int MostLevels = 512;
+    public const int MaxLevels = 512;
 
-    private const int MostNames = 32;
+    private const int MaxNames = 32;
 
     // The text of a string with escapes, without an allocation for each. It is read before the thread searches again.
     [ThreadStatic]
@@ -45,9 +45,9 @@ public readonly struct JsonPath
     {
         // As jq writes it.
         string[] names = (path.StartsWith('.') ? path[1..] : path).Split('.');
-        if (names.Length > MostNames)
+        if (names.Length > MaxNames)
         {
-            throw new FormatException($"a field has a path of at most {MostNames} names, not {names.Length}");
+            throw new FormatException($"a field has a path of at most {MaxNames} names, not {names.Length}");
         }
 
         if (path.Length > 0 && names.Contains(""))
@@ -88,7 +88,7 @@ public readonly struct JsonPath
             return JsonSearch.NotJson;
         }
 
-        var reader = new Utf8JsonReader(record, new JsonReaderOptions { MaxDepth = MostLevels });
+        var reader = new Utf8JsonReader(record, new JsonReaderOptions { MaxDepth = MaxLevels });
         try
         {
             reader.Read();
@@ -120,7 +120,7 @@ public readonly struct JsonPath
         {
             // The record is not JSON, or its text is not valid, such as half of a surrogate pair.
             value = default;
-            return reader.CurrentDepth >= MostLevels ? JsonSearch.TooDeep : JsonSearch.NotJson;
+            return reader.CurrentDepth >= MaxLevels ? JsonSearch.TooDeep : JsonSearch.NotJson;
         }
     }
 

@@ -6,7 +6,7 @@ namespace Skep.Pipelines.Records;
 /// </summary>
 public sealed class RecordFilter
 {
-    private const int MostConditions = 16;
+    private const int MaxConditions = 16;
 
     private readonly FilterCondition[] _conditions;
 
@@ -35,9 +35,9 @@ public sealed class RecordFilter
             conditions.Add(FilterCondition.Read(ref rest));
         }
         while (!rest.IsEmpty);
-        return conditions.Count <= MostConditions
+        return conditions.Count <= MaxConditions
             ? new RecordFilter(text, [.. conditions])
-            : throw new FormatException($"a filter has at most {MostConditions} conditions, not {conditions.Count}");
+            : throw new FormatException($"a filter has at most {MaxConditions} conditions, not {conditions.Count}");
     }
 
     /// <summary>Whether a record is to be counted.</summary>

@@ -12,7 +12,7 @@ namespace Skep.Pipelines.Running;
 public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams streams, BatchUnpacker unpack)
 {
     // Results are written together until they have so many bytes.
-    private const int MostBytes = 1024 * 1024;
+    private const int MaxBytes = 1024 * 1024;
 
     private WindowMerger? _merger;
     private long _next;
@@ -85,7 +85,7 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
         {
             var results = new List<KeyValuePair<byte[], byte[]>>();
             int bytes = 0;
-            while (bytes < MostBytes && merger.Next(after) is { } result)
+            while (bytes < MaxBytes && merger.Next(after) is { } result)
             {
                 results.Add(KeyValuePair.Create(result.KeyFor(definition), result.ToJson(definition)));
                 bytes += results[^1].Value.Length;

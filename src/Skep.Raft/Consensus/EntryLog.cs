@@ -13,7 +13,7 @@ internal sealed class EntryLog
     private const long LoadSizeBytes = 1024 * 1024;
 
     /// <summary>So many bytes of entries stay in memory in any case, for members that come back and ask for them.</summary>
-    private const long LeastCachedBytes = 256 * 1024;
+    private const long MinCachedBytes = 256 * 1024;
 
     private readonly IEntrySource _source;
     private readonly CoreOptions _options;
@@ -210,7 +210,7 @@ internal sealed class EntryLog
     {
         // Many at a time, so that the list is not moved with every entry.
         index = Math.Min(index, StoredIndex);
-        if (_tailBytes > LeastCachedBytes && index + 1 > _tailFirst + ((ulong)_tail.Count / 2))
+        if (_tailBytes > MinCachedBytes && index + 1 > _tailFirst + ((ulong)_tail.Count / 2))
         {
             DropFirst((int)(index + 1 - _tailFirst));
         }

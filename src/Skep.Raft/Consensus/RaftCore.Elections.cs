@@ -15,7 +15,7 @@ internal sealed partial class RaftCore
     /// has not ended. So a member that alone lost the leader wins no election.
     /// </summary>
     private bool KeepsLeader =>
-        HasPromised || (!_hasLeaderStreamEnded && _nowMs - _leaderHeardMs < _options.ElectionTimeoutMs + PatienceMs);
+        HasPromised || (!_hasLeaderStreamEnded && _nowMs - _leaderHeardMs < _options.ElectionTimeoutMs + TimeoutMs);
 
     /// <summary>
     /// Whether this member may become a candidate: as a voter. One that is being removed may lead until its removal is committed, since

@@ -46,7 +46,7 @@ internal sealed partial class RaftCore
         _hasLeaderStreamEnded = false;
         _promiseMs = promiseMs == 0 ? _options.ElectionTimeoutMs : (long)Math.Min(promiseMs, int.MaxValue);
         RestartTimer();
-        _electionTimeoutMs += PatienceMs;
+        _electionTimeoutMs += TimeoutMs;
     }
 
     private void HandleAppend(Message m)

@@ -83,7 +83,7 @@ internal sealed partial class RaftCore
     private void TickLeader()
     {
         long heard = Quorum.Reached(_log.Configuration, id => id == Id ? _nowMs : _progress[id].HeardMs);
-        if (_nowMs - heard >= _options.ElectionTimeoutMs + PatienceMs)
+        if (_nowMs - heard >= _options.ElectionTimeoutMs + TimeoutMs)
         {
             // No majority has answered for an election timeout. Callers that wait here are told so, and turn to another member.
             BecomeFollower(Term, 0);

@@ -7,9 +7,9 @@ namespace Skep.Raft;
 /// </summary>
 public sealed class LogFailedException : RaftLogException
 {
-    internal LogFailedException(string folder, Exception inner)
+    internal LogFailedException(string directory, Exception inner)
         : base(
-            $"the raft log in {folder} failed and takes no more writes: {inner.Message}; check the disk, then start the process again",
+            $"the raft log in {directory} failed and takes no more writes: {inner.Message}; check the disk, then start the process again",
             inner)
     {
     }

@@ -6,9 +6,9 @@ namespace Skep.Raft;
 /// </summary>
 public sealed class LogFullException : RaftLogException
 {
-    internal LogFullException(string folder, Exception inner)
+    internal LogFullException(string directory, Exception inner)
         : base(
-            $"no space left for the raft log in {folder}: the write was refused and nothing of it was kept; free space on that file "
+            $"no space left for the raft log in {directory}: the write was refused and nothing of it was kept; free space on that file "
             + $"system and writes go on by themselves ({inner.Message})",
             inner)
     {

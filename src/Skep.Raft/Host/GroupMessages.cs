@@ -10,8 +10,8 @@ internal static partial class GroupMessages
         "raft group {Group} opened: term {Term}, {Records} records read, last entry {LastIndex}, snapshot {SnapshotIndex}")]
     public static partial void Opened(ILogger logger, ulong group, ulong term, long records, ulong lastIndex, ulong snapshotIndex);
 
-    [LoggerMessage(2, LogLevel.Warning, "the raft log in {Folder} ended in a torn record, which was never acknowledged; it was cut")]
-    public static partial void TornTail(ILogger logger, string folder);
+    [LoggerMessage(2, LogLevel.Warning, "the raft log in {Directory} ended in a torn record, which was never acknowledged; it was cut")]
+    public static partial void TornTail(ILogger logger, string directory);
 
     [LoggerMessage(3, LogLevel.Information, "raft group {Group}: snapshot {Index} written, {Segments} log files left")]
     public static partial void SnapshotTaken(ILogger logger, ulong group, ulong index, int segments);

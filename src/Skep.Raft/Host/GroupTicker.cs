@@ -15,7 +15,7 @@ internal sealed class GroupTicker : IDisposable
     private const long Never = long.MaxValue;
 
     /// <summary>When one group has used the thread for this long, the others get threads of their own.</summary>
-    private const int PatienceMs = 5;
+    private const int TimeoutMs = 5;
 
     /// <summary>How often the standby thread looks: several times in an election time-out.</summary>
     private const int StandbyPeriodMs = 100;
@@ -68,7 +68,7 @@ internal sealed class GroupTicker : IDisposable
     {
         while (!_isDisposed)
         {
-            if (Volatile.Read(ref _armedMs) < NowMs - PatienceMs)
+            if (Volatile.Read(ref _armedMs) < NowMs - TimeoutMs)
             {
                 Tick();
             }
@@ -122,7 +122,7 @@ internal sealed class GroupTicker : IDisposable
         using DelayedFlush together = _transport.DelayFlush();
         foreach (Ticked group in due)
         {
-            group.Tick(NowMs - now < PatienceMs);
+            group.Tick(NowMs - now < TimeoutMs);
         }
     }
 

@@ -10,7 +10,7 @@ namespace Skep.Raft;
 public sealed record RaftHostOptions
 {
     /// <summary>The folder of the log. If it does not exist, it is made with mode 0700.</summary>
-    public required string Folder { get; init; }
+    public required string Directory { get; init; }
 
     /// <summary>The key of 32 random bytes with which new files are encrypted.</summary>
     public required ReadOnlyMemory<byte> DataKey { get; init; }
@@ -104,11 +104,11 @@ public sealed class RaftHost : IAsyncDisposable
             Time = options.Time,
         };
         RaftLog log = await Task.Run(
-            () => RaftLog.Open(options.Folder, engine, MaxQueuedWrites, static t => RaftMeter.SyncSeconds.Record(t.TotalSeconds)),
+            () => RaftLog.Open(options.Directory, engine, MaxQueuedWrites, static t => RaftMeter.SyncSeconds.Record(t.TotalSeconds)),
             ct);
         if (log.Engine.TornTailWasCut)
         {
-            GroupMessages.TornTail(options.LoggerFactory.CreateLogger<RaftHost>(), log.Engine.Folder);
+            GroupMessages.TornTail(options.LoggerFactory.CreateLogger<RaftHost>(), log.Engine.Directory);
         }
 
         return new RaftHost(options, log);
@@ -165,7 +165,7 @@ public sealed class RaftHost : IAsyncDisposable
         if (!await _log.BetweenWritesAsync(static log => log.TryForgetOlderKeys(), ct))
         {
             throw new InvalidOperationException(
-                $"{_options.Folder} holds a raft group that is not open, under an older data key; open it and change the key again");
+                $"{_options.Directory} holds a raft group that is not open, under an older data key; open it and change the key again");
         }
     }
 

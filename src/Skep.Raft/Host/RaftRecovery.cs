@@ -6,7 +6,7 @@ namespace Skep.Raft;
 public sealed record RaftRecoveryOptions
 {
     /// <summary>Folder of the log.</summary>
-    public required string Folder { get; init; }
+    public required string Directory { get; init; }
 
     /// <summary>32 random bytes under which new files are encrypted.</summary>
     public required ReadOnlyMemory<byte> DataKey { get; init; }
@@ -49,8 +49,8 @@ public static class RaftRecovery
     private const int MaxQueuedWrites = 16;
 
     /// <summary>Whether the folder holds a log or what one began with.</summary>
-    public static bool HasLog(string folder) =>
-        Directory.Exists(folder) && Directory.EnumerateFiles(folder).Select(Path.GetFileName).Any(
+    public static bool HasLog(string directory) =>
+        System.IO.Directory.Exists(directory) && System.IO.Directory.EnumerateFiles(directory).Select(Path.GetFileName).Any(
             static name => FileNames.TryParseSegment(name!, out _) || FileNames.TryParseSnapshot(name!, out _, out _));
 
     /// <summary>
@@ -67,9 +67,9 @@ public static class RaftRecovery
     public static async Task<RaftRecovered> ForceSingleAsync(
         RaftRecoveryOptions options, Action<RaftRecovered>? before = null, CancellationToken ct = default)
     {
-        if (!HasLog(options.Folder))
+        if (!HasLog(options.Directory))
         {
-            throw new InvalidOperationException($"there is no log in {options.Folder}");
+            throw new InvalidOperationException($"there is no log in {options.Directory}");
         }
 
         using RaftLog log = await OpenAsync(options, ct);
@@ -109,8 +109,8 @@ public static class RaftRecovery
         if (!follows && !configuration.Voters.Concat(configuration.OutgoingVoters).Concat(configuration.Learners).Any(m => m.Id == self))
         {
             throw new InvalidOperationException(
-                last == 0 ? $"the log in {options.Folder} is empty: this member had not heard from its group yet"
-                : $"member {self:x} has no part in the group of {options.Folder}, whose members are "
+                last == 0 ? $"the log in {options.Directory} is empty: this member had not heard from its group yet"
+                : $"member {self:x} has no part in the group of {options.Directory}, whose members are "
                 + $"{string.Join(", ", others.Select(static m => $"{m.Id:x} ({m.Address})"))}");
         }
 
@@ -168,9 +168,9 @@ public static class RaftRecovery
     {
         ArgumentOutOfRangeException.ThrowIfZero(index);
         ArgumentOutOfRangeException.ThrowIfZero(term);
-        if (HasLog(options.Folder))
+        if (HasLog(options.Directory))
         {
-            throw new InvalidOperationException($"there is a log in {options.Folder} already");
+            throw new InvalidOperationException($"there is a log in {options.Directory} already");
         }
 
         using RaftLog log = await OpenAsync(options, ct);
@@ -192,7 +192,7 @@ public static class RaftRecovery
     private static Task<RaftLog> OpenAsync(RaftRecoveryOptions options, CancellationToken ct)
     {
         var engine = new LogEngineOptions(new DataKeys(options.DataKey, options.OlderDataKeys));
-        return Task.Run(() => RaftLog.Open(options.Folder, engine, MaxQueuedWrites, static _ => { }), ct);
+        return Task.Run(() => RaftLog.Open(options.Directory, engine, MaxQueuedWrites, static _ => { }), ct);
     }
 
     private static Task AppendAsync(RaftLog log, params LogRecord[] records) => log.AppendAsync(records, CancellationToken.None);

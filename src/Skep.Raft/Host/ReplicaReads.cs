@@ -6,11 +6,11 @@ namespace Skep.Raft;
 /// Linearizable reads (the Raft dissertation's ReadIndex). Each waits first for the leader to say what was committed when the read came,
 /// and then until this member has applied that.
 /// </summary>
-/// <param name="patienceMs">How long an answer is waited for.</param>
+/// <param name="timeoutMs">How long an answer is waited for.</param>
 /// <param name="firstContext">Names the first question to the leader. It is random, so that no late answer to a question from before a
 /// restart is taken for one of these.</param>
 /// <param name="notLeader">What readers are told where no leader answers.</param>
-internal sealed class ReplicaReads(long patienceMs, ulong firstContext, Func<NotLeaderException> notLeader)
+internal sealed class ReplicaReads(long timeoutMs, ulong firstContext, Func<NotLeaderException> notLeader)
 {
     // Reads that the leader was not asked for yet.
     private List<TaskCompletionSource> _new = [];
@@ -96,13 +96,13 @@ internal sealed class ReplicaReads(long patienceMs, ulong firstContext, Func<Not
 
         foreach ((
             ulong context,
-            (long AskedMs, List<TaskCompletionSource> Readers) asked) in _asked.Where(a => nowMs - a.Value.AskedMs > patienceMs).ToList())
+            (long AskedMs, List<TaskCompletionSource> Readers) asked) in _asked.Where(a => nowMs - a.Value.AskedMs > timeoutMs).ToList())
         {
             _asked.Remove(context);
             Fail(asked.Readers, notLeader());
         }
 
-        if (_admitted.Count > 0 && nowMs - _progressMs > patienceMs)
+        if (_admitted.Count > 0 && nowMs - _progressMs > timeoutMs)
         {
             FailAdmitted(notLeader());
         }

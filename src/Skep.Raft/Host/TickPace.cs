@@ -29,7 +29,7 @@ internal sealed class TickPace(int heartbeatMs)
     private const int LonePeriodMs = 2000;
 
     /// <summary>What is told of a follower from outside, and reads that it gives up, are no older than this at rest.</summary>
-    private const int LongestRestMs = 250;
+    private const int MaxRestMs = 250;
 
     private (ulong Term, ulong Last, ulong Commit) _seen;
     private TickCause _cause;
@@ -69,7 +69,7 @@ internal sealed class TickPace(int heartbeatMs)
             null => After(nowMs, BusyMs(heartbeatMs)),
             TickCause.None => After(nowMs, LonePeriodMs),
             TickCause.Heartbeats => After(nowMs, 4 * heartbeatMs),
-            TickCause.Leader => Math.Min(After(nowMs, LongestRestMs), nowMs + Math.Max(1, untilElectionMs)),
+            TickCause.Leader => Math.Min(After(nowMs, MaxRestMs), nowMs + Math.Max(1, untilElectionMs)),
             TickCause.Election => nowMs + Math.Clamp(untilElectionMs, 1, heartbeatMs),
             _ => After(nowMs, Math.Max(1, heartbeatMs / 2)),
         };

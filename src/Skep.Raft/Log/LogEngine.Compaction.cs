@@ -52,7 +52,7 @@ internal sealed partial class LogEngine
 
         if (removed > 0)
         {
-            _disk.SyncFolder();
+            _disk.SyncDirectory();
         }
     }
 

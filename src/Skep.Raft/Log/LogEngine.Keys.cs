@@ -37,7 +37,7 @@ internal sealed partial class LogEngine
             if (FileNames.TryParseSnapshot(name, out ulong of, out ulong index) && of == group)
             {
                 using IDiskFile file = _disk.Open(name);
-                string path = Path.Combine(Folder, name);
+                string path = Path.Combine(Directory, name);
                 if (!IsUnderCurrentKey(FileHeader.Read(head.AsSpan(0, ReadHead(file, path, head)), FileKind.Snapshot, index, path)))
                 {
                     needed = Math.Max(needed ?? 0, index);
@@ -67,7 +67,7 @@ internal sealed partial class LogEngine
             return false;
         }
 
-        Guard(_disk.SyncFolder);
+        Guard(_disk.SyncDirectory);
         _options.Keys.ForgetOlder();
         return true;
     }

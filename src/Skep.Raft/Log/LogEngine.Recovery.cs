@@ -78,10 +78,10 @@ internal sealed partial class LogEngine
         var headers = new List<FileHeader>();
         foreach (ulong sequence in sequences)
         {
-            string path = Path.Combine(Folder, FileNames.Segment(sequence));
+            string path = Path.Combine(Directory, FileNames.Segment(sequence));
             if (sequence != sequences[0] + (ulong)headers.Count)
             {
-                throw new LogCorruptException(Path.Combine(Folder, FileNames.Segment(sequence - 1)), 0, "this segment is missing");
+                throw new LogCorruptException(Path.Combine(Directory, FileNames.Segment(sequence - 1)), 0, "this segment is missing");
             }
 
             IDiskFile file = _disk.Open(FileNames.Segment(sequence));
@@ -184,7 +184,7 @@ internal sealed partial class LogEngine
         {
             ulong named =
                 records.Where(r => r.Group == group && r.Type == RecordType.SnapshotMarker).Select(r => r.Index).DefaultIfEmpty().Max();
-            string path = Path.Combine(Folder, FileNames.Snapshot(group, named));
+            string path = Path.Combine(Directory, FileNames.Snapshot(group, named));
             if (named > 0 && !_disk.List().Contains(FileNames.Snapshot(group, named)))
             {
                 throw new LogCorruptException(path, 0, "the log names this snapshot, and it is missing");

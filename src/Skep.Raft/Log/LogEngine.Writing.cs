@@ -21,7 +21,7 @@ internal sealed partial class LogEngine
             // used again, so the part that may have been written is wiped, and the next append begins a new segment.
             Wipe(writer.Segment.File, start, _buffer.WrittenCount);
             _abandonSegment = true;
-            throw new LogFullException(Folder, e);
+            throw new LogFullException(Directory, e);
         }
 
         if (!isDurable)
@@ -60,7 +60,7 @@ internal sealed partial class LogEngine
         _options.FillSalt(salt);
         var header = new FileHeader(FileKind.Segment, previousSequence + 1, previousEndBytes, initialEnd, _options.Keys.CurrentId, salt);
         string name = FileNames.Segment(header.Sequence);
-        string path = Path.Combine(Folder, name);
+        string path = Path.Combine(Directory, name);
 
         Guard(() =>
         {
@@ -81,7 +81,7 @@ internal sealed partial class LogEngine
                 Syncs++;
                 _disk.Rename(temporary, name);
                 temporary = null;
-                _disk.SyncFolder();
+                _disk.SyncDirectory();
                 Activate(writer, records);
                 file = null;
             }
@@ -92,7 +92,7 @@ internal sealed partial class LogEngine
                     _disk.Delete(temporary);
                 }
 
-                throw new LogFullException(Folder, e);
+                throw new LogFullException(Directory, e);
             }
             finally
             {

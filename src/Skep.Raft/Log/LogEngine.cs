@@ -34,7 +34,7 @@ internal sealed partial class LogEngine : IDisposable
     /// <summary>How long the write and the sync of the last append took.</summary>
     public TimeSpan LastSyncTime { get; private set; }
 
-    public string Folder => _disk.Folder;
+    public string Directory => _disk.Directory;
 
     /// <summary>The used part of the current segment, 0 to 1.</summary>
     public double SegmentUse => _writer is { } writer ? (double)writer.EndBytes / writer.SizeBytes : 0;
@@ -215,7 +215,7 @@ internal sealed partial class LogEngine : IDisposable
     {
         if (Failure is not null)
         {
-            throw new LogFailedException(Folder, Failure.InnerException!);
+            throw new LogFailedException(Directory, Failure.InnerException!);
         }
     }
 
@@ -232,7 +232,7 @@ internal sealed partial class LogEngine : IDisposable
         }
         catch (Exception e)
         {
-            Failure = new LogFailedException(Folder, e);
+            Failure = new LogFailedException(Directory, e);
             throw Failure;
         }
     }

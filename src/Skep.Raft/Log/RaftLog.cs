@@ -13,7 +13,7 @@ internal sealed class RaftLog : IDisposable
     private const double PrepareSpareAtUse = 0.5;
 
     private readonly LogEngine _engine;
-    private readonly FolderLock _lock;
+    private readonly DirectoryLock _lock;
     private readonly SpareFile _spare;
     private readonly IDisk _disk;
     private readonly LogEngineOptions _options;
@@ -31,7 +31,7 @@ internal sealed class RaftLog : IDisposable
         LogEngine engine,
         IDisk disk,
         LogEngineOptions options,
-        FolderLock folderLock,
+        DirectoryLock directoryLock,
         SpareFile spare,
         int maxQueued,
         Action<TimeSpan> onSync)
@@ -39,7 +39,7 @@ internal sealed class RaftLog : IDisposable
         _engine = engine;
         _disk = disk;
         _options = options;
-        _lock = folderLock;
+        _lock = directoryLock;
         _spare = spare;
         _onSync = onSync;
         _requests = Channel.CreateBounded<LogRequest>(new BoundedChannelOptions(maxQueued) { SingleReader = true });
@@ -52,19 +52,19 @@ internal sealed class RaftLog : IDisposable
     public int QueueDepth => _requests.Reader.Count;
 
     /// <summary>Opens the log of a folder, and blocks until it has read it.</summary>
-    public static RaftLog Open(string folder, LogEngineOptions options, int maxQueued, Action<TimeSpan> onSync)
+    public static RaftLog Open(string directory, LogEngineOptions options, int maxQueued, Action<TimeSpan> onSync)
     {
-        var disk = new PosixDisk(folder);
-        var folderLock = FolderLock.Take(disk.Folder);
+        var disk = new PosixDisk(directory);
+        var directoryLock = DirectoryLock.Take(disk.Directory);
         try
         {
             var spare = new SpareFile(disk, FileNames.Spare, options.SegmentSizeBytes);
             options = options with { TakeSpare = spare.Take };
-            return new RaftLog(LogEngine.Open(disk, options), disk, options, folderLock, spare, maxQueued, onSync);
+            return new RaftLog(LogEngine.Open(disk, options), disk, options, directoryLock, spare, maxQueued, onSync);
         }
         catch
         {
-            folderLock.Dispose();
+            directoryLock.Dispose();
             throw;
         }
     }

@@ -10,7 +10,7 @@ internal static class PeerDialling
     public static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The time after which an address is given up.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <param name="member">Who is looked for.</param>
     /// <param name="addresses">Where; learns where somebody else is.</param>
@@ -73,7 +73,7 @@ internal static class PeerDialling
         Func<RaftMember, CancellationToken, Task<Stream>> dial, RaftMember member, TimeProvider time, CancellationToken ct)
     {
         Stream? stream = null;
-        await Deadline.KeepAsync(async t => stream = await dial(member, t), Patience, time, ct);
+        await Deadline.KeepAsync(async t => stream = await dial(member, t), Timeout, time, ct);
         return stream!;
     }
 
@@ -81,7 +81,7 @@ internal static class PeerDialling
     private static async Task<Attempt?> FirstAsync(List<Attempt> attempts, bool hasNext, TimeProvider time, CancellationToken ct)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var headStart = Task.Delay(hasNext ? HeadStart : Timeout.InfiniteTimeSpan, time, waiting.Token);
+        var headStart = Task.Delay(hasNext ? HeadStart : System.Threading.Timeout.InfiniteTimeSpan, time, waiting.Token);
         Task first = await Task.WhenAny([.. attempts.Select(static a => a.Task), headStart]);
         await waiting.CancelAsync();
         ct.ThrowIfCancellationRequested();

@@ -13,14 +13,14 @@ internal sealed class PeerSender : IAsyncDisposable
 {
     private const int MaxWaitingBytes = 32 * 1024 * 1024;
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LeastPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// A stream that lasted this long was accepted by the peer, and is opened again at once when it ends. A stream that ends earlier may
     /// have been refused: with TLS 1.3 that shows only after the handshake.
     /// </summary>
     private static readonly TimeSpan Stood = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     private readonly ulong _peer;
     private readonly Func<byte[]> _opening;
@@ -170,7 +170,7 @@ internal sealed class PeerSender : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        TimeSpan pause = LeastPause;
+        TimeSpan pause = MinPause;
         while (!_stop.IsCancellationRequested)
         {
             bool stood = false;
@@ -210,7 +210,7 @@ internal sealed class PeerSender : IAsyncDisposable
             try
             {
                 await Task.Delay(pause, _time, _stop.Token);
-                pause = Backoff.Next(pause, LongestPause);
+                pause = Backoff.Next(pause, MaxPause);
                 DropWaiting();
 
                 // The peer is dialled again when there is a message for it. To a removed member there is none.
@@ -224,7 +224,7 @@ internal sealed class PeerSender : IAsyncDisposable
             void Stands()
             {
                 stood = true;
-                pause = LeastPause;
+                pause = MinPause;
                 if (IsMissed)
                 {
                     IsMissed = false;

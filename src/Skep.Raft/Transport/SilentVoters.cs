@@ -7,7 +7,7 @@ namespace Skep.Raft.Transport;
 internal sealed class SilentVoters
 {
     /// <summary>How long a peer may leave requests for votes unanswered. A member without a leader repeats them more often.</summary>
-    public const int PatienceMs = 5000;
+    public const int TimeoutMs = 5000;
 
     private readonly Dictionary<ulong, (long FirstMs, long LastMs)> _asked = [];
     private readonly Lock _gate = new();
@@ -17,7 +17,7 @@ internal sealed class SilentVoters
     {
         lock (_gate)
         {
-            bool goesOn = _asked.TryGetValue(peer, out (long FirstMs, long LastMs) before) && nowMs - before.LastMs < PatienceMs;
+            bool goesOn = _asked.TryGetValue(peer, out (long FirstMs, long LastMs) before) && nowMs - before.LastMs < TimeoutMs;
             _asked[peer] = (goesOn ? before.FirstMs : nowMs, nowMs);
         }
     }
@@ -37,7 +37,7 @@ internal sealed class SilentVoters
         lock (_gate)
         {
             return _asked.TryGetValue(peer, out (long FirstMs, long LastMs) asked)
-                && asked.LastMs - asked.FirstMs >= PatienceMs && nowMs - asked.LastMs < PatienceMs;
+                && asked.LastMs - asked.FirstMs >= TimeoutMs && nowMs - asked.LastMs < TimeoutMs;
         }
     }
 }

@@ -13,7 +13,7 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
 {
     private const int ChunkSizeBytes = 256 * 1024;
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private const byte Arrived = 1;
     private const byte NotWanted = 2;
 
@@ -40,7 +40,7 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
             {
                 await WriteAsync(stream, opening, group, message, file, ct);
                 byte[] answer = new byte[1];
-                await Deadline.KeepAsync(t => stream.ReadExactlyAsync(answer, t), Patience, time, ct);
+                await Deadline.KeepAsync(t => stream.ReadExactlyAsync(answer, t), Timeout, time, ct);
                 if (answer[0] == Arrived)
                 {
                     TransportMessages.SnapshotSent(logger, index, group, to);

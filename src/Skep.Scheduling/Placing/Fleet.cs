@@ -9,7 +9,7 @@ namespace Skep.Scheduling;
 /// </summary>
 public sealed class Fleet
 {
-    private const int MostCachedAnswers = 512;
+    private const int MaxCachedResponses = 512;
 
     private readonly Dictionary<string, int> _numbers = new(StringComparer.Ordinal);
     private readonly Stack<int> _freeNumbers = new();
@@ -197,7 +197,7 @@ public sealed class Fleet
     {
         if (!_nodeOnlyAnswers.TryGetValue(task.NodeOnlyKey, out bool[]? answers))
         {
-            if (_nodeOnlyAnswers.Count == MostCachedAnswers)
+            if (_nodeOnlyAnswers.Count == MaxCachedResponses)
             {
                 _nodeOnlyAnswers.Clear();
             }

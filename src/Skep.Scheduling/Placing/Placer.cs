@@ -64,13 +64,13 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
     private int Best(TaskRequirements asked)
     {
         ReadOnlySpan<bool> nodeOnly = fleet.NodeOnly(asked);
-        ulong least = ulong.MaxValue;
+        ulong min = ulong.MaxValue;
         int best = -1;
         for (int i = 0; i < nodeOnly.Length; i++)
         {
-            if (_scores[i] < least && nodeOnly[i] && Feasibility.Fits(asked, fleet[i], FeasibilityFilters.Usage))
+            if (_scores[i] < min && nodeOnly[i] && Feasibility.Fits(asked, fleet[i], FeasibilityFilters.Usage))
             {
-                (least, best) = (_scores[i], i);
+                (min, best) = (_scores[i], i);
             }
         }
         return best;

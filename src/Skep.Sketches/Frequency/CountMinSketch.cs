@@ -230,12 +230,12 @@ public sealed class CountMinSketch
 
     internal long EstimateHash(ulong hash)
     {
-        long least = long.MaxValue;
+        long min = long.MaxValue;
         for (int row = 0; row < _depth; row++)
         {
-            least = Math.Min(least, _cells[CountMinRows.Cell(hash, row, _width)]);
+            min = Math.Min(min, _cells[CountMinRows.Cell(hash, row, _width)]);
         }
-        return least;
+        return min;
     }
 
     internal void SetTotal(long total) => Total = total;

@@ -43,8 +43,8 @@ internal readonly struct KeyHasher<TFamily>(SketchSeed? seed)
     public ulong Hash(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        int most = Encoding.UTF8.GetMaxByteCount(key.Length);
-        byte[]? rented = most > StackBytes ? ArrayPool<byte>.Shared.Rent(most) : null;
+        int max = Encoding.UTF8.GetMaxByteCount(key.Length);
+        byte[]? rented = max > StackBytes ? ArrayPool<byte>.Shared.Rent(max) : null;
         Span<byte> bytes = rented ?? stackalloc byte[StackBytes];
         ulong hash = Hash(bytes[..Encoding.UTF8.GetBytes(key, bytes)]);
         if (rented is not null)

@@ -13,9 +13,9 @@ public sealed class DurableStore
     public const ulong GroupId = 1;
 
     // After an election all nodes connect again, which in a large cluster costs far more than waiting out a pause of the leader.
-    private const int NodesWithoutPatience = 100;
-    private const int PatiencePerNodeMs = 2;
-    private const int MaxPatienceMs = 2_500;
+    private const int NodesWithoutTimeout = 100;
+    private const int TimeoutPerNodeMs = 2;
+    private const int MaxTimeoutMs = 2_500;
 
     private readonly ReplicaGroup _group;
 
@@ -73,7 +73,7 @@ public sealed class DurableStore
                     GroupId = GroupId,
                     Founders = options.Founds ? [host.Member] : [],
                     SnapshotEveryEntries = options.SnapshotEveryEntries,
-                    PatienceMs = () => Math.Clamp((store.NodeCount - NodesWithoutPatience) * PatiencePerNodeMs, 0, MaxPatienceMs),
+                    TimeoutMs = () => Math.Clamp((store.NodeCount - NodesWithoutTimeout) * TimeoutPerNodeMs, 0, MaxTimeoutMs),
                     Aside = (from, message) => opened?.Heard?.Invoke(from, message),
                 },
                 new StoreStateMachine(store),

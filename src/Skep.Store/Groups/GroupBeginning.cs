@@ -96,8 +96,8 @@ internal sealed class GroupBeginning
         {
             _store.Tell(member, Message(Question, groupId));
         }
-        using var patience = new CancellationTokenSource(Pace, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        using var timeout = new CancellationTokenSource(Pace, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try
         {
             while (missing.Count > 0)

@@ -8,9 +8,9 @@ namespace Skep.Streams.Access;
 /// <param name="logger">Where refusals go.</param>
 internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider time, ILogger logger)
 {
-    private const int MostRemembered = 50_000;
-    private const int LongestName = 249;
-    private const int MostLogged = 100;
+    private const int MaxRemembered = 50_000;
+    private const int MaxNameLength = 249;
+    private const int MaxLogged = 100;
     private static readonly TimeSpan LogPause = TimeSpan.FromMinutes(1);
 
     private volatile Decisions _decisions = new(AccessState.Empty, 0);
@@ -25,7 +25,7 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
             return true;
         }
 
-        if (name.Length > LongestName)
+        if (name.Length > MaxNameLength)
         {
             return false;
         }
@@ -93,13 +93,13 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
         public ConcurrentDictionary<Asked, bool> Known { get; } = [];
 
         public bool IsFull(TimeProvider time) =>
-            Volatile.Read(ref _count) > MostRemembered || (Volatile.Read(ref _refused) > 0 && time.GetElapsedTime(begun) > LogPause);
+            Volatile.Read(ref _count) > MaxRemembered || (Volatile.Read(ref _refused) > 0 && time.GetElapsedTime(begun) > LogPause);
 
         /// <returns>Whether to log it: it is a refusal, and there are not too many.</returns>
         public bool Add(bool isAllowed)
         {
             Interlocked.Increment(ref _count);
-            return !isAllowed && Interlocked.Increment(ref _refused) <= MostLogged;
+            return !isAllowed && Interlocked.Increment(ref _refused) <= MaxLogged;
         }
     }
 }

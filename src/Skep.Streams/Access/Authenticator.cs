@@ -66,7 +66,7 @@ internal sealed partial class Authenticator(Func<AccessState> state, Func<Task<b
             }
         }
 
-        LogFailed(logger, user.Length <= User.LongestName ? user : "(a long name)", host, reason);
+        LogFailed(logger, user.Length <= User.MaxNameLength ? user : "(a long name)", host, reason);
         return Task.Delay(FailurePause, time, ct);
     }
 

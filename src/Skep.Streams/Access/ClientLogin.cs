@@ -99,7 +99,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
             return ((LoginResult.Later, later), user);
         }
 
-        bool? isRight = password.Length <= Access.User.LongestPassword
+        bool? isRight = password.Length <= Access.User.MaxPasswordLength
             ? await authenticator.Passwords.IsRightAsync(user, password, ct) : false;
         return (isRight switch
         {

@@ -13,7 +13,7 @@ namespace Skep.Streams.Access;
 /// <param name="state">The cluster's users.</param>
 internal sealed class Passwords(Func<AccessState> state) : IDisposable
 {
-    private const int MostWaiting = 1000;
+    private const int MaxWaiting = 1000;
 
     private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32);
     private readonly ConcurrentDictionary<string, (PasswordProof Proof, byte[] Hash)> _right = [];
@@ -51,7 +51,7 @@ internal sealed class Passwords(Func<AccessState> state) : IDisposable
             return CryptographicOperations.FixedTimeEquals(right.Hash, hash);
         }
 
-        if (Interlocked.Increment(ref _waiting) > MostWaiting)
+        if (Interlocked.Increment(ref _waiting) > MaxWaiting)
         {
             Interlocked.Decrement(ref _waiting);
             return null;

@@ -20,7 +20,7 @@ internal sealed record Right(
     /// <summary>The only name of the resource "cluster".</summary>
     public const string ClusterName = "kafka-cluster";
 
-    private const int LongestName = 249;
+    private const int MaxNameLength = 249;
 
     public static Right From(StreamsRight right) => new(
         (StreamsResource)right.Resource,
@@ -46,12 +46,12 @@ internal sealed record Right(
     public string? Refusal =>
         Resource is not (StreamsResource.Topic or StreamsResource.Group or StreamsResource.Cluster)
             ? $"a right for resource type {(int)Resource}: expected 2 (topic), 3 (group) or 4 (cluster)"
-        : Name.Length is 0 or > LongestName ? $"a right for a name of {Name.Length} characters: expected 1 to {LongestName}"
+        : Name.Length is 0 or > MaxNameLength ? $"a right for a name of {Name.Length} characters: expected 1 to {MaxNameLength}"
         : Name != All && Name.Contains('*', StringComparison.Ordinal)
             ? $"a right for '{Name}': a * stands alone for all names, or behind the beginning of some, as in 'web-*'"
         : Resource == StreamsResource.Cluster && (Name != ClusterName || IsPrefix)
             ? $"a right for the cluster '{Name}': expected {ClusterName}"
-        : User.Length is 0 or > Access.User.LongestName ? "a right without a user: expected a name, or * for everybody"
+        : User.Length is 0 or > Access.User.MaxNameLength ? "a right without a user: expected a name, or * for everybody"
         : Host != All && !IPAddress.TryParse(Host, out _) ? $"a right for the host '{Host}': expected an address, or * for any"
         : Operation is < StreamsOperation.All or > StreamsOperation.IdempotentWrite
             ? $"a right for operation {(int)Operation}: expected 2 (all) to 12"

@@ -11,7 +11,7 @@ internal static class Scram
     /// <summary>Kafka's tools take no more, and clients repeat it at each login.</summary>
     public const int Iterations = 16_384;
 
-    public const int LeastIterations = 4_096;
+    public const int MinIterations = 4_096;
 
     private const int SaltBytes = 24;
 

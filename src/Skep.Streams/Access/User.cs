@@ -7,10 +7,10 @@ namespace Skep.Streams.Access;
 /// <param name="Proofs">What is kept of the password, for each mechanism.</param>
 internal sealed record User(string Name, ImmutableArray<PasswordProof> Proofs)
 {
-    public const int LongestName = 128;
+    public const int MaxNameLength = 128;
 
     /// <summary>The longest password. Nobody needs a longer one, and each is hashed thousands of times.</summary>
-    public const int LongestPassword = 1024;
+    public const int MaxPasswordLength = 1024;
 
     private const int ShortestPassword = 8;
 
@@ -23,13 +23,13 @@ internal sealed record User(string Name, ImmutableArray<PasswordProof> Proofs)
 
     /// <summary>What is wrong with a name; null if nothing is.</summary>
     public static string? NameRefusal(string name) =>
-        name.Length is 0 or > LongestName || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '@' or '+')
+        name.Length is 0 or > MaxNameLength || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '@' or '+')
         || name.Equals(Nobody, StringComparison.OrdinalIgnoreCase)
-            ? $"'{name}' cannot be a user's name: expected 1 to {LongestName} letters of a to z, digits, and . _ - @ +"
+            ? $"'{name}' cannot be a user's name: expected 1 to {MaxNameLength} letters of a to z, digits, and . _ - @ +"
             : null;
 
     /// <summary>What is wrong with a password; null if nothing is.</summary>
-    public static string? PasswordRefusal(string password) => password.Length is < ShortestPassword or > LongestPassword
-        ? $"the password has {password.Length} characters: expected {ShortestPassword} to {LongestPassword}"
+    public static string? PasswordRefusal(string password) => password.Length is < ShortestPassword or > MaxPasswordLength
+        ? $"the password has {password.Length} characters: expected {ShortestPassword} to {MaxPasswordLength}"
         : null;
 }

@@ -139,9 +139,9 @@ internal static class BatchCheck
     private static string? TimeRefusal(in RecordBatch batch, TimeRange times, TopicSettings settings, long nowMs) =>
         batch.HasBrokerTimes ? "a producer must not set the timestamp type LogAppendTime"
         : settings.HasBrokerTimes ? null
-        : (double)times.Max - nowMs > settings.MostAhead.TotalMilliseconds
+        : (double)times.Max - nowMs > settings.MaxAhead.TotalMilliseconds
             ? $"a record's timestamp {times.Max} is too far ahead of the broker's clock ({nowMs}); see message.timestamp.after.max.ms"
-        : nowMs - (double)times.Min > settings.MostBehind.TotalMilliseconds
+        : nowMs - (double)times.Min > settings.MaxBehind.TotalMilliseconds
             ? $"a record's timestamp {times.Min} is too far behind the broker's clock ({nowMs}); see message.timestamp.before.max.ms"
         : null;
 

@@ -11,7 +11,7 @@ namespace Skep.Streams.Brokers;
 /// <summary>Takes connections in at an address, and has each of them served until it ends.</summary>
 internal sealed partial class ConnectionListener : IAsyncDisposable
 {
-    private const int MostConnections = 20_000;
+    private const int MaxConnections = 20_000;
     private static readonly TimeSpan NoHandlesPause = TimeSpan.FromMilliseconds(100);
 
     private readonly Func<Socket, CancellationToken, Task> _serve;
@@ -68,9 +68,9 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
                 continue;
             }
 
-            if (_connections.Count >= MostConnections)
+            if (_connections.Count >= MaxConnections)
             {
-                LogNotAccepted(_logger, $"{MostConnections} connections are open");
+                LogNotAccepted(_logger, $"{MaxConnections} connections are open");
                 client.Dispose();
                 continue;
             }

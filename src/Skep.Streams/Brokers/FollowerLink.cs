@@ -101,7 +101,7 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
     private void Write(KafkaWriter writer, PartitionId partition, Replica? replica, ReplicaRequest request)
     {
         int start = writer.Length;
-        int records = start + PeerMessages.AnswerBytes + sizeof(int);
+        int records = start + PeerMessages.ResponseBytes + sizeof(int);
         while (true)
         {
             writer.Room(records - start);

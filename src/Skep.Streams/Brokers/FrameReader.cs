@@ -8,14 +8,14 @@ namespace Skep.Streams.Brokers;
 /// Reads frames with their length before them, as Kafka has them. What is announced is not allocated before most of it is there.
 /// </summary>
 /// <param name="stream">Where they come from.</param>
-/// <param name="mostBytes">The longest that is taken.</param>
-internal sealed class FrameReader(Stream stream, int mostBytes) : IDisposable
+/// <param name="maxBytes">The longest that is taken.</param>
+internal sealed class FrameReader(Stream stream, int maxBytes) : IDisposable
 {
     private const int LengthBytes = 4;
-    private const int LeastBytes = 4 * 1024;
+    private const int MinBytes = 4 * 1024;
     private const int LargeBytes = 64 * 1024;
 
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(LeastBytes);
+    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(MinBytes);
     private int _begin;
     private int _end;
     private int _usual;
@@ -32,13 +32,13 @@ internal sealed class FrameReader(Stream stream, int mostBytes) : IDisposable
     {
         while (true)
         {
-            int length = LeastBytes - LengthBytes;
+            int length = MinBytes - LengthBytes;
             if (_end - _begin >= LengthBytes)
             {
                 length = Length;
-                if (length < 0 || length > mostBytes)
+                if (length < 0 || length > maxBytes)
                 {
-                    throw new KafkaFormatException($"a frame of {length} bytes; at most {mostBytes} are taken");
+                    throw new KafkaFormatException($"a frame of {length} bytes; at most {maxBytes} are taken");
                 }
 
                 if (HasNext)
@@ -78,7 +78,7 @@ internal sealed class FrameReader(Stream stream, int mostBytes) : IDisposable
     private void MakeRoom(int wanted)
     {
         int there = _end - _begin;
-        int size = Math.Max(Math.Min(wanted, Math.Max(2 * there, LargeBytes)), Math.Max(_usual, LeastBytes));
+        int size = Math.Max(Math.Min(wanted, Math.Max(2 * there, LargeBytes)), Math.Max(_usual, MinBytes));
         if (_buffer.Length < size || there == _buffer.Length)
         {
             byte[] next = ArrayPool<byte>.Shared.Rent(Math.Max(size, there + 1));

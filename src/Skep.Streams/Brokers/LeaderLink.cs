@@ -15,7 +15,7 @@ namespace Skep.Streams.Brokers;
 internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     // By then the managers have elected another leader, if this one is dead.
     private static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(6);
@@ -107,7 +107,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             }
 
             _broker.Suspect(_leader, !ct.IsCancellationRequested);
-            await Task.Delay(Backoff.After(Math.Max(failures, 1), FirstPause, LongestPause), _broker.Time, ct).Quietly();
+            await Task.Delay(Backoff.After(Math.Max(failures, 1), FirstPause, MaxPause), _broker.Time, ct).Quietly();
         }
 
         _broker.Faults.Resolve(Unreachable, null);
@@ -115,7 +115,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 
     private async Task FollowAsync(Stream stream, Action onResponse, CancellationToken ct)
     {
-        using var frames = new FrameReader(stream, PeerMessages.MostFrameBytes);
+        using var frames = new FrameReader(stream, PeerMessages.MaxFrameBytes);
         bool isVersion1 = !(_broker.Metadata.Brokers.GetValueOrDefault(_leader)?.Start.Level >= StreamsLevel.Second);
         var asker = new Asker(stream, _self, isVersion1)
         {
@@ -154,7 +154,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
                 _throttle.Take(records.Length);
             }
 
-            TimeSpan? pause = LongestPause;
+            TimeSpan? pause = MaxPause;
             try
             {
                 pause = replica.Take(answer with { IsUnchecked = isVersion1 }, records.Span);

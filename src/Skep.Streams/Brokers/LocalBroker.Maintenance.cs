@@ -39,7 +39,7 @@ internal sealed partial class LocalBroker
             bool isStuck = began != 0 && Time.GetElapsedTime(began) > MaxTickTime;
             if (isStuck && Interlocked.Exchange(ref _loggedStuck, began) != began)
             {
-                LogStuck(_logger, Folder);
+                LogStuck(_logger, Directory);
             }
 
             return isStuck;
@@ -49,7 +49,7 @@ internal sealed partial class LocalBroker
     /// <summary>Records an exception after which a part of the broker carries on. Errors of the disk have their own faults.</summary>
     public void NoteError(string part, Exception error)
     {
-        if (error is not IOException || !(HasFailed || _folder.Space.IsFull))
+        if (error is not IOException || !(HasFailed || _directory.Space.IsFull))
         {
             Faults.Unexpected(part, error);
         }
@@ -101,10 +101,10 @@ internal sealed partial class LocalBroker
 
     private void NoteDamage()
     {
-        if (_folder.Damage != DataDamage.None)
+        if (_directory.Damage != DataDamage.None)
         {
             _isRecovering = true;
-            Faults.Raise(new FaultKey(Kind.CorruptJournal), $"in {Folder}, {_folder.Finding}");
+            Faults.Raise(new FaultKey(Kind.CorruptJournal), $"in {Directory}, {_directory.Finding}");
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed partial class LocalBroker
         }
         else
         {
-            bool isFull = _folder.Space.IsFull;
+            bool isFull = _directory.Space.IsFull;
             if (isFull != _wasFull)
             {
                 NoteSpace(_wasFull = isFull);
@@ -177,7 +177,7 @@ internal sealed partial class LocalBroker
         {
             Faults.Raise(
                 new FaultKey(Kind.DiskFull),
-                $"{Folder} has {Disk.FreeBytes >> 20} MiB free, and records must leave {Disk.MarginBytes >> 20} MiB");
+                $"{Directory} has {Disk.FreeBytes >> 20} MiB free, and records must leave {Disk.MarginBytes >> 20} MiB");
         }
         else
         {
@@ -197,20 +197,20 @@ internal sealed partial class LocalBroker
             return;
         }
 
-        _folder.Space.Refresh();
-        _folder.CheckpointIfDue();
+        _directory.Space.Refresh();
+        _directory.CheckpointIfDue();
         NoteProgress();
-        if (_folder.Space.IsFull || Now - _lastRetention >= RetentionPeriod)
+        if (_directory.Space.IsFull || Now - _lastRetention >= RetentionPeriod)
         {
             _lastRetention = Now;
             long nowMs = Time.GetUtcNow().ToUnixTimeMilliseconds();
             foreach (Replica replica in _replicas.Values)
             {
-                Try("retention", replica, r => r.Tidy(nowMs));
+                Try("retention", replica, r => r.ApplyRetention(nowMs));
             }
         }
 
-        _folder.Journal.EndFile();
+        _directory.Journal.EndFile();
     }
 
     // Faults that end by themselves.

@@ -13,7 +13,8 @@ internal sealed partial class LocalBroker
     private bool _hasLeftovers;
 
     // From the moment on in which the managers count on a copy, it must not be taken for one that was given away.
-    private void TakeBack(StreamsMetadata before, StreamsMetadata now) => _folder.GivenAway.Remove([.. _folder.GivenAway.All.Where(id =>
+    private void TakeBack(StreamsMetadata before, StreamsMetadata now) =>
+        _directory.GivenAway.Remove([.. _directory.GivenAway.All.Where(id =>
         now.Find(id.Topic) is { } topic && !ReferenceEquals(before.Find(id.Topic), topic) && id.Index < topic.Partitions.Length
         && topic.Partitions[id.Index].Replicas.Contains(Self!.Id))]);
 
@@ -22,7 +23,7 @@ internal sealed partial class LocalBroker
     private void GiveAway(StreamsMetadata before, StreamsMetadata now)
     {
         var gone = new List<PartitionId>();
-        foreach (PartitionId id in _folder.Logs.Select(static l => l.Id))
+        foreach (PartitionId id in _directory.Logs.Select(static l => l.Id))
         {
             if (now.Find(id.Topic) is not { } topic || ReferenceEquals(before.Find(id.Topic), topic) || id.Index >= topic.Partitions.Length)
             {
@@ -34,14 +35,14 @@ internal sealed partial class LocalBroker
             {
                 Leave(id);
                 if (state.Leader != PartitionState.NoLeader && state.Left.Contains(Self.Id)
-                    && (_folder.HasRecords(id) || !_folder.GivenAway.Contains(id)))
+                    && (_directory.HasRecords(id) || !_directory.GivenAway.Contains(id)))
                 {
                     gone.Add(id);
                 }
             }
         }
 
-        _hasLeftovers = gone.Count > 0 && !_folder.GiveAway(gone);
+        _hasLeftovers = gone.Count > 0 && !_directory.GiveAway(gone);
         if (gone.Count > 0 && !_hasLeftovers)
         {
             string first = $"{now.Find(gone[0].Topic)!.Name}-{gone[0].Index}";

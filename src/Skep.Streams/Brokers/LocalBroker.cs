@@ -13,12 +13,12 @@ namespace Skep.Streams.Brokers;
 /// <summary>This node's broker: its partitions, what the managers say of them, and the connections to the brokers that lead them.</summary>
 internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
 {
-    private static readonly TimeSpan DecisionPatience = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ServingPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan DecisionTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ServingTimeout = TimeSpan.FromSeconds(3);
 
     private readonly StreamsBrokerOptions _options;
     private readonly ILogger _logger;
-    private readonly DataFolder _folder;
+    private readonly DataDirectory _directory;
     private readonly ConcurrentDictionary<PartitionId, Replica> _replicas = [];
     private readonly Dictionary<int, LeaderLink> _leaders = [];
     private readonly Dictionary<PartitionId, int> _followed = [];
@@ -40,9 +40,9 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     {
         (_options, Time, _logger, _started) = (options, time, logger, time.GetTimestamp());
         Faults = new BrokerFaults(time, NameOf, logger);
-        _folder = DataFolder.Open(
-            options.Disk ?? new PosixDisk(options.Folder), Fail, options.Storage ?? new(() => DiskRoom.Of(options.Folder), time));
-        _folder.Journal.AfterRound = Outgoing.Send;
+        _directory = DataDirectory.Open(
+            options.Disk ?? new PosixDisk(options.Directory), Fail, options.Storage ?? new(() => DiskCapacity.Of(options.Directory), time));
+        _directory.Journal.AfterRound = Outgoing.Send;
         Managers = new ManagersLink(options.ConnectManagers, this, Faults, time, logger);
         Guard = new AccessGuard(() => Metadata.Access, time, logger);
         _throttle = new MoveThrottle(options.MoveBytesPerSecond, () => Now, () => Disk);
@@ -72,13 +72,13 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
 
     public ICollection<Replica> Replicas => _replicas.Values;
 
-    public string Folder => _options.Folder;
+    public string Directory => _options.Directory;
 
     /// <summary>The size and the free space of the disk, as measured within the last second.</summary>
-    public DiskRoom Disk => _folder.Space.Room;
+    public DiskCapacity Disk => _directory.Space.Room;
 
     /// <summary>The data directory, for the simulation, which runs its journal and checkpoints.</summary>
-    public DataFolder Data => _folder;
+    public DataDirectory Data => _directory;
 
     /// <summary>Whether the disk has failed.</summary>
     public bool HasFailed => _failed.Task.IsCompleted;
@@ -91,8 +91,8 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
 
     BrokerStart IManagersListener.Start => new()
     {
-        Folder = Wire.Bytes(_folder.Id),
-        FolderEpoch = _folder.Epoch,
+        Folder = Wire.Bytes(_directory.Id),
+        FolderEpoch = _directory.Epoch,
         Epoch = Self?.Epoch ?? 0,
         ClientsHost = _options.AdvertisedHost ?? "",
         ClientsPort = _clientsPort,
@@ -101,14 +101,14 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         Loopback = Loopback.Id,
         Level = StreamsLevel.Supported,
         HasFailed = HasFailed,
-        AllSuspect = _folder.Damage != DataDamage.None,
+        AllSuspect = _directory.Damage != DataDamage.None,
 
         // Below the second feature level, the managers know only of logs that are lost.
-        GivenAway = { _folder.GivenAway.All.Union(Damaged).Select(Key) },
-        Suspect = { Damaged.Except(_folder.GivenAway.All).Select(Key) },
+        GivenAway = { _directory.GivenAway.All.Union(Damaged).Select(Key) },
+        Suspect = { Damaged.Except(_directory.GivenAway.All).Select(Key) },
     };
 
-    private IEnumerable<PartitionId> Damaged => _folder.Damage == DataDamage.Certain ? _folder.Logs.Select(static l => l.Id) : [];
+    private IEnumerable<PartitionId> Damaged => _directory.Damage == DataDamage.Certain ? _directory.Logs.Select(static l => l.Id) : [];
 
     /// <summary>Registers with the managers, with the ports that are listened on.</summary>
     public void Start(int clientsPort, int peersPort)
@@ -127,7 +127,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         bool Serves(StreamsMetadata metadata) => Self is { } self && metadata.IsAlive(self.Id);
 
         // A broker whose disk has failed will not serve again, and its clients should try another before their own timeout.
-        await WaitForAsync(metadata => HasFailed || Serves(metadata), ServingPatience);
+        await WaitForAsync(metadata => HasFailed || Serves(metadata), ServingTimeout);
         return Serves(Metadata);
     }
 
@@ -137,7 +137,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     /// </summary>
     public Task WaitForDecisionAsync() => _suspects.IsEmpty
         ? Task.CompletedTask
-        : WaitForAsync(m => !_suspects.Any(s => m.IsAlive(s.Key) && m.Brokers[s.Key].Record.Epoch == s.Value), DecisionPatience);
+        : WaitForAsync(m => !_suspects.Any(s => m.IsAlive(s.Key) && m.Brokers[s.Key].Record.Epoch == s.Value), DecisionTimeout);
 
     /// <summary>A connection to another broker has broken, or is there again.</summary>
     public void Suspect(int broker, bool isGone)
@@ -153,9 +153,9 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     }
 
     /// <summary>Returns when the metadata are as wanted, or the time is over.</summary>
-    public async Task WaitForAsync(Func<StreamsMetadata, bool> wanted, TimeSpan patience)
+    public async Task WaitForAsync(Func<StreamsMetadata, bool> wanted, TimeSpan timeout)
     {
-        TimeSpan end = Now + patience;
+        TimeSpan end = Now + timeout;
         while (true)
         {
             Task changed = Volatile.Read(ref _changed).Task;
@@ -192,7 +192,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
 
         _leaders.Clear();
         _followed.Clear();
-        _folder.SaveEpoch(self.Epoch);
+        _directory.SaveEpoch(self.Epoch);
         Volatile.Write(ref _metadata, StreamsMetadata.Empty);
         Self = self;
         LogStarted(_logger, self.Id, self.Epoch);
@@ -225,7 +225,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     /// <param name="ct">Ends it.</param>
     public async Task ServePeerAsync(Stream stream, Func<ClientPeer, FrameReader, Task> serveClient, CancellationToken ct)
     {
-        using var frames = new FrameReader(stream, PeerMessages.MostFrameBytes);
+        using var frames = new FrameReader(stream, PeerMessages.MaxFrameBytes);
         if (await frames.NextAsync(ct) is not { } hello || Self is not { } self)
         {
             return;
@@ -252,7 +252,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             }
         }
 
-        foreach (PartitionLog log in _folder.Logs)
+        foreach (PartitionLog log in _directory.Logs)
         {
             if (metadata.Deleted.Contains(log.Id.Topic))
             {
@@ -296,16 +296,16 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         }
 
         Outgoing.Send();
-        _folder.Dispose();
+        _directory.Dispose();
     }
 
     // After a restore from a backup there may be records of topics that are younger than the backup.
     private void TellUnknown(StreamsMetadata metadata)
     {
-        PartitionId[] unknown = [.. _folder.Logs.Select(static l => l.Id).Where(l => metadata.Find(l.Topic) is null)];
+        PartitionId[] unknown = [.. _directory.Logs.Select(static l => l.Id).Where(l => metadata.Find(l.Topic) is null)];
         if (unknown.Length > 0)
         {
-            LogUnknown(_logger, _options.Folder, unknown.Length, unknown[0]);
+            LogUnknown(_logger, _options.Directory, unknown.Length, unknown[0]);
         }
     }
 
@@ -317,7 +317,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             if ((i >= known.Length || !ReferenceEquals(known[i], topic.Partitions[i])) && topic.Partitions[i].Replicas.Contains(Self!.Id))
             {
                 var id = new PartitionId(topic.Id, i);
-                Replica replica = _replicas.GetOrAdd(id, static (id, me) => new Replica(me._folder.Get(id), () => me.Now), this);
+                Replica replica = _replicas.GetOrAdd(id, static (id, me) => new Replica(me._directory.Get(id), () => me.Now), this);
                 try
                 {
                     replica.Learn(Self, topic);
@@ -371,8 +371,8 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     private void Delete(PartitionId id)
     {
         Leave(id);
-        _folder.GivenAway.Remove([id]);
-        _folder.Delete(id);
+        _directory.GivenAway.Remove([id]);
+        _directory.Delete(id);
     }
 
     private void Leave(PartitionId id)
@@ -392,7 +392,8 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     // Called on any thread, perhaps with a gate taken: the next tick stops the replicas.
     private void Fail(Exception error)
     {
-        Faults.Raise(new FaultKey(BrokerFault.Types.Kind.DiskFailed), $"{error.Message}; repair or replace {Folder}, and restart swarmd");
+        Faults.Raise(
+            new FaultKey(BrokerFault.Types.Kind.DiskFailed), $"{error.Message}; repair or replace {Directory}, and restart swarmd");
         _failed.TrySetException(error);
     }
 
@@ -403,7 +404,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         EventId = 2616,
         Level = LogLevel.Warning,
         Message =
-            "{Folder} has {Count} partitions of topics that the cluster does not know, the first one {Partition}. Their files are kept; "
+            "{Directory} has {Count} partitions of topics that the cluster does not know, the first one {Partition}. Their files are kept; "
             + "delete those that begin with its name if nobody needs them")]
-    private static partial void LogUnknown(ILogger logger, string folder, int count, PartitionId partition);
+    private static partial void LogUnknown(ILogger logger, string directory, int count, PartitionId partition);
 }

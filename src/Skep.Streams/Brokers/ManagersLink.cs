@@ -34,7 +34,7 @@ internal interface IManagersListener
 /// </summary>
 internal sealed partial class ManagersLink : IAsyncDisposable
 {
-    private const int MostWaiting = 10_000;
+    private const int MaxWaiting = 10_000;
     private const int MaxChangesAtOnce = 1_000;
 
     // The managers send a heartbeat every 400 ms, and give a broker up after 4 s. By then it has reached them through another manager.
@@ -42,8 +42,8 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     private static readonly TimeSpan MaxStartTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan LongestRebalance = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxRebalanceTime = TimeSpan.FromMinutes(30);
 
     // Calls of groups and changes of settings come to the same when they are repeated. A creation of a topic may then find the topic there
     // already, as when the client itself repeats it.
@@ -98,7 +98,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     /// <returns>The answer's body; empty if there is none.</returns>
     public async Task<ReadOnlyMemory<byte>> AskAsync(KafkaCall call)
     {
-        if (_calls.Count >= MostWaiting)
+        if (_calls.Count >= MaxWaiting)
         {
             return default;
         }
@@ -110,8 +110,8 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         try
         {
             // A client that joins a group waits for the others; it says itself when it gives up.
-            TimeSpan patience = call.ApiKey is ApiKeys.JoinGroup or ApiKeys.SyncGroup ? LongestRebalance : Patience;
-            return await pending.Answer.Task.WaitAsync(patience, _time, _ending.Token);
+            TimeSpan timeout = call.ApiKey is ApiKeys.JoinGroup or ApiKeys.SyncGroup ? MaxRebalanceTime : Timeout;
+            return await pending.Answer.Task.WaitAsync(timeout, _time, _ending.Token);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
@@ -140,7 +140,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     }
 
     // Partitions have no new leader before their brokers are back. All brokers together try some 200 times a second.
-    private static TimeSpan LongestPause(int brokers) => TimeSpan.FromMilliseconds(Math.Clamp(5 * brokers, 100, 500));
+    private static TimeSpan MaxPause(int brokers) => TimeSpan.FromMilliseconds(Math.Clamp(5 * brokers, 100, 500));
 
     private async Task RunAsync(CancellationToken ct)
     {
@@ -153,8 +153,8 @@ internal sealed partial class ManagersLink : IAsyncDisposable
             try
             {
                 // One frozen manager and its forwarders cost two short timeouts. More of them mean that the managers are slow.
-                TimeSpan timeout = Backoff.After(timeouts, MaxSilence, MaxStartTimeout);
-                await ServeAsync(wasGood: failures == 1 && timeouts == 0, timeout, () => (failures, timeouts, told) = (0, 0, ""), ct);
+                TimeSpan deadline = Backoff.After(timeouts, MaxSilence, MaxStartTimeout);
+                await ServeAsync(wasGood: failures == 1 && timeouts == 0, deadline, () => (failures, timeouts, told) = (0, 0, ""), ct);
             }
             catch (Exception e) when (e is RpcException or IOException or TimeoutException or OperationCanceledException)
             {
@@ -179,7 +179,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
 
             _connection?.Dispose();
             (_connection, _out) = (null, null);
-            TimeSpan pause = Backoff.After(Math.Max(failures, 1), FirstPause, LongestPause(_metadata.Brokers.Count));
+            TimeSpan pause = Backoff.After(Math.Max(failures, 1), FirstPause, MaxPause(_metadata.Brokers.Count));
             await Task.Delay(pause, _time, ct).Quietly();
         }
 
@@ -198,7 +198,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         if (start.HasFailed && !started.SendsHeartbeats)
         {
             // Managers of Skep 0.2.0 take no reports from a broker that does not serve.
-            await Task.Delay(Patience, _time, ct);
+            await Task.Delay(Timeout, _time, ct);
             return;
         }
 
@@ -224,7 +224,8 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         for (int taken = 1; start.HasFailed == _listener.HasFailed; taken++)
         {
             // Changes that come in a burst are applied together.
-            Task<ManagersMessage> next = connection.ReceiveAsync(started.SendsHeartbeats ? MaxSilence : Timeout.InfiniteTimeSpan);
+            Task<ManagersMessage> next = connection.ReceiveAsync(
+                started.SendsHeartbeats ? MaxSilence : System.Threading.Timeout.InfiniteTimeSpan);
             if (!next.IsCompletedSuccessfully || taken % MaxChangesAtOnce == 0)
             {
                 ApplyMetadata();

@@ -6,7 +6,7 @@ namespace Skep.Streams.Brokers;
 /// <param name="bytesPerSecond">The rate for all of them together.</param>
 /// <param name="clock">The time since the broker's process began.</param>
 /// <param name="room">Tells the room on the disk.</param>
-internal sealed class MoveThrottle(long bytesPerSecond, Func<TimeSpan> clock, Func<DiskRoom> room)
+internal sealed class MoveThrottle(long bytesPerSecond, Func<TimeSpan> clock, Func<DiskCapacity> room)
 {
     // The managers soon find another broker for the copy.
     private static readonly TimeSpan FullPause = TimeSpan.FromSeconds(1);

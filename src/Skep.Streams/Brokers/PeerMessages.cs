@@ -22,10 +22,10 @@ internal enum PeerPurpose : sbyte
 /// </summary>
 internal static class PeerMessages
 {
-    public const int MostFrameBytes = 160 * 1024 * 1024;
+    public const int MaxFrameBytes = 160 * 1024 * 1024;
 
     /// <summary>The length of an answer without its records.</summary>
-    public const int AnswerBytes = 74;
+    public const int ResponseBytes = 74;
     /// <summary>Begins a connection that passes on a client, whose requests follow as Kafka's protocol has them.</summary>
     public static void WriteHello(KafkaWriter writer, BrokerIdentity self, ClientPeer client) =>
         WriteHello(writer, self, PeerPurpose.Version1, client);

@@ -68,7 +68,7 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
             {
                 Kind.LostRecords => "all replicas were asked, and the segment's file is kept",
                 Kind.UnavailableRecords => $"no live replica has them, and {_obstacles.GetValueOrDefault(replica)}",
-                _ => $"found in {broker.Folder}",
+                _ => $"found in {broker.Directory}",
             });
         }
 

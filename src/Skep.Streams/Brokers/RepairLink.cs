@@ -7,7 +7,7 @@ namespace Skep.Streams.Brokers;
 /// <summary>A connection on which one broker asks another for ranges of records, one request at a time.</summary>
 internal sealed class RepairLink(Stream stream) : IDisposable
 {
-    private readonly FrameReader _frames = new(stream, PeerMessages.MostFrameBytes);
+    private readonly FrameReader _frames = new(stream, PeerMessages.MaxFrameBytes);
     private readonly KafkaWriter _writer = new();
 
     /// <summary>Serves the other broker's requests until it goes away.</summary>

@@ -14,14 +14,14 @@ internal readonly record struct Records(short Error, long HighWatermark = -1, lo
 
 internal sealed partial class Replica
 {
-    private const int MostReadBytes = 16 * 1024 * 1024;
+    private const int MaxReadBytes = 16 * 1024 * 1024;
 
     /// <summary>Reads committed records.</summary>
     /// <param name="offset">The offset of the first one.</param>
-    /// <param name="mostBytes">The most that is wanted; a longer batch comes as a whole if <paramref name="isFirst"/>.</param>
+    /// <param name="maxBytes">The most that is wanted; a longer batch comes as a whole if <paramref name="isFirst"/>.</param>
     /// <param name="epoch">The leader epoch that the reader knows; -1 for none.</param>
     /// <param name="isFirst">Whether the reader gets nothing else with this answer.</param>
-    public Records ReadCommitted(long offset, int mostBytes, int epoch, bool isFirst)
+    public Records ReadCommitted(long offset, int maxBytes, int epoch, bool isFirst)
     {
         Reading reading;
         Records none;
@@ -38,7 +38,7 @@ internal sealed partial class Replica
             }
 
             (_isUsed, none) = (true, new Records(0, HighWatermark, Start));
-            if (offset >= HighWatermark || mostBytes <= 0)
+            if (offset >= HighWatermark || maxBytes <= 0)
             {
                 return none;
             }
@@ -64,7 +64,7 @@ internal sealed partial class Replica
             reading = Begin(offset, HighWatermark);
         }
 
-        (byte[]? buffer, int length, _) = Read(reading, Math.Min(mostBytes, MostReadBytes), isFirst);
+        (byte[]? buffer, int length, _) = Read(reading, Math.Min(maxBytes, MaxReadBytes), isFirst);
         return none with { Buffer = buffer, Length = length };
     }
 
@@ -133,7 +133,7 @@ internal sealed partial class Replica
         : epoch == -1 || epoch == State!.LeaderEpoch ? (short)0
         : epoch < State.LeaderEpoch ? KafkaError.FencedLeaderEpoch : KafkaError.UnknownLeaderEpoch;
 
-    private Reading Begin(long offset, long limit) => new(_log.Find(offset), offset, limit, _log.Cuts);
+    private Reading Begin(long offset, long limit) => new(_log.Find(offset), offset, limit, _log.Truncations);
 
     // Returns the offset after the placeholder, which ends with its leader epoch at the latest.
     private long WritePlaceholder(Span<byte> buffer, long from, long to)
@@ -145,9 +145,9 @@ internal sealed partial class Replica
     }
 
     // Reads verified batches into a buffer of the shared pool, without the gate.
-    private (byte[]? Buffer, int Length, long Next) Read(in Reading reading, int mostBytes, bool takesLongBatch)
+    private (byte[]? Buffer, int Length, long Next) Read(in Reading reading, int maxBytes, bool takesLongBatch)
     {
-        int size = (int)Math.Max(Math.Min(mostBytes, reading.View?.Length ?? 0), RecordBatch.HeaderBytes);
+        int size = (int)Math.Max(Math.Min(maxBytes, reading.View?.Length ?? 0), RecordBatch.HeaderBytes);
         while (true)
         {
             byte[] buffer = ArrayPool<byte>.Shared.Rent(size);
@@ -186,7 +186,7 @@ internal sealed partial class Replica
 
             lock (_log.Gate)
             {
-                if (_log.Cuts != reading.Cuts || reading.Offset < Start || (length == 0 && isVerified))
+                if (_log.Truncations != reading.Truncations || reading.Offset < Start || (length == 0 && isVerified))
                 {
                     break;
                 }
@@ -207,5 +207,5 @@ internal sealed partial class Replica
     }
 
     // A read that has been prepared with the gate taken.
-    private readonly record struct Reading(LogView? View, long Offset, long Limit, int Cuts);
+    private readonly record struct Reading(LogView? View, long Offset, long Limit, int Truncations);
 }

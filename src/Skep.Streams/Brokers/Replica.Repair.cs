@@ -125,9 +125,9 @@ internal sealed partial class Replica
     /// <summary>Verifies the next records from an offset on.</summary>
     /// <param name="offset">Where to begin.</param>
     /// <param name="limit">Where the pass over this log ends.</param>
-    /// <param name="mostBytes">How much to read, about.</param>
+    /// <param name="maxBytes">How much to read, about.</param>
     /// <returns>The bytes that were read, and where to continue; null at the end.</returns>
-    public (int Bytes, long? Next) Scrub(long offset, long limit, int mostBytes)
+    public (int Bytes, long? Next) Scrub(long offset, long limit, int maxBytes)
     {
         Reading reading;
         lock (_log.Gate)
@@ -146,7 +146,7 @@ internal sealed partial class Replica
             reading = Begin(offset, End);
         }
 
-        (byte[]? buffer, int length, long next) = Read(reading, mostBytes, takesLongBatch: true);
+        (byte[]? buffer, int length, long next) = Read(reading, maxBytes, takesLongBatch: true);
         if (buffer is not null)
         {
             ArrayPool<byte>.Shared.Return(buffer);

@@ -299,7 +299,7 @@ internal sealed partial class Replica
     }
 
     /// <summary>Deletes what is too old or too much, and closes files that nobody uses.</summary>
-    public void Tidy(long nowMs)
+    public void ApplyRetention(long nowMs)
     {
         lock (_log.Gate)
         {

@@ -8,7 +8,7 @@ namespace Skep.Streams.Brokers;
 public sealed record StreamsBrokerOptions
 {
     /// <summary>The folder for records.</summary>
-    public required string Folder { get; init; }
+    public required string Directory { get; init; }
 
     /// <summary>Where clients are served.</summary>
     public required IPEndPoint Listen { get; init; }
@@ -37,7 +37,7 @@ public sealed record StreamsBrokerOptions
     /// <summary>How fast the logs are read in the background to find corruption; 0 for not at all.</summary>
     public long ScrubBytesPerSecond { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>A simulated disk in place of <see cref="Folder"/>.</summary>
+    /// <summary>A simulated disk in place of <see cref="Directory"/>.</summary>
     internal Linux.IDisk? Disk { get; init; }
 
     /// <summary>How the simulated disk is measured and written.</summary>

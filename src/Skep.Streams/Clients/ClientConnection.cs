@@ -11,10 +11,10 @@ namespace Skep.Streams.Clients;
 internal sealed class ClientConnection : FrameSender
 {
     /// <summary>The longest request that is taken, as in Kafka.</summary>
-    public const int MostFrameBytes = 100 * 1024 * 1024;
+    public const int MaxFrameBytes = 100 * 1024 * 1024;
 
-    private const int MostWaiting = 1024;
-    private const int MostWrittenBytes = 1024 * 1024;
+    private const int MaxWaiting = 1024;
+    private const int MaxWrittenBytes = 1024 * 1024;
 
     private readonly Stream _stream;
     private readonly RequestRouter _router;
@@ -90,7 +90,7 @@ internal sealed class ClientConnection : FrameSender
 
     protected override void Fill(KafkaWriter writer)
     {
-        while (writer.Length < MostWrittenBytes)
+        while (writer.Length < MaxWrittenBytes)
         {
             Answer answer;
             lock (_answers)
@@ -170,7 +170,7 @@ internal sealed class ClientConnection : FrameSender
             Task room;
             lock (_answers)
             {
-                if (_answers.Count < MostWaiting || _isClosed)
+                if (_answers.Count < MaxWaiting || _isClosed)
                 {
                     _room = null;
                     return;

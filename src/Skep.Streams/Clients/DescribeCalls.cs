@@ -39,14 +39,14 @@ internal sealed class DescribeCalls(LocalBroker broker)
             .Where(r => r.Topic is { } topic && (request.Topics is null
                 || request.Topics.Any(t => t.Name == topic.Name && t.Partitions.Contains(r.r.Id.Index))))
             .Select(static r => (r.Topic!, r.r));
-        var disk = new DriveInfo(broker.Folder);
+        var disk = new DriveInfo(broker.Directory);
         answer.End(new DescribeLogDirsResponse
         {
             Results =
             [
                 new LogDir
                 {
-                    Path = broker.Folder,
+                    Path = broker.Directory,
                     ErrorCode = broker.HasFailed ? KafkaError.StorageError : (short)0,
                     TotalBytes = disk.TotalSize,
                     UsableBytes = disk.AvailableFreeSpace,

@@ -13,7 +13,7 @@ internal sealed class FetchCalls(LocalBroker broker)
     private const short FirstVersionWithIds = 13;
 
     // More is read by the next request.
-    private const int MostBytes = 55 * 1024 * 1024;
+    private const int MaxBytes = 55 * 1024 * 1024;
 
     public async Task HandleAsync(Answer answer, FetchRequest request)
     {
@@ -33,7 +33,7 @@ internal sealed class FetchCalls(LocalBroker broker)
             var more = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             void Wake() => more.TrySetResult();
             Subscribe(asked, Wake);
-            bool isEnough = Read(asked, Math.Clamp(request.MaxBytes, 0, MostBytes), Math.Max(request.MinBytes, 0));
+            bool isEnough = Read(asked, Math.Clamp(request.MaxBytes, 0, MaxBytes), Math.Max(request.MinBytes, 0));
             if (isEnough || left <= TimeSpan.Zero)
             {
                 Unsubscribe(asked, Wake);
@@ -103,13 +103,13 @@ internal sealed class FetchCalls(LocalBroker broker)
         }
     }
 
-    private static bool Read(List<Asked> asked, int mostBytes, int wanted)
+    private static bool Read(List<Asked> asked, int maxBytes, int wanted)
     {
         int bytes = 0;
         bool isOver = false;
         foreach (Asked each in asked)
         {
-            each.Read(Math.Min(each.Partition.MaxBytes, mostBytes - bytes), isFirst: bytes == 0);
+            each.Read(Math.Min(each.Partition.MaxBytes, maxBytes - bytes), isFirst: bytes == 0);
             bytes += each.Records.Length;
             isOver |= each.Records.Error != 0;
         }
@@ -147,11 +147,11 @@ internal sealed class FetchCalls(LocalBroker broker)
 
         public Records Records { get; private set; } = new(error);
 
-        public void Read(int mostBytes, bool isFirst)
+        public void Read(int maxBytes, bool isFirst)
         {
             if (replica is not null)
             {
-                Records = replica.ReadCommitted(partition.FetchOffset, mostBytes, partition.CurrentLeaderEpoch, isFirst);
+                Records = replica.ReadCommitted(partition.FetchOffset, maxBytes, partition.CurrentLeaderEpoch, isFirst);
             }
         }
 

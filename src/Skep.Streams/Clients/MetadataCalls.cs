@@ -13,7 +13,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
 {
     private const short FirstVersionWithCreation = 4;
     private const short FirstVersionWithoutNames = 12;
-    private static readonly TimeSpan CreationPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Lists what is served. A client that asks in a later version gets the oldest layout, and asks again.</summary>
     public static void Handle(Answer answer, ApiVersionsRequest? request) => answer.End(request is null
@@ -134,9 +134,9 @@ internal sealed class MetadataCalls(LocalBroker broker)
 
     public void Handle(Answer answer, DescribeTopicPartitionsRequest request)
     {
-        const int MostPartitions = 2000;
+        const int MaxPartitions = 2000;
         StreamsMetadata now = broker.Metadata;
-        int left = Math.Clamp(request.ResponsePartitionLimit, 1, MostPartitions);
+        int left = Math.Clamp(request.ResponsePartitionLimit, 1, MaxPartitions);
         var response = new DescribeTopicPartitionsResponse { Topics = [] };
         Caller caller = answer.Connection.Caller;
         CallerRights rights = now.Access.Of(caller);
@@ -262,7 +262,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
             Body = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(Call.Write(request, Version)),
         });
         string[] created = response.IsEmpty ? [] : Created(response, Version);
-        await broker.WaitForAsync(m => created.All(n => m.Find(n) is not null), CreationPatience);
+        await broker.WaitForAsync(m => created.All(n => m.Find(n) is not null), CreationTimeout);
     }
 
     private static string[] Created(ReadOnlyMemory<byte> response, short version)

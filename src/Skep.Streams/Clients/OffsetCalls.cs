@@ -18,7 +18,7 @@ internal sealed class OffsetCalls(LocalBroker broker)
             {
                 (Replica? replica, short error) = Find(answer, StreamsOperation.Describe, t.Name, p.Index);
                 error = error != 0 ? error : t.Partitions.Count(q => q.Index == p.Index) > 1 ? KafkaError.InvalidRequest
-                    : p.Timestamp < LeastTime(answer.Version) ? KafkaError.UnsupportedVersion : (short)0;
+                    : p.Timestamp < MinTime(answer.Version) ? KafkaError.UnsupportedVersion : (short)0;
                 (short Error, long Offset, long Timestamp, int LeaderEpoch) found =
                     error != 0 ? (error, -1, -1, -1) : replica!.FindOffset(p.Timestamp, p.CurrentLeaderEpoch);
                 return new ListedPartition
@@ -84,7 +84,7 @@ internal sealed class OffsetCalls(LocalBroker broker)
         : (null, KafkaError.NotLeader);
 
     // The special times are -1, -2, and so on; each came with a version.
-    private static long LeastTime(short version) => version switch
+    private static long MinTime(short version) => version switch
     {
         >= 11 => -6,
         >= 9 => -5,

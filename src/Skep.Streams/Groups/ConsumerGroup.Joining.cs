@@ -91,7 +91,7 @@ internal sealed partial class ConsumerGroup
         : request.MemberId.Length > 0 && WithInstance(request.GroupInstanceId) is { } holder && holder.State.Id != request.MemberId
             ? KafkaError.FencedInstanceId
         : request.MemberId.Length > 0 && known is null && !_expected.ContainsKey(request.MemberId) ? KafkaError.UnknownMemberId
-        : known is null && !_expected.ContainsKey(request.MemberId) && _members.Count + _expected.Count >= MostMembers
+        : known is null && !_expected.ContainsKey(request.MemberId) && _members.Count + _expected.Count >= MaxMembers
             ? KafkaError.GroupMaxSizeReached
         : (short)0;
 
@@ -143,14 +143,14 @@ internal sealed partial class ConsumerGroup
         EndRound(now);
     }
 
-    private TimeSpan LongestRebalance => TimeSpan.FromMilliseconds(_members.Values.Max(static m => m.State.RebalanceTimeoutMs));
+    private TimeSpan MaxRebalanceTime => TimeSpan.FromMilliseconds(_members.Values.Max(static m => m.State.RebalanceTimeoutMs));
 
     private void BeginRound(TimeSpan now)
     {
         bool isFirst = Phase == GroupPhase.Empty;
         Phase = GroupPhase.PreparingRebalance;
-        _roundEnds = now + LongestRebalance;
-        _longestWait = now + LongestFirstWait;
+        _roundEnds = now + MaxRebalanceTime;
+        _longestWait = now + MaxFirstWait;
         _waitsUntil = isFirst ? now + FirstWait : now;
         foreach (Member member in _members.Values)
         {
@@ -182,7 +182,7 @@ internal sealed partial class ConsumerGroup
         Leader = _members.TryGetValue(Leader, out Member? leader) && leader.Joining is not null
             ? Leader
             : _members.Values.OrderBy(static m => m.Joining is null).First().State.Id;
-        _roundEnds = now + LongestRebalance;
+        _roundEnds = now + MaxRebalanceTime;
         foreach (Member member in _members.Values.Where(static m => m.Joining is not null).ToArray())
         {
             member.Heard = now;

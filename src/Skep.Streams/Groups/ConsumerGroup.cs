@@ -28,11 +28,11 @@ internal enum GroupPhase
 /// <param name="id">The group's name.</param>
 internal sealed partial class ConsumerGroup(string id)
 {
-    private const int MostMembers = 10_000;
+    private const int MaxMembers = 10_000;
 
     // The first members of a group mostly come together, and each that came later would cost a rebalance.
     private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan LongestFirstWait = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxFirstWait = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<string, Member> _members = [];
 

@@ -7,7 +7,7 @@ namespace Skep.Streams.Groups;
 
 internal sealed partial class GroupCoordinator
 {
-    private const int MostMetadataBytes = 4096;
+    private const int MaxMetadataBytes = 4096;
 
     public async Task<OffsetCommitResponse> CommitAsync(OffsetCommitRequest request, short version)
     {
@@ -145,7 +145,7 @@ internal sealed partial class GroupCoordinator
             return topic is null && isById ? KafkaError.UnknownTopicId : KafkaError.UnknownTopicOrPartition;
         }
 
-        if (partition.Metadata?.Length > MostMetadataBytes)
+        if (partition.Metadata?.Length > MaxMetadataBytes)
         {
             return KafkaError.OffsetMetadataTooLarge;
         }

@@ -55,7 +55,7 @@ internal sealed class GroupTable : IStateMachine
     /// <summary>The commands that make these groups.</summary>
     public static IEnumerable<GroupCommand> ToCommands(ImmutableDictionary<string, StoredGroup> groups)
     {
-        const int MostInOne = 10_000;
+        const int MaxInOne = 10_000;
         foreach ((string id, StoredGroup group) in groups)
         {
             if (group.State is { } state)
@@ -63,7 +63,7 @@ internal sealed class GroupTable : IStateMachine
                 yield return new GroupCommand { Group = state };
             }
 
-            foreach (CommittedOffset[] offsets in group.Offsets.Values.Chunk(MostInOne))
+            foreach (CommittedOffset[] offsets in group.Offsets.Values.Chunk(MaxInOne))
             {
                 yield return new GroupCommand { Offsets = new OffsetCommits { Group = id, Offsets = { offsets } } };
             }

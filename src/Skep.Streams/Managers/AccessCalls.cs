@@ -189,11 +189,11 @@ internal sealed class AccessCalls(
         int[] changed = [.. deleted, .. set.Select(static u => (int)u.Mechanism)];
         PasswordProof[] before = [.. metadata().Access.Users.GetValueOrDefault(user)?.Proofs ?? []];
         if (!changed.All(Scram.Mechanisms.ContainsKey)
-            || set.Any(static u => u.Iterations is < Scram.LeastIterations or > Scram.Iterations))
+            || set.Any(static u => u.Iterations is < Scram.MinIterations or > Scram.Iterations))
         {
             return new Outcome(
                 KafkaError.UnacceptableCredential,
-                $"expected SCRAM-SHA-256 or SCRAM-SHA-512 with {Scram.LeastIterations} to {Scram.Iterations} iterations");
+                $"expected SCRAM-SHA-256 or SCRAM-SHA-512 with {Scram.MinIterations} to {Scram.Iterations} iterations");
         }
 
         if (changed.Distinct().Count() < changed.Length)

@@ -6,8 +6,8 @@ namespace Skep.Streams.Managers;
 
 internal sealed partial class Balancer
 {
-    private const int MostElections = 4;
-    private const int MostOrders = 100;
+    private const int MaxElections = 4;
+    private const int MaxOrders = 100;
 
     // The first replica of each partition is to lead it. To change their order costs clients nothing; elections follow, a few at a time.
     private void SpreadLeaders()
@@ -15,14 +15,14 @@ internal sealed partial class Balancer
         HashSet<int> able = [.. _now.Brokers.Values.Where(b => b.TakesCopies && _sights[b.Id].IsSteady).Select(static b => b.Id)];
         var leads = able.ToDictionary(static b => b, b => _places.Count(p => p.Goal[0] == b));
         foreach (Place place in _places.Where(p => !p.State.IsMoving && StandingOf(p.Goal[0]) != BrokerStanding.Active
-            && p.Goal.Any(able.Contains)).Take(MostOrders))
+            && p.Goal.Any(able.Contains)).Take(MaxOrders))
         {
             int next = place.Goal.Where(able.Contains).MinBy(b => leads[b]);
             leads[next]++;
             Prefer(place, next);
         }
 
-        while (_commands.Count < MostOrders && FindWay(able, leads) is { } way)
+        while (_commands.Count < MaxOrders && FindWay(able, leads) is { } way)
         {
             foreach ((Place place, int next) in way)
             {
@@ -82,7 +82,7 @@ internal sealed partial class Balancer
     {
         IEnumerable<Place> wrong = _places.Where(p => IsAtRest(p) && p.State.Leader != p.Goal[0]
             && _now.Brokers.GetValueOrDefault(p.Goal[0]) is { TakesCopies: true } && _sights[p.Goal[0]].IsSteady);
-        _commands.AddRange(wrong.Take(MostElections).Select(static p => new StreamsCommand
+        _commands.AddRange(wrong.Take(MaxElections).Select(static p => new StreamsCommand
         {
             Elect = new ElectLeader
             {

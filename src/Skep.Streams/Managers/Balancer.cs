@@ -13,7 +13,7 @@ namespace Skep.Streams.Managers;
 internal sealed partial class Balancer
 {
     /// <summary>So many partitions move to or from a broker at a time. The others wait, and lose nothing by it.</summary>
-    public const int MostAtOnce = 4;
+    public const int MaxConcurrent = 4;
 
     private readonly StreamsMetadata _now;
     private readonly IReadOnlyDictionary<int, BrokerSight> _sights;
@@ -82,7 +82,7 @@ internal sealed partial class Balancer
             {
                 if (Choose(place.Id, goal, bad) is { } better)
                 {
-                    if (_busy[better] < MostAtOnce)
+                    if (_busy[better] < MaxConcurrent)
                     {
                         goal = goal.Replace(bad, better);
                         Move(place, goal, bad, better, WhyFailed(bad));
@@ -103,7 +103,7 @@ internal sealed partial class Balancer
             ImmutableArray<int> goal = place.Goal;
             foreach (int old in place.Goal.Where(b => StandingOf(b) != BrokerStanding.Active))
             {
-                if (_busy.GetValueOrDefault(place.State.Leader) < MostAtOnce && _busy.Values.Any(static b => b < MostAtOnce)
+                if (_busy.GetValueOrDefault(place.State.Leader) < MaxConcurrent && _busy.Values.Any(static b => b < MaxConcurrent)
                     && Choose(place.Id, goal, old) is { } other && IsFree(place, other))
                 {
                     goal = goal.Replace(old, other);
@@ -142,7 +142,7 @@ internal sealed partial class Balancer
     {
         int[] byCopies = [.. _now.Brokers.Values.Where(b => b.TakesCopies && _sights[b.Id].IsSteady).Select(static b => b.Id)
             .OrderBy(b => _copies[b])];
-        foreach (int to in byCopies.Where(b => _busy[b] < MostAtOnce))
+        foreach (int to in byCopies.Where(b => _busy[b] < MaxConcurrent))
         {
             foreach (int from in byCopies.Reverse().TakeWhile(b => _copies[b] - _copies[to] > 1))
             {
@@ -181,7 +181,7 @@ internal sealed partial class Balancer
 
     // Whether the leader and the receiver of a copy have less to do than they may.
     private bool IsFree(Place place, int receiver) =>
-        _busy[receiver] < MostAtOnce && _busy.GetValueOrDefault(place.State.Leader) < MostAtOnce;
+        _busy[receiver] < MaxConcurrent && _busy.GetValueOrDefault(place.State.Leader) < MaxConcurrent;
 
     private void Move(Place place, ImmutableArray<int> goal, int from, int to, string reason)
     {

@@ -12,11 +12,11 @@ namespace Skep.Streams.Managers;
 internal sealed class BrokerSession : IDisposable
 {
     // Each partition of a broker that returns is a change of its own.
-    private const int MostWaiting = 65_536;
-    private const int MostRecords = 5_000;
+    private const int MaxWaiting = 65_536;
+    private const int MaxRecords = 5_000;
 
     private readonly StreamsService _managers;
-    private readonly Channel<ManagersMessage> _out = Channel.CreateBounded<ManagersMessage>(MostWaiting);
+    private readonly Channel<ManagersMessage> _out = Channel.CreateBounded<ManagersMessage>(MaxWaiting);
     private readonly ConcurrentDictionary<PartitionId, bool> _proposing = [];
     private readonly CancellationTokenSource _ending;
     private Action _unfollow = static () => { };
@@ -167,7 +167,7 @@ internal sealed class BrokerSession : IDisposable
 
     private void SendAll(StreamsMetadata now)
     {
-        StreamsRecord[][] parts = [.. now.ToRecords().Chunk(MostRecords)];
+        StreamsRecord[][] parts = [.. now.ToRecords().Chunk(MaxRecords)];
         for (int i = 0; i < parts.Length; i++)
         {
             Send(new StreamsRecords { IsWhole = i == 0, IsPart = i < parts.Length - 1, Records = { parts[i] } });

@@ -6,4 +6,4 @@ namespace Skep.Streams.Managers;
 /// <param name="IsSteady">Whether it has served for a while and other brokers reach it, so that moves count on it.</param>
 /// <param name="IsGone">Whether it has not answered for a while, so that moves do not wait for it.</param>
 /// <param name="Room">The room on its disk; null until it has told.</param>
-internal readonly record struct BrokerSight(bool IsSteady, bool IsGone, DiskRoom? Room);
+internal readonly record struct BrokerSight(bool IsSteady, bool IsGone, DiskCapacity? Room);

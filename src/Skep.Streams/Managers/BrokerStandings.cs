@@ -14,7 +14,7 @@ internal sealed class BrokerStandings(Func<string, BrokerStanding?> ofNode, Time
     // A node that joins may be heard here before its object is.
     private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<int, (bool IsAlive, TimeSpan Since)> _lives = [];
     private readonly Dictionary<int, (BrokerStanding Wanted, TimeSpan Since)> _wishes = [];
@@ -62,7 +62,7 @@ internal sealed class BrokerStandings(Func<string, BrokerStanding?> ofNode, Time
         _lives.TryGetValue(broker, out (bool IsAlive, TimeSpan Since) life) && life.IsAlive && now - life.Since >= Settling;
 
     /// <summary>Whether a broker has not answered for a while.</summary>
-    public bool IsGone(int broker, TimeSpan now) => IsAway(broker, now, Patience < replaceAfter ? Patience : replaceAfter);
+    public bool IsGone(int broker, TimeSpan now) => IsAway(broker, now, Timeout < replaceAfter ? Timeout : replaceAfter);
 
     private bool IsAway(int broker, TimeSpan now, TimeSpan time) =>
         _lives.TryGetValue(broker, out (bool IsAlive, TimeSpan Since) life) && !life.IsAlive && now - life.Since >= time;

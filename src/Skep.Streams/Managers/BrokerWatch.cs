@@ -9,10 +9,10 @@ namespace Skep.Streams.Managers;
 internal sealed class BrokerWatch
 {
     /// <summary>A broker that is alive says so much more often, even on a busy machine.</summary>
-    public static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(4);
+    public static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(4);
 
     /// <summary>The time after which a broker counts as dead whose connection has ended and whose node seems to be gone.</summary>
-    public static readonly TimeSpan LongestAbsence = TimeSpan.FromMilliseconds(150);
+    public static readonly TimeSpan MaxAbsence = TimeSpan.FromMilliseconds(150);
 
     private readonly Dictionary<int, Contact> _contacts = [];
 
@@ -74,7 +74,7 @@ internal sealed class BrokerWatch
             {
                 _contacts[broker.Id] = new Contact(broker.Record.Epoch, null, now);
             }
-            else if (now - contact.Since > (contact.Connection is null && seemsGone(broker.NodeId) ? LongestAbsence : LongestSilence))
+            else if (now - contact.Since > (contact.Connection is null && seemsGone(broker.NodeId) ? MaxAbsence : MaxSilence))
             {
                 yield return (broker.Id, broker.Record.Epoch);
             }

@@ -14,7 +14,7 @@ namespace Skep.Streams.Managers;
 /// <param name="roomOf">Tells the room on a broker's disk; null if it is not known.</param>
 /// <param name="guard">Decides what clients may do.</param>
 internal sealed class MoveCalls(
-    Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, Func<int, DiskRoom?> roomOf,
+    Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, Func<int, DiskCapacity?> roomOf,
     AccessGuard guard)
 {
     /// <summary>Makes the command that elects a partition's longest log; null if a live replica does not report its own.</summary>
@@ -177,7 +177,7 @@ internal sealed class MoveCalls(
 
     private BrokerState Describe(Broker broker, string diskFault)
     {
-        DiskRoom? room = roomOf(broker.Id);
+        DiskCapacity? room = roomOf(broker.Id);
         return new BrokerState
         {
             Id = broker.Id,

@@ -20,7 +20,7 @@ internal sealed partial class PartitionMover(
     private static readonly TimeSpan ShortPeriod = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<int, (DiskRoom Room, Dictionary<PartitionId, long> Sizes)> _disks = [];
+    private readonly Dictionary<int, (DiskCapacity Room, Dictionary<PartitionId, long> Sizes)> _disks = [];
     private StreamsMetadata? _seen;
     private TimeSpan _lastLook;
     private TimeSpan _lastBalance;
@@ -48,16 +48,16 @@ internal sealed partial class PartitionMover(
 
         lock (_gate)
         {
-            _disks[broker] = (new DiskRoom(disk.TotalBytes, disk.FreeBytes), sizes);
+            _disks[broker] = (new DiskCapacity(disk.TotalBytes, disk.FreeBytes), sizes);
         }
     }
 
     /// <summary>The room on a broker's disk; null until it has told.</summary>
-    public DiskRoom? RoomOf(int broker)
+    public DiskCapacity? RoomOf(int broker)
     {
         lock (_gate)
         {
-            return _disks.TryGetValue(broker, out (DiskRoom Room, Dictionary<PartitionId, long>) disk) ? disk.Room : null;
+            return _disks.TryGetValue(broker, out (DiskCapacity Room, Dictionary<PartitionId, long>) disk) ? disk.Room : null;
         }
     }
 

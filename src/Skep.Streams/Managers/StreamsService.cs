@@ -24,7 +24,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan HeartbeatPeriod = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan MaxTickGap = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan SpreadPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ExpiryPeriod = TimeSpan.FromMinutes(10);
 
     private readonly StreamsMachine _machine = new();
@@ -203,7 +203,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     internal async Task<Outcome> ProposeAndSpreadAsync(StreamsCommand command, CancellationToken ct)
     {
         Outcome outcome = await ProposeAsync(command, ct);
-        await Task.WhenAll(Sessions().Select(static s => s.WaitAsync())).WaitAsync(SpreadPatience, _time, ct)
+        await Task.WhenAll(Sessions().Select(static s => s.WaitAsync())).WaitAsync(SpreadTimeout, _time, ct)
             .Quietly();
         return outcome;
     }
@@ -302,7 +302,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
     // Brokers on workers connect by any manager. If all managers are there, the broker itself is gone.
     private bool SeemsGone(string nodeId) =>
-        _isReached(nodeId) is { } isReached ? !isReached : Now - _ledSince > BrokerWatch.LongestSilence && _isReached("") == true;
+        _isReached(nodeId) is { } isReached ? !isReached : Now - _ledSince > BrokerWatch.MaxSilence && _isReached("") == true;
 
     private async Task GiveUpAsync((int Broker, long Epoch)[] missing)
     {
@@ -340,7 +340,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     // The brokers report their logs as soon as they hear that a partition has no leader.
     private async Task<StreamsCommand?> ElectLongestAsync(Guid topic, int index)
     {
-        for (TimeSpan end = Now + BrokerWatch.LongestSilence; Now < end && Metadata.Find(topic) is { } known;)
+        for (TimeSpan end = Now + BrokerWatch.MaxSilence; Now < end && Metadata.Find(topic) is { } known;)
         {
             if (Reports.ElectLongest(Metadata, known, index) is { } command)
             {

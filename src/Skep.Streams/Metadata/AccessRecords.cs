@@ -8,10 +8,10 @@ namespace Skep.Streams.Metadata;
 /// <summary>How users and rights stand in the metadata, and how commands change them. It is pure.</summary>
 internal static class AccessRecords
 {
-    private const int MostUsers = 100_000;
+    private const int MaxUsers = 100_000;
 
     /// <summary>Each refusal looks at all rights once.</summary>
-    private const int MostRights = 10_000;
+    private const int MaxPermissions = 10_000;
 
     /// <summary>The state after a record; the same one if the record is about something else.</summary>
     public static AccessState Apply(AccessState state, StreamsRecord record) => record.RecordCase switch
@@ -56,11 +56,11 @@ internal static class AccessRecords
         if (!isKnown)
         {
             string? alike = now.Users.Keys.FirstOrDefault(u => u.Equals(user.Name, StringComparison.OrdinalIgnoreCase));
-            if (alike is not null || now.Users.Count >= MostUsers)
+            if (alike is not null || now.Users.Count >= MaxUsers)
             {
                 return new Outcome(KafkaError.UnacceptableCredential, alike is not null
                     ? $"there is a user '{alike}': names must differ in more than upper and lower case"
-                    : $"there are {MostUsers} users, and no more are taken");
+                    : $"there are {MaxUsers} users, and no more are taken");
             }
         }
 
@@ -108,11 +108,11 @@ internal static class AccessRecords
                 "nobody has a right yet, so all clients would be refused: give some with swarmctl streams allow");
         }
 
-        if (now.Rights.Count + added.Length - removed.Length > MostRights)
+        if (now.Rights.Count + added.Length - removed.Length > MaxPermissions)
         {
             return new Outcome(
                 KafkaError.InvalidRequest,
-                $"there would be more than {MostRights} rights: give them for beginnings of names, as in 'web-*'");
+                $"there would be more than {MaxPermissions} rights: give them for beginnings of names, as in 'web-*'");
         }
 
         changes.Records.AddRange(removed.Select(static r => RecordOf(r, isRemoved: true)));

@@ -21,10 +21,10 @@ internal enum SettingType : sbyte
 /// <param name="Type">The type of its value.</param>
 /// <param name="Default">The value that holds where none is given.</param>
 /// <param name="Documentation">What it does.</param>
-/// <param name="Least">The least number.</param>
+/// <param name="Min">The least number.</param>
 /// <param name="Max">The largest number.</param>
 internal sealed record KnownSetting(
-    string Name, SettingType Type, string Default, string Documentation, long Least = long.MinValue, long Max = long.MaxValue)
+    string Name, SettingType Type, string Default, string Documentation, long Min = long.MinValue, long Max = long.MaxValue)
 {
     private const string NoEffect = "Kept for tools, without an effect in Skep.";
     private const string NoThrottle = "No effect: --streams-move-rate of swarmd limits the rate of all partition moves.";
@@ -104,13 +104,13 @@ internal sealed record KnownSetting(
             SettingType.Boolean => value is "true" or "false",
             SettingType.Int or SettingType.Long =>
                 long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
-                && number >= Least && number <= Max && (Type == SettingType.Long || number == (int)number),
+                && number >= Min && number <= Max && (Type == SettingType.Long || number == (int)number),
             SettingType.Double => double.TryParse(value, CultureInfo.InvariantCulture, out _),
             _ => true,
         };
         if (!isRight)
         {
-            string range = Max < long.MaxValue ? $" from {Least} to {Max}" : Least > long.MinValue ? $" of at least {Least}" : "";
+            string range = Max < long.MaxValue ? $" from {Min} to {Max}" : Min > long.MinValue ? $" of at least {Min}" : "";
             return $"{Name} = {value}: expected a value of type {Type.ToString().ToLowerInvariant()}{range}";
         }
 

@@ -9,7 +9,7 @@ namespace Skep.Streams.Metadata;
 internal static class MoveRules
 {
     /// <summary>More replicas than any rack or disk calls for.</summary>
-    private const int MostReplicas = 100;
+    private const int MaxReplicas = 100;
 
     public static Outcome Move(StreamsMetadata now, MovePartition command, StreamsRecords changes)
     {
@@ -53,8 +53,8 @@ internal static class MoveRules
     public static Outcome? Refusal(StreamsMetadata now, PartitionState state, IReadOnlyCollection<int> target)
     {
         int dead = target.FirstOrDefault(t => !state.Replicas.Contains(t) && !now.IsAlive(t), PartitionState.NoLeader);
-        return target.Count is 0 or > MostReplicas || target.Distinct().Count() != target.Count
-            ? new Outcome(KafkaError.InvalidReplicaAssignment, $"expected 1 to {MostReplicas} different brokers")
+        return target.Count is 0 or > MaxReplicas || target.Distinct().Count() != target.Count
+            ? new Outcome(KafkaError.InvalidReplicaAssignment, $"expected 1 to {MaxReplicas} different brokers")
             : dead != PartitionState.NoLeader
             ? new Outcome(
                 KafkaError.InvalidReplicaAssignment,

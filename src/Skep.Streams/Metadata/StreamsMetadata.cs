@@ -12,7 +12,7 @@ namespace Skep.Streams.Metadata;
 internal sealed record StreamsMetadata
 {
     /// <summary>So many topics are remembered after their deletion, so that a broker that was away deletes them, too.</summary>
-    private const int MostDeleted = 100_000;
+    private const int MaxDeleted = 100_000;
 
     public static readonly StreamsMetadata Empty = new();
 
@@ -129,7 +129,7 @@ internal sealed record StreamsMetadata
             }
         }
 
-        while (deleted.Count > MostDeleted)
+        while (deleted.Count > MaxDeleted)
         {
             deletedInOrder = deletedInOrder.Dequeue(out Guid oldest);
             deleted.Remove(oldest);

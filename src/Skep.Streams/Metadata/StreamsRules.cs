@@ -52,11 +52,11 @@ internal static class StreamsRules
     private static Outcome Start(StreamsMetadata now, StartBroker command, long index, StreamsRecords changes)
     {
         // A data folder that has moved to another node brings its broker with it.
-        Guid folder = Wire.Id(command.Start.Folder);
+        Guid directory = Wire.Id(command.Start.Folder);
         Broker? known = now.Brokers.Values.FirstOrDefault(b => b.NodeId == command.NodeId)
-            ?? now.Brokers.Values.FirstOrDefault(b => b.Record.Folder == folder && !b.Record.IsAlive);
+            ?? now.Brokers.Values.FirstOrDefault(b => b.Record.Directory == directory && !b.Record.IsAlive);
         (BrokerRecord record, bool hasItsData) =
-            BrokerRecord.Start(known?.Record, folder, command.Start.FolderEpoch, index);
+            BrokerRecord.Start(known?.Record, directory, command.Start.FolderEpoch, index);
         int id = known?.Id ?? Math.Max(now.HighestRemoved, now.Brokers.IsEmpty ? 0 : now.Brokers.Keys.Last()) + 1;
         var given = command.Start.GivenAway.Select(static g => (Wire.Id(g.Topic), g.Index)).ToHashSet();
         var suspects = command.Start.Suspect.Select(static g => (Wire.Id(g.Topic), g.Index)).ToHashSet();

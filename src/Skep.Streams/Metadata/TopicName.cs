@@ -5,16 +5,16 @@ namespace Skep.Streams.Metadata;
 /// <summary>Which names a new topic may have.</summary>
 internal static class TopicName
 {
-    private const int MostLetters = 249;
+    private const int MaxLetters = 249;
 
     /// <summary>Why a name cannot be taken; null if it can.</summary>
     public static Outcome? Refusal(StreamsMetadata now, string name) =>
         now.Find(name) is not null ? new Outcome(KafkaError.TopicAlreadyExists, $"there is a topic '{name}' already")
-        : name is "" or "." or ".." || name.Length > MostLetters
+        : name is "" or "." or ".." || name.Length > MaxLetters
             || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
             ? new Outcome(
                 KafkaError.InvalidTopic,
-                $"'{name}' cannot be the name of a topic: expected 1 to {MostLetters} letters (a to z), digits, '.', '_' or '-'")
+                $"'{name}' cannot be the name of a topic: expected 1 to {MaxLetters} letters (a to z), digits, '.', '_' or '-'")
         : name.AsSpan().IndexOfAny('.', '_') >= 0 && now.Names.Keys.FirstOrDefault(n => Plain(n) == Plain(name)) is { } similar
             ? new Outcome(KafkaError.InvalidTopic,
                 $"'{name}' and the topic '{similar}' differ in '.' and '_' only, which metrics cannot tell apart")

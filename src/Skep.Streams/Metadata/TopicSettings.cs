@@ -26,10 +26,10 @@ internal sealed class TopicSettings(ImmutableSortedDictionary<string, string> gi
     public bool HasBrokerTimes { get; } = given.GetValueOrDefault("message.timestamp.type") == "LogAppendTime";
 
     /// <summary>How far ahead of the clock a record's time may be.</summary>
-    public TimeSpan MostAhead { get; } = Time(Number(given, defaults, "message.timestamp.after.max.ms"));
+    public TimeSpan MaxAhead { get; } = Time(Number(given, defaults, "message.timestamp.after.max.ms"));
 
     /// <summary>How far behind the clock a record's time may be.</summary>
-    public TimeSpan MostBehind { get; } = Time(Number(given, defaults, "message.timestamp.before.max.ms"));
+    public TimeSpan MaxBehind { get; } = Time(Number(given, defaults, "message.timestamp.before.max.ms"));
 
     /// <summary>How often files are synced where records need not be on disk to count.</summary>
     public TimeSpan FlushTime { get; } = Time(Number(given, defaults, "flush.ms"));

@@ -5,7 +5,7 @@ namespace Skep.Streams.Metadata;
 /// <summary>How messages hold ids, and how snapshots hold messages.</summary>
 internal static class Wire
 {
-    private const int LongestLength = 5;
+    private const int MaxLength = 5;
 
     public static ByteString Bytes(Guid id) => ByteString.CopyFrom(id.ToByteArray(bigEndian: true));
 
@@ -17,7 +17,7 @@ internal static class Wire
         where T : class, IMessage<T>
     {
         (uint length, int shift) = (0, 0);
-        for (int i = 0; i < LongestLength; i++, shift += 7)
+        for (int i = 0; i < MaxLength; i++, shift += 7)
         {
             int next = from.ReadByte();
             if (next < 0)

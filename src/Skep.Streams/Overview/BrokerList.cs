@@ -10,7 +10,7 @@ namespace Skep.Streams.Overview;
 internal static class BrokerList
 {
     /// <summary>One page.</summary>
-    public static BrokerRows Of(StreamsMetadata metadata, Func<int, DiskRoom?> roomOf, Func<string, string> nameOfNode, Paging paging)
+    public static BrokerRows Of(StreamsMetadata metadata, Func<int, DiskCapacity?> roomOf, Func<string, string> nameOfNode, Paging paging)
     {
         var found = metadata.Brokers.Values
             .Select(b => Row(b, roomOf(b.Id) ?? default, nameOfNode(b.NodeId)))
@@ -35,7 +35,7 @@ internal static class BrokerList
         };
     }
 
-    private static BrokerRow Row(Broker broker, DiskRoom room, string nodeName) => new()
+    private static BrokerRow Row(Broker broker, DiskCapacity room, string nodeName) => new()
     {
         Id = broker.Id,
         NodeId = broker.NodeId,

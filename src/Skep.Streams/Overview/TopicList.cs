@@ -69,5 +69,5 @@ internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int,
     }
 
     private long SizeOf(Topic topic, int index) =>
-        topic.Partitions[index].Replicas.Aggregate(0L, (most, broker) => Math.Max(most, sizeOf(new(topic.Id, index), broker)));
+        topic.Partitions[index].Replicas.Aggregate(0L, (max, broker) => Math.Max(max, sizeOf(new(topic.Id, index), broker)));
 }

@@ -4,22 +4,22 @@ namespace Skep.Streams.Replication;
 /// What the managers know of a broker. It tells whether a broker that starts again still has the data on which others rely: its folder
 /// may be empty, exchanged, or a copy from before its last start. A copy that was made since then cannot be told from the folder itself.
 /// </summary>
-/// <param name="Folder">The id of its data folder.</param>
+/// <param name="Directory">The id of its data folder.</param>
 /// <param name="Epoch">Rises with each start.</param>
 /// <param name="ServedEpoch">The last epoch that the broker has stored in its folder. Before that it serves nobody.</param>
 /// <param name="IsAlive">Whether it serves, and answers in time.</param>
-public sealed record BrokerRecord(Guid Folder, long Epoch, long ServedEpoch, bool IsAlive)
+public sealed record BrokerRecord(Guid Directory, long Epoch, long ServedEpoch, bool IsAlive)
 {
     /// <summary>A broker starts.</summary>
     /// <param name="known">What is known of it; null for a new one.</param>
-    /// <param name="folder">The id of its data folder.</param>
-    /// <param name="folderEpoch">The epoch that it finds there; 0 if there is none.</param>
+    /// <param name="directory">The id of its data folder.</param>
+    /// <param name="directoryEpoch">The epoch that it finds there; 0 if there is none.</param>
     /// <param name="epoch">Its new epoch.</param>
     /// <returns>Its record, and whether the folder has everything that it had.</returns>
-    public static (BrokerRecord Record, bool HasItsData) Start(BrokerRecord? known, Guid folder, long folderEpoch, long epoch)
+    public static (BrokerRecord Record, bool HasItsData) Start(BrokerRecord? known, Guid directory, long directoryEpoch, long epoch)
     {
-        bool hasItsData = known is null || (known.Folder == folder && folderEpoch >= known.ServedEpoch);
-        return (new BrokerRecord(folder, epoch, hasItsData ? known?.ServedEpoch ?? 0 : 0, IsAlive: false), hasItsData);
+        bool hasItsData = known is null || (known.Directory == directory && directoryEpoch >= known.ServedEpoch);
+        return (new BrokerRecord(directory, epoch, hasItsData ? known?.ServedEpoch ?? 0 : 0, IsAlive: false), hasItsData);
     }
 
     /// <summary>The broker has stored its epoch in its folder, and answers.</summary>

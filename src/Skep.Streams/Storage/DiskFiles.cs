@@ -37,7 +37,7 @@ internal static class DiskFiles
         short version = MemoryMarshal.Read<short>(content);
         return version == Version
             ? content.AsMemory(2..^4)
-            : throw new InvalidDataException($"the file {name} in {disk.Folder} has format {version}, and this build reads {Version}");
+            : throw new InvalidDataException($"the file {name} in {disk.Directory} has format {version}, and this build reads {Version}");
     }
 
     /// <summary>Replaces a file with metadata, using the reserve if necessary.</summary>
@@ -61,7 +61,7 @@ internal static class DiskFiles
         }
 
         disk.Rename(beside, name);
-        disk.SyncFolder();
+        disk.SyncDirectory();
     }
 
     public static IDiskFile? OpenIfExists(this IDisk disk, string name)

@@ -13,7 +13,7 @@ internal sealed class DiskSpace
     private const long MaxAllowanceBytes = 64 * 1024 * 1024;
 
     private readonly IDisk _disk;
-    private readonly Func<DiskRoom> _measure;
+    private readonly Func<DiskCapacity> _measure;
     private readonly Lock _gate = new();
     private readonly Lock _reserving = new();
     private bool _hasReserve;
@@ -22,14 +22,14 @@ internal sealed class DiskSpace
     private long _allowance;
     private volatile bool _isFull;
 
-    public DiskSpace(IDisk disk, Func<DiskRoom> measure)
+    public DiskSpace(IDisk disk, Func<DiskCapacity> measure)
     {
         (_disk, _measure, _hasReserve) = (disk, measure, disk.List().Contains(ReserveName));
         Measure(0);
     }
 
     /// <summary>The latest measurement.</summary>
-    public DiskRoom Room { get; private set; }
+    public DiskCapacity Room { get; private set; }
 
     /// <summary>Whether records are refused.</summary>
     public bool IsFull => _isFull;
@@ -80,7 +80,7 @@ internal sealed class DiskSpace
             }
 
             // Some file systems reuse the space only after a commit.
-            _disk.SyncFolder();
+            _disk.SyncDirectory();
             write();
         }
     }

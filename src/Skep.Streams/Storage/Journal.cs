@@ -76,7 +76,7 @@ internal sealed class Journal : IDisposable
                 }
             }
 
-            round.Written.Add((log, log.End, log.Cuts));
+            round.Written.Add((log, log.End, log.Truncations));
         }
 
         _wake?.Signal();
@@ -249,7 +249,7 @@ internal sealed class Journal : IDisposable
 
         if (round.HasNewFiles)
         {
-            _disk.SyncFolder();
+            _disk.SyncDirectory();
         }
 
         if (!_files.TryMakeRoom(round.Length, round.InFilesBytes, round.EndsFile))

@@ -15,7 +15,7 @@ internal sealed record JournalSizes(int FileBytes, int LargeBytes = 256 * 1024)
     public int MaxRoundBytes => FileBytes / 8;
 
     /// <summary>Files of 64 MiB, or smaller ones on a small disk.</summary>
-    public static JournalSizes For(DiskRoom disk) => new((int)Math.Clamp((disk.TotalBytes / 32) >> 20, 1, 64) << 20);
+    public static JournalSizes For(DiskCapacity disk) => new((int)Math.Clamp((disk.TotalBytes / 32) >> 20, 1, 64) << 20);
 }
 
 /// <summary>
@@ -25,8 +25,8 @@ internal sealed record JournalSizes(int FileBytes, int LargeBytes = 256 * 1024)
 internal sealed class JournalFiles : IDisposable
 {
     private const string Prefix = "journal-";
-    private const long MostInFilesBytes = 256 * 1024 * 1024;
-    private const int MostFree = 2;
+    private const long MaxInFilesBytes = 256 * 1024 * 1024;
+    private const int MaxFree = 2;
     private const int MarkerBytes = JournalBlock.HeaderBytes + JournalBlock.EntryBytes;
 
     private readonly IDisk _disk;
@@ -80,7 +80,7 @@ internal sealed class JournalFiles : IDisposable
     {
         _inFilesBytes += inFilesBytes;
         bool fits = _position + blockBytes + MarkerBytes <= _current.LengthBytes;
-        if (fits && !endsFile && _inFilesBytes <= MostInFilesBytes)
+        if (fits && !endsFile && _inFilesBytes <= MaxInFilesBytes)
         {
             return true;
         }
@@ -119,7 +119,7 @@ internal sealed class JournalFiles : IDisposable
         {
             _free.AddRange(_used.Where(f => f.Number <= number));
             _used.RemoveAll(f => f.Number <= number);
-            foreach (JournalFile file in _free.OrderByDescending(static f => f.LengthBytes).Skip(MostFree).ToArray())
+            foreach (JournalFile file in _free.OrderByDescending(static f => f.LengthBytes).Skip(MaxFree).ToArray())
             {
                 _free.Remove(file);
                 file.File.Dispose();
@@ -184,7 +184,7 @@ internal sealed class JournalFiles : IDisposable
     {
         string name = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{_names++}");
         var file = new JournalFile(name, _disk.Create(name, sizeBytes));
-        _disk.SyncFolder();
+        _disk.SyncDirectory();
         return file;
     }
 

@@ -15,7 +15,7 @@ internal sealed class JournalRound
     public int Length { get; private set; } = JournalBlock.HeaderBytes;
 
     /// <summary>What is on disk when the round is: up to where in which log, and how often that log had been cut.</summary>
-    public List<(PartitionLog Log, LogPlace End, int Cuts)> Written { get; } = [];
+    public List<(PartitionLog Log, LogPlace End, int Truncations)> Written { get; } = [];
 
     /// <summary>Rises with each use of this object.</summary>
     public long Number { get; private set; } = Interlocked.Increment(ref _last);

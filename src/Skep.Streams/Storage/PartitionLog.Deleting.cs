@@ -68,9 +68,9 @@ internal sealed partial class PartitionLog
     /// segments go.
     /// </summary>
     /// <param name="oldest">The time before which records are too old, in milliseconds since 1970; null keeps all.</param>
-    /// <param name="mostBytes">The size that is wanted; null for any.</param>
+    /// <param name="maxBytes">The size that is wanted; null for any.</param>
     /// <param name="limit">No record at this offset or behind it is deleted.</param>
-    public long FindExpired(long? oldest, long? mostBytes, long limit)
+    public long FindExpired(long? oldest, long? maxBytes, long limit)
     {
         long size = SizeBytes;
         long expired = Start;
@@ -79,7 +79,7 @@ internal sealed partial class PartitionLog
             LogSegment segment = _segments[i];
             long end = EndOf(i);
             size -= segment.Length;
-            bool isOver = segment.Length > 0 && (segment.RetentionTimestamp < oldest || size >= mostBytes);
+            bool isOver = segment.Length > 0 && (segment.RetentionTimestamp < oldest || size >= maxBytes);
             if (!isOver || end > limit)
             {
                 break;
@@ -95,19 +95,19 @@ internal sealed partial class PartitionLog
     {
         IsBusy = true;
         _storedCommitted = Committed = Math.Min(Committed, End.Offset);
-        (LogPlace end, int cuts) = (End, Cuts);
+        (LogPlace end, int cuts) = (End, Truncations);
         _journal!.Note(this, kind, end, () =>
         {
             // If truncated segments came back after a crash, a salvage could take them for a part of what follows.
             DeleteFiles(gone);
             if (gone.Length > 0)
             {
-                Disk.SyncFolder();
+                Disk.SyncDirectory();
             }
 
             lock (Gate)
             {
-                if (cuts == Cuts)
+                if (cuts == Truncations)
                 {
                     (IsBusy, Synced) = (false, End);
                     SyncedStart = kind == JournalKind.Restart ? end.Offset : SyncedStart;
@@ -133,7 +133,7 @@ internal sealed partial class PartitionLog
         Producers.Cut(place.Offset);
         End = place;
         Synced = Synced.Offset > place.Offset ? place : Synced;
-        Cuts++;
+        Truncations++;
         return [.. gone, .. DropRepairsOutside(Start, place.Offset)];
     }
 
@@ -146,7 +146,7 @@ internal sealed partial class PartitionLog
         (Producers, Start) = (new ProducerTable(), offset);
         End = Synced = new LogPlace(offset, offset, 0);
         Committed = offset;
-        Cuts++;
+        Truncations++;
         return [.. gone, .. DropRepairsOutside(0, 0)];
     }
 

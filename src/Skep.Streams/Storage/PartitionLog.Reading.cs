@@ -184,7 +184,7 @@ internal sealed partial class PartitionLog
             }
         }
 
-        while (_indexes.Count >= MostOpenFiles)
+        while (_indexes.Count >= MaxOpenFiles)
         {
             _indexes.Remove(_indexes.Keys.MinBy(static s => s.BaseOffset)!);
         }

@@ -111,7 +111,7 @@ internal sealed partial class PartitionLog
         IDiskFile file = FileOf(segment);
         file.Write(place.Position, batches);
         file.Sync();
-        Disk.SyncFolder();
+        Disk.SyncDirectory();
     }
 
     private LogView? FindInPatch(long offset, bool verifies)

@@ -10,7 +10,7 @@ namespace Skep.Streams.Storage;
 /// </summary>
 internal sealed partial class PartitionLog
 {
-    private const int MostOpenFiles = 4;
+    private const int MaxOpenFiles = 4;
 
     private readonly LogContext _context;
     private readonly List<LogSegment> _segments = [];
@@ -78,7 +78,7 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>How often the log has been cut. What was under way to the disk before that says nothing.</summary>
-    public int Cuts { get; private set; }
+    public int Truncations { get; private set; }
 
     /// <summary>The journal's round in which this log syncs its own file. For the journal.</summary>
     public long SyncedItselfIn { get; set; }
@@ -162,7 +162,7 @@ internal sealed partial class PartitionLog
     {
         lock (Gate)
         {
-            if (cuts == Cuts && end.Offset > Synced.Offset)
+            if (cuts == Truncations && end.Offset > Synced.Offset)
             {
                 Synced = end;
                 OnSynced?.Invoke();
@@ -206,7 +206,7 @@ internal sealed partial class PartitionLog
             return open;
         }
 
-        if (_files.Count == MostOpenFiles)
+        if (_files.Count == MaxOpenFiles)
         {
             LogSegment oldest = _files.Keys.MinBy(static s => s.BaseOffset)!;
             Close(_files[oldest]);

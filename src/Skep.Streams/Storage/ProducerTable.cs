@@ -25,7 +25,7 @@ internal enum SequenceResult
 internal sealed class ProducerTable
 {
     /// <summary>Clients have at most five requests under way. One more shows what comes next when all five are cut off.</summary>
-    private const int MostBatches = 6;
+    private const int MaxBatches = 6;
 
     private Dictionary<long, Producer>? _producers;
 
@@ -79,7 +79,7 @@ internal sealed class ProducerTable
             _producers[batch.ProducerId] = producer = new Producer(batch.ProducerEpoch);
         }
 
-        if (producer.Batches.Count == MostBatches)
+        if (producer.Batches.Count == MaxBatches)
         {
             producer.Batches.RemoveAt(0);
         }

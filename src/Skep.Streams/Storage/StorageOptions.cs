@@ -3,7 +3,7 @@ namespace Skep.Streams.Storage;
 /// <summary>What a data directory needs besides its disk.</summary>
 /// <param name="Measure">Measures the disk.</param>
 /// <param name="Time">The clock, for records without a timestamp.</param>
-internal sealed record StorageOptions(Func<DiskRoom> Measure, TimeProvider Time)
+internal sealed record StorageOptions(Func<DiskCapacity> Measure, TimeProvider Time)
 {
     /// <summary>Whether the journal and checkpoints run by themselves. If not, the caller runs them, as the simulation does.</summary>
     public bool HasThreads { get; init; } = true;

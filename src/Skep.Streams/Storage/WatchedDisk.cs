@@ -15,7 +15,7 @@ internal sealed class WatchedDisk(IDisk disk, Action onFull, Action<Exception> o
 
     private Exception? _failure;
 
-    public string Folder => disk.Folder;
+    public string Directory => disk.Directory;
 
     public bool HasFailed => Volatile.Read(ref _failure) is not null;
 
@@ -30,7 +30,7 @@ internal sealed class WatchedDisk(IDisk disk, Action onFull, Action<Exception> o
 
     public void Delete(string name) => Call(() => disk.Delete(name));
 
-    public void SyncFolder() => Call(disk.SyncFolder);
+    public void SyncDirectory() => Call(disk.SyncDirectory);
 
     /// <summary>Fails the disk.</summary>
     public void Fail(Exception error)

@@ -6,10 +6,10 @@ namespace Skep.Supervisor.Cgroups;
 /// <summary>Reads and writes short files in the cgroup file system.</summary>
 internal static unsafe class CgroupFiles
 {
-    public static bool Make(string folder, out string error)
+    public static bool Make(string directory, out string error)
     {
         error = "";
-        if (Libc.MkDir(folder, 0x1ED) == 0 || Libc.LastError == Consts.ErrExists)
+        if (Libc.MkDir(directory, 0x1ED) == 0 || Libc.LastError == Consts.ErrExists)
         {
             return true;
         }
@@ -66,14 +66,14 @@ internal static unsafe class CgroupFiles
     }
 
     /// <summary>Enables a version 2 controller for the cgroups below a folder.</summary>
-    public static bool Enable(string folder, string controller)
+    public static bool Enable(string directory, string controller)
     {
         static bool Has(string list, string word) =>
             Array.IndexOf(list.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries), word) >= 0;
 
-        return Has(Read(folder + "/cgroup.controllers"), controller)
-            && (Has(Read(folder + "/cgroup.subtree_control"), controller)
-                || Write(folder + "/cgroup.subtree_control", "+" + controller) == 0);
+        return Has(Read(directory + "/cgroup.controllers"), controller)
+            && (Has(Read(directory + "/cgroup.subtree_control"), controller)
+                || Write(directory + "/cgroup.subtree_control", "+" + controller) == 0);
     }
 
     /// <summary>Returns the number after a word at the beginning of a line; 0 if there is none.</summary>

@@ -78,34 +78,34 @@ internal sealed class CgroupTree
         CgroupFiles.Write(Path.GetDirectoryName(_tracking) + "/cgroup.procs", "0");
         _ = Libc.RmDir(_tracking + "/supervisor");
         _ = Libc.RmDir(_tracking);
-        foreach (string folder in _limits.Values)
+        foreach (string directory in _limits.Values)
         {
-            _ = Libc.RmDir(folder);
+            _ = Libc.RmDir(directory);
         }
     }
 
     /// <summary>
     /// The folders of a task's cgroups; the first is the one that tracks its processes. Only cgroups with a limit are used.
     /// </summary>
-    public IReadOnlyList<string> FoldersOf(string taskId, bool memory, bool cpu, bool pids)
+    public IReadOnlyList<string> DirectoriesOf(string taskId, bool memory, bool cpu, bool pids)
     {
         if (_tracking is null)
         {
             return [];
         }
-        var folders = new List<string> { _tracking + "/task-" + taskId };
+        var directories = new List<string> { _tracking + "/task-" + taskId };
         foreach ((Controller controller, bool wanted) in ((Controller, bool)[])
             [(Controller.Memory, memory), (Controller.Cpu, cpu), (Controller.Pids, pids)])
         {
             if (wanted && _limits.TryGetValue(controller, out string? parent)
-                && parent + "/task-" + taskId is var folder && !folders.Contains(folder))
+                && parent + "/task-" + taskId is var directory && !directories.Contains(directory))
             {
-                folders.Add(folder);
+                directories.Add(directory);
             }
         }
-        return folders;
+        return directories;
     }
 
     /// <summary>The folder with the files of a controller for a task.</summary>
-    public string FolderOf(Controller controller, string taskId) => _limits[controller] + "/task-" + taskId;
+    public string DirectoryOf(Controller controller, string taskId) => _limits[controller] + "/task-" + taskId;
 }

@@ -29,9 +29,9 @@ internal static class ProcessTable
     {
         var found = new List<int>();
         string wanted = session.ToString(CultureInfo.InvariantCulture);
-        foreach (string folder in Directory.EnumerateDirectories("/proc"))
+        foreach (string directory in Directory.EnumerateDirectories("/proc"))
         {
-            if (int.TryParse(Path.GetFileName(folder.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture, out int pid)
+            if (int.TryParse(Path.GetFileName(directory.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture, out int pid)
                 && Fields(pid) is { Length: > 3 } fields && fields[0] is not ("Z" or "X")
                 && ((session > 0 && fields[3] == wanted) || (ownUid != uint.MaxValue && UidOf(pid) == ownUid)))
             {

@@ -8,13 +8,13 @@ namespace Skep.Supervisor.Cgroups;
 /// The cgroups of a task. All processes in them belong to the task, whoever their parent is. Without cgroups, the task consists of all
 /// processes in the session of its main process, and all processes of its user, if no other task has the same user.
 /// </summary>
-/// <param name="folders">The first one tracks the task's processes; empty without cgroups.</param>
+/// <param name="directories">The first one tracks the task's processes; empty without cgroups.</param>
 /// <param name="ownUid">The user id that only this task has, or <see cref="StartRequest.TaskOwnId"/>.</param>
-internal sealed class TaskCgroup(IReadOnlyList<string> folders, uint ownUid)
+internal sealed class TaskCgroup(IReadOnlyList<string> directories, uint ownUid)
 {
     private const long CpuPeriodUs = 100_000;
 
-    public IReadOnlyList<string> Folders => folders;
+    public IReadOnlyList<string> Directories => directories;
 
     /// <summary>The first limit in the request that this machine does not support, or null.</summary>
     public static string? Unsupported(CgroupTree tree, StartRequest request) =>
@@ -26,19 +26,19 @@ internal sealed class TaskCgroup(IReadOnlyList<string> folders, uint ownUid)
     /// <summary>Creates a task's cgroups with their limits. Returns an error, or null.</summary>
     public static string? Make(CgroupTree tree, StartRequest request, uint ownUid, out TaskCgroup cgroup)
     {
-        cgroup = new TaskCgroup(tree.FoldersOf(
+        cgroup = new TaskCgroup(tree.DirectoriesOf(
             request.TaskId, request.MemoryBytes > 0, request.NanoCpus > 0, request.Pids > 0), ownUid);
-        foreach (string folder in cgroup.Folders)
+        foreach (string directory in cgroup.Directories)
         {
-            if (!CgroupFiles.Make(folder, out string error))
+            if (!CgroupFiles.Make(directory, out string error))
             {
-                return $"cannot create cgroup {folder}: {error}";
+                return $"cannot create cgroup {directory}: {error}";
             }
         }
         return (request.MemoryBytes > 0 ? LimitMemory(tree, request) : null)
             ?? (request.NanoCpus > 0 ? LimitCpu(tree, request) : null)
             ?? (request.Pids > 0
-                ? Set(tree.FolderOf(Controller.Pids, request.TaskId), "pids.max", Text(request.Pids)) : null);
+                ? Set(tree.DirectoryOf(Controller.Pids, request.TaskId), "pids.max", Text(request.Pids)) : null);
     }
 
     /// <summary>
@@ -46,10 +46,10 @@ internal sealed class TaskCgroup(IReadOnlyList<string> folders, uint ownUid)
     /// </summary>
     public bool KilledForMemory()
     {
-        foreach (string folder in folders)
+        foreach (string directory in directories)
         {
-            if (CgroupFiles.Field(CgroupFiles.Read(folder + "/memory.events"), "oom_kill") > 0
-                || CgroupFiles.Field(CgroupFiles.Read(folder + "/memory.oom_control"), "oom_kill") > 0)
+            if (CgroupFiles.Field(CgroupFiles.Read(directory + "/memory.events"), "oom_kill") > 0
+                || CgroupFiles.Field(CgroupFiles.Read(directory + "/memory.oom_control"), "oom_kill") > 0)
             {
                 return true;
             }
@@ -60,68 +60,68 @@ internal sealed class TaskCgroup(IReadOnlyList<string> folders, uint ownUid)
     /// <summary>Kills all processes of the task. The next call kills processes that were started meanwhile.</summary>
     public void KillAll(int mainPid)
     {
-        if (folders.Count == 0)
+        if (directories.Count == 0)
         {
             ProcessTable.KillAll(mainPid, ownUid);
             return;
         }
         // Version 2 since Linux 5.14 kills all processes at once, including those started meanwhile.
-        if (CgroupFiles.Write(folders[0] + "/cgroup.kill", "1") == 0)
+        if (CgroupFiles.Write(directories[0] + "/cgroup.kill", "1") == 0)
         {
             return;
         }
-        KillListed(folders[0]);
+        KillListed(directories[0]);
     }
 
     /// <summary>Removes the cgroups; returns false while they contain processes.</summary>
     public bool TryRemove(int mainPid)
     {
-        if (folders.Count == 0)
+        if (directories.Count == 0)
         {
             return !ProcessTable.AnyLives(mainPid, ownUid);
         }
         bool gone = true;
-        foreach (string folder in folders)
+        foreach (string directory in directories)
         {
-            gone &= RemoveTree(folder);
+            gone &= RemoveTree(directory);
         }
         return gone;
     }
 
-    private static void KillListed(string folder)
+    private static void KillListed(string directory)
     {
-        foreach (string line in CgroupFiles.Read(folder + "/cgroup.procs").Split('\n'))
+        foreach (string line in CgroupFiles.Read(directory + "/cgroup.procs").Split('\n'))
         {
             if (int.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out int pid) && pid > 0)
             {
                 _ = Libc.Kill(pid, Consts.SigKill);
             }
         }
-        foreach (string child in Children(folder))
+        foreach (string child in Children(directory))
         {
             KillListed(child);
         }
     }
 
-    private static bool RemoveTree(string folder)
+    private static bool RemoveTree(string directory)
     {
-        if (Libc.RmDir(folder) == 0 || Libc.LastError == Consts.ErrNoEntry)
+        if (Libc.RmDir(directory) == 0 || Libc.LastError == Consts.ErrNoEntry)
         {
             return true;
         }
         // A task that runs as root may have created cgroups inside its own.
-        foreach (string child in Children(folder))
+        foreach (string child in Children(directory))
         {
             RemoveTree(child);
         }
-        return Libc.RmDir(folder) == 0 || Libc.LastError == Consts.ErrNoEntry;
+        return Libc.RmDir(directory) == 0 || Libc.LastError == Consts.ErrNoEntry;
     }
 
-    private static string[] Children(string folder)
+    private static string[] Children(string directory)
     {
         try
         {
-            return Directory.GetDirectories(folder);
+            return Directory.GetDirectories(directory);
         }
         catch (IOException)
         {
@@ -131,28 +131,28 @@ internal sealed class TaskCgroup(IReadOnlyList<string> folders, uint ownUid)
 
     private static string? LimitMemory(CgroupTree tree, StartRequest request)
     {
-        string folder = tree.FolderOf(Controller.Memory, request.TaskId);
-        if (!File.Exists(folder + "/memory.max"))
+        string directory = tree.DirectoryOf(Controller.Memory, request.TaskId);
+        if (!File.Exists(directory + "/memory.max"))
         {
-            return Set(folder, "memory.limit_in_bytes", Text(request.MemoryBytes));
+            return Set(directory, "memory.limit_in_bytes", Text(request.MemoryBytes));
         }
         // If memory is exhausted, the kernel should kill the whole task and not only some of its processes.
-        CgroupFiles.Write(folder + "/memory.oom.group", "1");
-        return Set(folder, "memory.max", Text(request.MemoryBytes));
+        CgroupFiles.Write(directory + "/memory.oom.group", "1");
+        return Set(directory, "memory.max", Text(request.MemoryBytes));
     }
 
     private static string? LimitCpu(CgroupTree tree, StartRequest request)
     {
-        string folder = tree.FolderOf(Controller.Cpu, request.TaskId);
+        string directory = tree.DirectoryOf(Controller.Cpu, request.TaskId);
         // The kernel refuses quotas below 1 ms.
         long quota = Math.Max(1000, request.NanoCpus / (1_000_000_000 / CpuPeriodUs));
-        return File.Exists(folder + "/cpu.max")
-            ? Set(folder, "cpu.max", $"{Text(quota)} {Text(CpuPeriodUs)}")
-            : Set(folder, "cpu.cfs_period_us", Text(CpuPeriodUs)) ?? Set(folder, "cpu.cfs_quota_us", Text(quota));
+        return File.Exists(directory + "/cpu.max")
+            ? Set(directory, "cpu.max", $"{Text(quota)} {Text(CpuPeriodUs)}")
+            : Set(directory, "cpu.cfs_period_us", Text(CpuPeriodUs)) ?? Set(directory, "cpu.cfs_quota_us", Text(quota));
     }
 
-    private static string? Set(string folder, string file, string value) =>
-        CgroupFiles.Write($"{folder}/{file}", value) is var error and not 0
+    private static string? Set(string directory, string file, string value) =>
+        CgroupFiles.Write($"{directory}/{file}", value) is var error and not 0
             ? $"cannot set {file} to {value}: {Libc.Describe(error)}"
             : null;
 

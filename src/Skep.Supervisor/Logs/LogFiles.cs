@@ -16,18 +16,18 @@ internal static class LogFormat
     public const byte Stdout = 1;
     public const byte Stderr = 2;
 
-    public static string PathOf(string folder, int number) =>
-        folder + "/log." + number.ToString(CultureInfo.InvariantCulture);
+    public static string PathOf(string directory, int number) =>
+        directory + "/log." + number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>The numbers of the existing files, lowest first.</summary>
-    public static List<int> Numbers(string folder)
+    public static List<int> Numbers(string directory)
     {
         var numbers = new List<int>();
-        if (!Directory.Exists(folder))
+        if (!Directory.Exists(directory))
         {
             return numbers;
         }
-        foreach (string path in Directory.EnumerateFiles(folder, "log.*"))
+        foreach (string path in Directory.EnumerateFiles(directory, "log.*"))
         {
             if (int.TryParse(Path.GetFileName(path.AsSpan())[4..], NumberStyles.None, CultureInfo.InvariantCulture, out int number))
             {
@@ -42,7 +42,7 @@ internal static class LogFormat
 /// <summary>Appends to a task's log, and keeps it within its size limit.</summary>
 internal sealed unsafe class LogAppender : IDisposable
 {
-    private readonly string _folder;
+    private readonly string _directory;
     private readonly long _fileBytes;
     private byte[] _batch = new byte[1024];
     private int _batchLength;
@@ -50,12 +50,12 @@ internal sealed unsafe class LogAppender : IDisposable
     private long _written;
 
     /// <param name="maxBytes">The size limit of the log.</param>
-    public LogAppender(string folder, long maxBytes)
+    public LogAppender(string directory, long maxBytes)
     {
-        _folder = folder;
+        _directory = directory;
         _fileBytes = maxBytes / 2;
         // If a supervisor was killed, the old file may end with a partial record, so a new file is begun.
-        List<int> numbers = LogFormat.Numbers(folder);
+        List<int> numbers = LogFormat.Numbers(directory);
         Number = numbers.Count == 0 ? 0 : numbers[^1] + 1;
     }
 
@@ -97,15 +97,15 @@ internal sealed unsafe class LogAppender : IDisposable
         }
         if (_fd < 0)
         {
-            NodeFolders.Make(_folder);
-            _fd = Libc.Open(LogFormat.PathOf(_folder, Number),
+            NodeDirectories.Make(_directory);
+            _fd = Libc.Open(LogFormat.PathOf(_directory, Number),
                 Consts.OpenWriteOnly | Consts.OpenCreate | Consts.OpenAppend | Consts.OpenCloseOnExec, 0x180);
             _written = 0;
-            foreach (int number in LogFormat.Numbers(_folder))
+            foreach (int number in LogFormat.Numbers(_directory))
             {
                 if (number < Number - 1)
                 {
-                    _ = Libc.Unlink(LogFormat.PathOf(_folder, number));
+                    _ = Libc.Unlink(LogFormat.PathOf(_directory, number));
                 }
             }
         }
@@ -143,7 +143,7 @@ internal sealed unsafe class LogAppender : IDisposable
 }
 
 /// <summary>Reads a task's log from its oldest record on, while others are being written.</summary>
-internal sealed unsafe class LogCursor(string folder) : IDisposable
+internal sealed unsafe class LogCursor(string directory) : IDisposable
 {
     private readonly byte[] _buffer = new byte[LogFormat.HeadBytes + LineSplitter.MaxRecordBytes + 48 * 1024];
     private int _at;
@@ -214,11 +214,11 @@ internal sealed unsafe class LogCursor(string folder) : IDisposable
             }
         }
         // This is the end of the file. It is final only if there is a newer file.
-        foreach (int number in LogFormat.Numbers(folder))
+        foreach (int number in LogFormat.Numbers(directory))
         {
             if (number > _number)
             {
-                int fd = Libc.Open(LogFormat.PathOf(folder, number), Consts.OpenReadOnly | Consts.OpenCloseOnExec);
+                int fd = Libc.Open(LogFormat.PathOf(directory, number), Consts.OpenReadOnly | Consts.OpenCloseOnExec);
                 if (fd < 0)
                 {
                     continue;

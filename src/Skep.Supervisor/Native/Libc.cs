@@ -51,7 +51,7 @@ internal static unsafe partial class Libc
     private static partial int StatFs(string path, ulong* result);
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int StatX(int folder, string path, int flags, uint mask, uint* result);
+    private static partial int StatX(int directory, string path, int flags, uint mask, uint* result);
 
     [LibraryImport("libc", EntryPoint = "flock", SetLastError = true)]
     public static partial int FLock(int fd, int operation);

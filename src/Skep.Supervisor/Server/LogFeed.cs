@@ -18,10 +18,10 @@ internal sealed class LogFeed : IDisposable
     public LogFeed(Connection peer, SupervisedTask task, LogRequest request, uint requestId)
     {
         (_peer, _task, _request, _requestId) = (peer, task, request, requestId);
-        _cursor = new LogCursor(task.Folder);
+        _cursor = new LogCursor(task.Directory);
         if (request.Tail >= 0)
         {
-            using var counting = new LogCursor(task.Folder);
+            using var counting = new LogCursor(task.Directory);
             long lines = 0;
             bool isOpen = false;
             while (counting.TryNext(out long unixNs, out byte stream, out ReadOnlySpan<byte> record))

@@ -207,7 +207,7 @@ internal static unsafe class Child
     {
         fixed (byte* tmpfs = "tmpfs\0"u8)
         {
-            if (ChildCalls.Mount(tmpfs, plan->SecretsFolder, tmpfs,
+            if (ChildCalls.Mount(tmpfs, plan->SecretsDirectory, tmpfs,
                 Consts.MountNoSuid | Consts.MountNoDev | Consts.MountNoExec, plan->SecretsData) != 0)
             {
                 return Fail(plan, ChildStep.Secrets, -1);
@@ -235,7 +235,7 @@ internal static unsafe class Child
             }
             ChildCalls.Close(fd);
         }
-        return SetReadOnly(plan->SecretsFolder, recursive: false, readOnly: true)
+        return SetReadOnly(plan->SecretsDirectory, recursive: false, readOnly: true)
             || Fail(plan, ChildStep.Secrets, -1);
     }
 

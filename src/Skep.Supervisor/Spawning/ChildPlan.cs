@@ -69,7 +69,7 @@ internal unsafe struct ChildPlan
     public int MountCount;
     public FileStep* Files;
     public int FileCount;
-    public byte* SecretsFolder;
+    public byte* SecretsDirectory;
     public byte* SecretsData;
     public byte* Hostname;
     public int HostnameLength;

@@ -9,11 +9,11 @@ namespace Skep.Supervisor.Spawning;
 internal static class Pipes
 {
     public static string? Make(
-        string folder, uint uid, uint gid, out int outRead, out int errRead, out int outWrite, out int errWrite)
+        string directory, uint uid, uint gid, out int outRead, out int errRead, out int outWrite, out int errWrite)
     {
         errRead = errWrite = -1;
-        return Make(folder + "/out", uid, gid, out outRead, out outWrite)
-            ?? Make(folder + "/err", uid, gid, out errRead, out errWrite);
+        return Make(directory + "/out", uid, gid, out outRead, out outWrite)
+            ?? Make(directory + "/err", uid, gid, out errRead, out errWrite);
     }
 
     /// <summary>Opens an existing pipe for reading; -1 if that fails.</summary>

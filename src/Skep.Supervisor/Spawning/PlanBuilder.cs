@@ -8,7 +8,7 @@ namespace Skep.Supervisor.Spawning;
 /// <summary>Converts a request to the plan that the child reads.</summary>
 internal static unsafe class PlanBuilder
 {
-    public const string SecretsFolder = "/run/secrets";
+    public const string SecretsDirectory = "/run/secrets";
 
     private const int DefaultSoftFiles = 1024;
     private const string DefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -71,9 +71,9 @@ internal static unsafe class PlanBuilder
             }
         }
         var candidates = new List<string>();
-        foreach (string folder in path.Split(':', StringSplitOptions.RemoveEmptyEntries))
+        foreach (string directory in path.Split(':', StringSplitOptions.RemoveEmptyEntries))
         {
-            candidates.Add(folder + "/" + program);
+            candidates.Add(directory + "/" + program);
         }
         return candidates;
     }
@@ -134,22 +134,22 @@ internal static unsafe class PlanBuilder
             return;
         }
         var steps = new List<FileStep>();
-        var folders = new HashSet<string>(StringComparer.Ordinal);
+        var directories = new HashSet<string>(StringComparer.Ordinal);
         long size = 0;
         foreach (PrivateFile file in request.Files)
         {
             for (int slash = file.Path.IndexOf('/', StringComparison.Ordinal); slash >= 0;
                 slash = file.Path.IndexOf('/', slash + 1))
             {
-                string folder = file.Path[..slash];
-                if (folders.Add(folder))
+                string directory = file.Path[..slash];
+                if (directories.Add(directory))
                 {
-                    steps.Add(new FileStep { Path = arena.Text(SecretsFolder + "/" + folder) });
+                    steps.Add(new FileStep { Path = arena.Text(SecretsDirectory + "/" + directory) });
                 }
             }
             steps.Add(new FileStep
             {
-                Path = arena.Text(SecretsFolder + "/" + file.Path),
+                Path = arena.Text(SecretsDirectory + "/" + file.Path),
                 Data = arena.Data(file.Data),
                 Length = file.Data.Length,
                 Uid = file.Uid == StartRequest.TaskOwnId ? uid : file.Uid,
@@ -165,7 +165,7 @@ internal static unsafe class PlanBuilder
         {
             plan->Files[i] = steps[i];
         }
-        plan->SecretsFolder = arena.Text(SecretsFolder);
+        plan->SecretsDirectory = arena.Text(SecretsDirectory);
         // Inodes and folders need pages of their own.
         plan->SecretsData = arena.Text($"mode=0755,size={size + ((steps.Count + 4) * 4096L)}");
     }

@@ -10,11 +10,11 @@ namespace Skep.Supervisor.Spawning;
 
 /// <summary>A task to start.</summary>
 /// <param name="Request">What was asked for.</param>
-/// <param name="Folder">The folder for its state and its pipes, which does not exist yet.</param>
+/// <param name="Directory">The folder for its state and its pipes, which does not exist yet.</param>
 /// <param name="Uid">The user id of the task.</param>
 /// <param name="Gid">The group id of the task.</param>
 /// <param name="OwnUid">The user id that was reserved for this task, or <see cref="StartRequest.TaskOwnId"/>.</param>
-internal sealed record SpawnJob(StartRequest Request, string Folder, uint Uid, uint Gid, uint OwnUid);
+internal sealed record SpawnJob(StartRequest Request, string Directory, uint Uid, uint Gid, uint OwnUid);
 
 /// <summary>The result of a start. If there is an error, nothing is left of the task.</summary>
 internal sealed record Spawned(
@@ -112,7 +112,7 @@ internal sealed unsafe class Spawner : IEventSource, IDisposable
         }
         catch (Exception e)
         {
-            TaskFolder.Delete(job.Folder);
+            TaskDirectory.Delete(job.Directory);
             spawned = new Spawned(job, e.Message);
         }
         _done.Enqueue(spawned);
@@ -122,36 +122,36 @@ internal sealed unsafe class Spawner : IEventSource, IDisposable
 
     private Spawned Spawn(SpawnJob job)
     {
-        (StartRequest? request, string? folder) = (job.Request, job.Folder);
-        TaskFolder.Delete(folder);
-        if (Libc.MkDir(folder, 0x1C0) != 0)
+        (StartRequest? request, string? directory) = (job.Request, job.Directory);
+        TaskDirectory.Delete(directory);
+        if (Libc.MkDir(directory, 0x1C0) != 0)
         {
-            return new Spawned(job, $"cannot create {folder}: {Libc.Describe(Libc.LastError)}");
+            return new Spawned(job, $"cannot create {directory}: {Libc.Describe(Libc.LastError)}");
         }
         if (request.Files.Count > 0)
         {
-            _ = Libc.MkDir(PlanBuilder.SecretsFolder, 0x1ED);
+            _ = Libc.MkDir(PlanBuilder.SecretsDirectory, 0x1ED);
         }
         string? error = TaskCgroup.Make(_cgroups, request, job.OwnUid, out TaskCgroup? cgroup);
         // Written before the task can run, so that the next supervisor finds the task if this one is killed.
         var record = new TaskRecord(
             request.TaskId, _bootId, 0, 0, job.OwnUid, request.StopSignal, request.StopGraceMs, request.LogMaxBytes,
-            request.MemoryBytes > 0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), cgroup.Folders);
+            request.MemoryBytes > 0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), cgroup.Directories);
         int pid = 0, pidFd = -1, outRead = -1, errRead = -1;
         if (error is null)
         {
-            error = GiveDirectories(job) ?? Try(() => TaskFolder.WriteState(folder, record));
+            error = GiveDirectories(job) ?? Try(() => TaskDirectory.WriteState(directory, record));
         }
         if (error is null)
         {
-            error = Pipes.Make(folder, job.Uid, job.Gid, out outRead, out errRead, out int outWrite, out int errWrite)
+            error = Pipes.Make(directory, job.Uid, job.Gid, out outRead, out errRead, out int outWrite, out int errWrite)
                 ?? Run(job, cgroup, outWrite, errWrite, out pid, out pidFd);
             Pipes.Close(outWrite, errWrite);
         }
         if (error is null)
         {
             record = record with { Pid = pid, StartTicks = ProcessTable.StartTicks(pid) };
-            error = Try(() => TaskFolder.WritePid(folder, record.Pid, record.StartTicks));
+            error = Try(() => TaskDirectory.WritePid(directory, record.Pid, record.StartTicks));
             if (error is not null)
             {
                 cgroup.KillAll(pid);
@@ -162,7 +162,7 @@ internal sealed unsafe class Spawner : IEventSource, IDisposable
         {
             Pipes.Close(outRead, errRead, pidFd);
             cgroup.TryRemove(pid);
-            TaskFolder.Delete(folder);
+            TaskDirectory.Delete(directory);
             return new Spawned(job, error);
         }
         return new Spawned(job, null, record, pidFd, outRead, errRead);
@@ -207,9 +207,9 @@ internal sealed unsafe class Spawner : IEventSource, IDisposable
         using var arena = new Arena();
         ChildPlan* plan = PlanBuilder.Build(arena, job.Request, job.Uid, job.Gid, _lastCapability);
         var procs = new List<string>();
-        foreach (string folder in cgroup.Folders)
+        foreach (string directory in cgroup.Directories)
         {
-            procs.Add(folder + "/cgroup.procs");
+            procs.Add(directory + "/cgroup.procs");
         }
         plan->CgroupProcs = arena.Texts(procs);
         (plan->Stdin, plan->Stdout, plan->Stderr) = (_null, outWrite, errWrite);

@@ -16,7 +16,7 @@ internal sealed class SupervisedTask : IDisposable
     private readonly EventLoop _loop;
     private readonly Action<SupervisedTask> _onChange;
     private readonly Action _onChildEnd;
-    private readonly string _runFolder;
+    private readonly string _runDirectory;
     private TaskRecord? _record;
     private TaskCgroup _cgroup = new([], StartRequest.TaskOwnId);
     private LogAppender? _log;
@@ -28,21 +28,21 @@ internal sealed class SupervisedTask : IDisposable
     private bool _adopted;
 
     /// <param name="loop">The event loop.</param>
-    /// <param name="folder">The folder with its log and its exit status.</param>
-    /// <param name="runFolder">The folder with its state and its pipes.</param>
+    /// <param name="directory">The folder with its log and its exit status.</param>
+    /// <param name="runDirectory">The folder with its state and its pipes.</param>
     /// <param name="report">Its initial state.</param>
     /// <param name="onChange">Called when <see cref="Report"/> has changed.</param>
     /// <param name="onChildEnd">
     /// Called when its process has ended and is a child of this process; <see cref="OnEnd"/> must be called afterwards.
     /// </param>
     public SupervisedTask(
-        EventLoop loop, string folder, string runFolder, TaskReport report, Action<SupervisedTask> onChange, Action onChildEnd)
+        EventLoop loop, string directory, string runDirectory, TaskReport report, Action<SupervisedTask> onChange, Action onChildEnd)
     {
-        (_loop, Folder, _runFolder, Report, _onChange, _onChildEnd) = (loop, folder, runFolder, report, onChange, onChildEnd);
+        (_loop, Directory, _runDirectory, Report, _onChange, _onChildEnd) = (loop, directory, runDirectory, report, onChange, onChildEnd);
     }
 
     /// <summary>The folder with its log and its exit status.</summary>
-    public string Folder { get; }
+    public string Directory { get; }
 
     public TaskReport Report { get; private set; }
 
@@ -62,8 +62,8 @@ internal sealed class SupervisedTask : IDisposable
     {
         _record = record;
         _adopted = adopted;
-        _cgroup = new TaskCgroup(record.CgroupFolders, record.OwnUid);
-        _log = new LogAppender(Folder, record.LogMaxBytes);
+        _cgroup = new TaskCgroup(record.CgroupDirectories, record.OwnUid);
+        _log = new LogAppender(Directory, record.LogMaxBytes);
         _out = outFd >= 0 ? new OutputReader(_loop, outFd, _log, LogFormat.Stdout, () => LogMoved?.Invoke()) : null;
         _err = errFd >= 0 ? new OutputReader(_loop, errFd, _log, LogFormat.Stderr, () => LogMoved?.Invoke()) : null;
         _process = new PidWatch(_loop, pidFd, OnProcessEnd);
@@ -79,9 +79,9 @@ internal sealed class SupervisedTask : IDisposable
     public void Lose(TaskRecord record, string error)
     {
         _record = record;
-        _cgroup = new TaskCgroup(record.CgroupFolders, record.OwnUid);
-        LogAppender log = _log = new LogAppender(Folder, Math.Max(record.LogMaxBytes, StartRequest.MinLogBytes));
-        OutputReader? Left(string name, byte stream) => Spawning.Pipes.OpenToRead(_runFolder + "/" + name) is var fd and >= 0
+        _cgroup = new TaskCgroup(record.CgroupDirectories, record.OwnUid);
+        LogAppender log = _log = new LogAppender(Directory, Math.Max(record.LogMaxBytes, StartRequest.MinLogBytes));
+        OutputReader? Left(string name, byte stream) => Spawning.Pipes.OpenToRead(_runDirectory + "/" + name) is var fd and >= 0
             ? new OutputReader(_loop, fd, log, stream, () => LogMoved?.Invoke())
             : null;
         _out = Left("out", LogFormat.Stdout);
@@ -225,21 +225,21 @@ internal sealed class SupervisedTask : IDisposable
         {
             if (!Forgotten)
             {
-                TaskFolder.WriteExit(Folder, Report);
+                TaskDirectory.WriteExit(Directory, Report);
             }
         }
         catch (IOException e)
         {
             SupervisorLog.Write($"task {Report.TaskId}: {e.Message}");
         }
-        if (_runFolder == Folder)
+        if (_runDirectory == Directory)
         {
-            _ = Libc.Unlink(Folder + "/out");
-            _ = Libc.Unlink(Folder + "/err");
+            _ = Libc.Unlink(Directory + "/out");
+            _ = Libc.Unlink(Directory + "/err");
         }
         else
         {
-            TaskFolder.Delete(_runFolder);
+            TaskDirectory.Delete(_runDirectory);
         }
         _onChange(this);
         LogMoved?.Invoke();

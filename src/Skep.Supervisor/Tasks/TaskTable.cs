@@ -20,7 +20,7 @@ internal sealed unsafe class TaskTable : IDisposable
 
     private readonly EventLoop _loop;
     private readonly CgroupTree _cgroups;
-    private readonly NodeFolders _folders;
+    private readonly NodeDirectories _directories;
     private readonly string _bootId;
     private readonly UidPool _uids;
     private readonly Spawner _spawner;
@@ -33,11 +33,11 @@ internal sealed unsafe class TaskTable : IDisposable
 
     /// <param name="loop">The event loop.</param>
     /// <param name="cgroups">The cgroups for the tasks.</param>
-    /// <param name="folders">The folders for the tasks.</param>
+    /// <param name="directories">The folders for the tasks.</param>
     /// <param name="nodeHash">The number that distinguishes this node from others on the machine.</param>
-    public TaskTable(EventLoop loop, CgroupTree cgroups, NodeFolders folders, ulong nodeHash)
+    public TaskTable(EventLoop loop, CgroupTree cgroups, NodeDirectories directories, ulong nodeHash)
     {
-        (_loop, _cgroups, _folders) = (loop, cgroups, folders);
+        (_loop, _cgroups, _directories) = (loop, cgroups, directories);
         _bootId = CgroupFiles.Read("/proc/sys/kernel/random/boot_id").Trim();
         _uids = new UidPool(nodeHash);
         _spawner = new Spawner(loop, cgroups, _bootId, MaxTasks, OnSpawned);
@@ -65,15 +65,15 @@ internal sealed unsafe class TaskTable : IDisposable
     /// <summary>Finds the tasks of an earlier supervisor.</summary>
     public void Recover()
     {
-        foreach (string id in _folders.TaskIds())
+        foreach (string id in _directories.TaskIds())
         {
-            if (TaskFolder.ReadExit(_folders.DiskOf(id)) is { } exit)
+            if (TaskDirectory.ReadExit(_directories.DiskOf(id)) is { } exit)
             {
                 _tasks[id] = NewTask(exit);
                 continue;
             }
-            string folder = _folders.RunOf(id);
-            TaskRecord? record = TaskFolder.ReadState(folder);
+            string directory = _directories.RunOf(id);
+            TaskRecord? record = TaskDirectory.ReadState(directory);
             SupervisedTask task = _tasks[id] = NewTask(new TaskReport(id, TaskPhase.Starting));
             Live++;
             int pidFd = record is not null && record.Pid > 0 && record.BootId == _bootId ? Libc.PidFdOpen(record.Pid) : -1;
@@ -81,12 +81,12 @@ internal sealed unsafe class TaskTable : IDisposable
             if (pidFd >= 0 && record!.StartTicks != 0 && ProcessTable.StartTicks(record.Pid) == record.StartTicks)
             {
                 _uids.Claim(record.OwnUid);
-                task.Watch(record, pidFd, Pipes.OpenToRead(folder + "/out"), Pipes.OpenToRead(folder + "/err"), adopted: true);
+                task.Watch(record, pidFd, Pipes.OpenToRead(directory + "/out"), Pipes.OpenToRead(directory + "/err"), adopted: true);
                 continue;
             }
             Pipes.Close(pidFd);
             record ??= new TaskRecord(id, "", 0, 0, StartRequest.TaskOwnId, Consts.SigTerm, 0,
-                StartRequest.MinLogBytes, false, 0, _cgroups.FoldersOf(id, memory: true, cpu: true, pids: true));
+                StartRequest.MinLogBytes, false, 0, _cgroups.DirectoriesOf(id, memory: true, cpu: true, pids: true));
             task.Lose(record, record.BootId == _bootId
                 ? "it ended while no supervisor was running; its exit status is unknown"
                 : "the machine was restarted while it was running");
@@ -189,7 +189,7 @@ internal sealed unsafe class TaskTable : IDisposable
         _tasks[request.TaskId] = NewTask(new TaskReport(request.TaskId, TaskPhase.Starting));
         _starting[request.TaskId] = [answer];
         Live++;
-        if (!_spawner.TryPost(new SpawnJob(request, _folders.RunOf(request.TaskId), uid, gid, own)))
+        if (!_spawner.TryPost(new SpawnJob(request, _directories.RunOf(request.TaskId), uid, gid, own)))
         {
             Failed(request.TaskId, own, "too many tasks are waiting to be started");
         }
@@ -270,11 +270,11 @@ internal sealed unsafe class TaskTable : IDisposable
     private void Forget(string id, SupervisedTask task)
     {
         _tasks.Remove(id);
-        TaskFolder.Delete(task.Folder);
+        TaskDirectory.Delete(task.Directory);
     }
 
     private SupervisedTask NewTask(TaskReport report) =>
-        new(_loop, _folders.DiskOf(report.TaskId), _folders.RunOf(report.TaskId), report, OnChange, Reap);
+        new(_loop, _directories.DiskOf(report.TaskId), _directories.RunOf(report.TaskId), report, OnChange, Reap);
 
     /// <summary>
     /// Waits for ended child processes: the tasks, and orphans of tasks, which the kernel assigns to this process as their subreaper.

@@ -13,7 +13,7 @@ namespace Skep.WebConsole.Accounts;
 /// <param name="passwords">Checks passwords, and slows down guessing.</param>
 public sealed class BasicLogins(ClusterStore store, Passwords passwords)
 {
-    private const int MostRemembered = 10_000;
+    private const int MaxRemembered = 10_000;
 
     private readonly byte[] _key = RandomNumberGenerator.GetBytes(SHA256.HashSizeInBytes);
     private readonly Lock _gate = new();
@@ -31,7 +31,7 @@ public sealed class BasicLogins(ClusterStore store, Passwords passwords)
         Task check;
         lock (_gate)
         {
-            if (_checks.Count >= MostRemembered)
+            if (_checks.Count >= MaxRemembered)
             {
                 _checks.Clear();
             }

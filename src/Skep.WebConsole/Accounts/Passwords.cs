@@ -15,8 +15,8 @@ namespace Skep.WebConsole.Accounts;
 /// <param name="iterations">The rounds of PBKDF2 for new passwords.</param>
 public sealed class Passwords(TimeProvider time, ILogger<Passwords> logger, int iterations = 600_000) : IDisposable
 {
-    private const int MostWaiting = 32;
-    private const int MostWaitingOfOneAddress = 4;
+    private const int MaxWaiting = 32;
+    private const int MaxWaitingPerAddress = 4;
     private const int SaltBytes = 16;
 
     private readonly long _start = time.GetTimestamp();
@@ -68,7 +68,7 @@ public sealed class Passwords(TimeProvider time, ILogger<Passwords> logger, int 
             {
                 throw Refusal.TooMuch($"too many passwords were wrong: try again in {Math.Ceiling(wait.TotalSeconds)} s");
             }
-            if (_waitingAddresses.Count >= MostWaiting || _waitingAddresses.Count(a => a == address) >= MostWaitingOfOneAddress)
+            if (_waitingAddresses.Count >= MaxWaiting || _waitingAddresses.Count(a => a == address) >= MaxWaitingPerAddress)
             {
                 throw Refusal.TooMuch("too many logins wait: try again in a moment");
             }

@@ -10,7 +10,7 @@ namespace Skep.WebConsole.Accounts;
 /// <param name="store">Holds the roles.</param>
 public sealed class PeopleService(ClusterUsers users, ClusterStore store) : People.PeopleBase
 {
-    private const int LongestLabel = 256;
+    private const int MaxLabelLength = 256;
 
     public override async Task<ListPeopleResponse> List(ListPeopleRequest request, ServerCallContext context)
     {
@@ -30,10 +30,10 @@ public sealed class PeopleService(ClusterUsers users, ClusterStore store) : Peop
             throw Refusal.Invalid("expected a grant with the role NONE, VIEWER, OPERATOR or ADMINISTRATOR");
         }
         if (grant.Label.Length > 0
-            && (grant.Label.Length > LongestLabel || grant.Label.IndexOf('=') < 1 || grant.Label.Any(char.IsControl)))
+            && (grant.Label.Length > MaxLabelLength || grant.Label.IndexOf('=') < 1 || grant.Label.Any(char.IsControl)))
         {
             throw Refusal.Invalid(
-                $"'{ConsoleLog.Printable(grant.Label)}' is no label: expected KEY=VALUE, of at most {LongestLabel} characters");
+                $"'{ConsoleLog.Printable(grant.Label)}' is no label: expected KEY=VALUE, of at most {MaxLabelLength} characters");
         }
         if (!(await users.List(new(), context)).Names.Contains(request.Name))
         {

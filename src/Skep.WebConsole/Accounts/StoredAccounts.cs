@@ -7,7 +7,7 @@ namespace Skep.WebConsole.Accounts;
 /// <summary>The users' password hashes and roles in the store. A name is found in any letter case.</summary>
 internal static class StoredAccounts
 {
-    private const int MostGrants = 32;
+    private const int MaxGrants = 32;
 
     private static readonly StoredKind<StoredAccount> Stored = new("skep.account.v1", StoredAccount.Parser);
 
@@ -39,9 +39,9 @@ internal static class StoredAccounts
         IEnumerable<Grant> grants = account.Person.Grants.Where(g => g.Label != grant.Label).Append(grant)
             .Where(static g => g.Role != Grant.Types.Role.None).OrderBy(static g => g.Label, StringComparer.Ordinal);
         account.Person = new Person { Name = name, Grants = { grants } };
-        if (account.Person.Grants.Count > MostGrants)
+        if (account.Person.Grants.Count > MaxGrants)
         {
-            throw Refusal.Invalid($"{name} has {MostGrants} roles, and can have no more: give the services a label that they share");
+            throw Refusal.Invalid($"{name} has {MaxGrants} roles, and can have no more: give the services a label that they share");
         }
         Stored.Put(tx, KeyOf(name), account);
         if (Administers(grant))

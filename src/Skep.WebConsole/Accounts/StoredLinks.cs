@@ -8,15 +8,15 @@ namespace Skep.WebConsole.Accounts;
 internal static class StoredLinks
 {
     // A further link for the same purpose replaces the oldest.
-    private const int MostForOnePurpose = 20;
+    private const int MaxForOnePurpose = 20;
 
     private static readonly StoredKind<StoredLink> Stored = new("skep.link.v1", StoredLink.Parser);
 
     public static void Add(WriteTransaction tx, string link, MakeLinkRequest purpose, DateTimeOffset now)
     {
-        Stored.RemoveWhere(tx, MostForOnePurpose, l => l.ExpiresAt.ToDateTimeOffset() <= now);
+        Stored.RemoveWhere(tx, MaxForOnePurpose, l => l.ExpiresAt.ToDateTimeOffset() <= now);
         List<(string Key, StoredLink Value)> alike = Stored.All(tx).FindAll(l => l.Value.Request.Equals(purpose));
-        if (alike.Count >= MostForOnePurpose)
+        if (alike.Count >= MaxForOnePurpose)
         {
             Stored.Remove(tx, alike.MinBy(static l => l.Value.ExpiresAt).Key);
         }
@@ -38,7 +38,7 @@ internal static class StoredLinks
     }
 
     public static void Withdraw(WriteTransaction tx, MakeLinkRequest purpose) =>
-        Stored.RemoveWhere(tx, MostForOnePurpose, l => l.Request.Equals(purpose));
+        Stored.RemoveWhere(tx, MaxForOnePurpose, l => l.Request.Equals(purpose));
 
     private static TimeSpan LifetimeOf(MakeLinkRequest purpose) => purpose.PurposeCase switch
     {

@@ -8,11 +8,11 @@ namespace Skep.WebConsole.Accounts;
 internal static class StoredSessions
 {
     /// <summary>A further login of a person ends the oldest of so many sessions.</summary>
-    public const int MostOfOnePerson = 50;
+    public const int MaxPerUser = 50;
 
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(12);
 
-    private const int Most = 10_000;
+    private const int Max = 10_000;
 
     private static readonly StoredKind<LoginSession> Stored = new("skep.session.v1", LoginSession.Parser);
 
@@ -25,16 +25,16 @@ internal static class StoredSessions
     /// <summary>Begins a session whose id, name and client are set.</summary>
     public static void Begin(WriteTransaction tx, LoginSession session, DateTimeOffset now)
     {
-        Stored.RemoveWhere(tx, MostOfOnePerson, s => HasExpired(s, now) && s.Name != session.Name);
+        Stored.RemoveWhere(tx, MaxPerUser, s => HasExpired(s, now) && s.Name != session.Name);
         List<LoginSession> all = [.. Stored.All(tx).Select(static s => s.Value)];
         List<LoginSession> own = all.FindAll(s => s.Name == session.Name);
-        if (own.Count >= MostOfOnePerson)
+        if (own.Count >= MaxPerUser)
         {
             End(tx, own.MinBy(static s => s.CreatedAt)!.Id);
         }
-        else if (all.Count >= Most && !session.IsGuest)
+        else if (all.Count >= Max && !session.IsGuest)
         {
-            throw Refusal.TooMuch($"the cluster has {Most} sessions, and takes no more: end some in swarmctl console");
+            throw Refusal.TooMuch($"the cluster has {Max} sessions, and takes no more: end some in swarmctl console");
         }
         (session.CreatedAt, session.ExpiresAt) = (now.ToTimestamp(), (now + Lifetime).ToTimestamp());
         Stored.Put(tx, session.Id, session);
@@ -42,7 +42,7 @@ internal static class StoredSessions
 
     public static void End(WriteTransaction tx, string id) => Stored.Remove(tx, id);
 
-    public static void EndAll(WriteTransaction tx, string name) => Stored.RemoveWhere(tx, MostOfOnePerson, s => s.Name == name);
+    public static void EndAll(WriteTransaction tx, string name) => Stored.RemoveWhere(tx, MaxPerUser, s => s.Name == name);
 
     /// <summary>Finds out who shows a token, with the grants of this moment.</summary>
     /// <exception cref="Grpc.Core.RpcException">Unauthenticated: the token is no session's, or not this client's.</exception>

@@ -14,8 +14,8 @@ public sealed class AuditService(ClusterStore store, TimeProvider time, ILogger<
     public override Task<ListAuditResponse> List(ListAuditRequest request, ServerCallContext context)
     {
         var paging = new Paging(request.Search, request.Offset, request.Limit);
-        ulong last = store.Read(AuditList.Last);
-        List<ulong> numbers = [.. Enumerable.Range(0, (int)Math.Min(last, AuditList.MostEntries)).Select(age => last - (ulong)age)];
+        ulong last = store.Read(AuditLog.Last);
+        List<ulong> numbers = [.. Enumerable.Range(0, (int)Math.Min(last, AuditLog.MaxEntries)).Select(age => last - (ulong)age)];
         if (!paging.MatchesAll)
         {
             numbers.RemoveAll(n => Find(n) is not { } entry || !paging.Matches(entry.Who, entry.Method, entry.Target, entry.TargetId));
@@ -38,12 +38,12 @@ public sealed class AuditService(ClusterStore store, TimeProvider time, ILogger<
         await store.WriteAsync(tx =>
         {
             AuditEntry entry = change(tx);
-            stored = entry.Number == 0 ? AuditList.Add(tx, entry, time.GetUtcNow()) : AuditList.NoteError(tx, entry.Number, entry.Error);
+            stored = entry.Number == 0 ? AuditLog.Add(tx, entry, time.GetUtcNow()) : AuditLog.NoteError(tx, entry.Number, entry.Error);
         });
         logger.Audited(stored.Number, stored.Who, stored.Method, stored.Target, stored.Error);
         return stored;
     }
 
     // One read for each entry, so that a search does not hold up the store's writer.
-    private AuditEntry? Find(ulong number) => store.Read(view => AuditList.Find(view, number));
+    private AuditEntry? Find(ulong number) => store.Read(view => AuditLog.Find(view, number));
 }

@@ -20,7 +20,7 @@ internal sealed class ApiBridge(ConsoleManager manager, CallInvoker calls, Gatek
     // Refused logins keep their place for this time, which bounds how many a second reach the leader.
     private static readonly TimeSpan RefusedLoginPause = TimeSpan.FromMilliseconds(250);
 
-    private readonly Quota _logins = new("logins", mostOfOne: 4, most: 64);
+    private readonly Quota _logins = new("logins", maxPerKey: 4, max: 64);
 
     /// <summary>Tells the token of a session that has changed something.</summary>
     public event Action<string>? Changed;

@@ -23,7 +23,7 @@ public sealed class ControlSocketAudit(ClusterStore store, AuditService audit) :
 
     private AuditEntry? EntryOf(IMessage request, ServerCallContext context)
     {
-        if (store.Read(AuditList.Last) == 0 || context.RequestHeaders.Get(AuditedCall.Header) is not null)
+        if (store.Read(AuditLog.Last) == 0 || context.RequestHeaders.Get(AuditedCall.Header) is not null)
         {
             return null;
         }

@@ -15,9 +15,9 @@ namespace Skep.WebConsole.Bridge;
 /// </summary>
 internal sealed class Gatekeeper(ConsoleManager manager, TimeProvider time, ILogger logger)
 {
-    private static readonly TimeSpan CatchUpPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Quota _calls = new("calls", mostOfOne: 256, most: 8_192);
+    private readonly Quota _calls = new("calls", maxPerKey: 256, max: 8_192);
     private readonly ConcurrentDictionary<string, PersonalLimits> _limits = [];
 
     /// <summary>Runs a function with the caller whom the credentials stand for.</summary>
@@ -76,9 +76,9 @@ internal sealed class Gatekeeper(ConsoleManager manager, TimeProvider time, ILog
     /// <summary>Brings the copy up to date; false if no leader answers soon.</summary>
     public async Task<bool> CatchUpAsync(CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(CatchUpPatience, time);
-        await using CancellationTokenRegistration leaving = ct.Register(patience.Cancel);
-        Task<bool> catching = manager.CatchUp(patience.Token);
+        using var timeout = new CancellationTokenSource(CatchUpTimeout, time);
+        await using CancellationTokenRegistration leaving = ct.Register(timeout.Cancel);
+        Task<bool> catching = manager.CatchUp(timeout.Token);
         await ((Task)catching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return catching is { IsCompletedSuccessfully: true, Result: true };
     }

@@ -8,7 +8,7 @@ namespace Skep.WebConsole.Bridge;
 internal static class ManagerConnection
 {
     // SwarmKit's lists have no pages; those of the service Lists do.
-    private const int LargestAnswerBytes = 32 * 1024 * 1024;
+    private const int LargestResponseBytes = 32 * 1024 * 1024;
 
     public static GrpcChannel Open(string controlSocket) => GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
     {
@@ -19,7 +19,7 @@ internal static class ManagerConnection
                 new NetworkStream(await UnixSocket.ConnectAsync(controlSocket, ct), ownsSocket: true),
         },
         DisposeHttpClient = true,
-        MaxReceiveMessageSize = LargestAnswerBytes,
+        MaxReceiveMessageSize = LargestResponseBytes,
         ThrowOperationCanceledOnCancellation = true,
     });
 }

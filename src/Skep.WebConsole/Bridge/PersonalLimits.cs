@@ -3,11 +3,11 @@ namespace Skep.WebConsole.Bridge;
 /// <summary>Keeps one person from occupying the manager with reads, and from pushing others' entries out of the audit list.</summary>
 internal sealed class PersonalLimits
 {
-    public const int MostChangesAtOnce = 500;
+    public const int MaxChangesAtOnce = 500;
 
     public static readonly TimeSpan TimePerChange = TimeSpan.FromSeconds(1);
 
-    private const int MostReadsAtOnce = 4;
+    private const int MaxReadsAtOnce = 4;
 
     private readonly Lock _gate = new();
 
@@ -15,7 +15,7 @@ internal sealed class PersonalLimits
     private DateTimeOffset _owedUntil;
 
     /// <summary>Further reads wait here.</summary>
-    public SemaphoreSlim Reads { get; } = new(MostReadsAtOnce);
+    public SemaphoreSlim Reads { get; } = new(MaxReadsAtOnce);
 
     /// <exception cref="Grpc.Core.RpcException">There were too many.</exception>
     public void CountChange(DateTimeOffset now)
@@ -23,9 +23,9 @@ internal sealed class PersonalLimits
         lock (_gate)
         {
             DateTimeOffset next = (_owedUntil > now ? _owedUntil : now) + TimePerChange;
-            _owedUntil = next - now <= TimePerChange * MostChangesAtOnce
+            _owedUntil = next - now <= TimePerChange * MaxChangesAtOnce
                 ? next
-                : throw Refusal.TooMuch($"after {MostChangesAtOnce} changes in a row, a person may make one a second: try again");
+                : throw Refusal.TooMuch($"after {MaxChangesAtOnce} changes in a row, a person may make one a second: try again");
         }
     }
 }

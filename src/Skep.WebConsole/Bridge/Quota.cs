@@ -2,9 +2,9 @@ namespace Skep.WebConsole.Bridge;
 
 /// <summary>Bounds what is open at once, for each holder and for all together.</summary>
 /// <param name="what">What is counted, for the refusal.</param>
-/// <param name="mostOfOne">The bound for one holder.</param>
-/// <param name="most">The bound for all.</param>
-internal sealed class Quota(string what, int mostOfOne, int most)
+/// <param name="maxPerKey">The bound for one holder.</param>
+/// <param name="max">The bound for all.</param>
+internal sealed class Quota(string what, int maxPerKey, int max)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, int> _open = [];
@@ -17,9 +17,9 @@ internal sealed class Quota(string what, int mostOfOne, int most)
         lock (_gate)
         {
             int open = _open.GetValueOrDefault(holder);
-            if (open >= mostOfOne || _total >= most)
+            if (open >= maxPerKey || _total >= max)
             {
-                throw Refusal.TooMuch($"too many {what} are under way (at most {mostOfOne} of {holder}, and {most} in all): try again");
+                throw Refusal.TooMuch($"too many {what} are under way (at most {maxPerKey} of {holder}, and {max} in all): try again");
             }
             _open[holder] = open + 1;
             _total++;

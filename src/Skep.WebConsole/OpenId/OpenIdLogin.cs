@@ -16,7 +16,7 @@ internal sealed class OpenIdLogin(OpenIdProvider provider, string url, Logins.Lo
     private const string Path = "/login/openid";
     private const string Cookie = "skep-openid";
 
-    private readonly Quota _logins = new("logins", mostOfOne: 4, most: 32);
+    private readonly Quota _logins = new("logins", maxPerKey: 4, max: 32);
     private readonly CookieOptions _cookie = new()
     {
         Path = Path,

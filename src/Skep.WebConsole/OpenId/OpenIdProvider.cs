@@ -13,14 +13,14 @@ namespace Skep.WebConsole.OpenId;
 /// </summary>
 internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) : IDisposable
 {
-    private const int LargestAnswerBytes = 1024 * 1024;
+    private const int LargestResponseBytes = 1024 * 1024;
 
     private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(2);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false })
     {
         Timeout = TimeSpan.FromSeconds(10),
-        MaxResponseContentBufferSize = LargestAnswerBytes,
+        MaxResponseContentBufferSize = LargestResponseBytes,
     };
 
     /// <summary>The URL at which a browser logs in.</summary>

@@ -9,12 +9,12 @@ namespace Skep.WebConsole.Sockets;
 /// <summary>The WebSocket of one tab: its login, its heartbeats, and its calls.</summary>
 internal sealed class ApiSocket : IDisposable
 {
-    public const int MostCalls = 64;
+    public const int MaxCalls = 64;
 
     public static readonly TimeSpan HeartbeatPeriod = TimeSpan.FromSeconds(2);
 
     // For the client's first frame, and for its last.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly ApiBridge _bridge;
     private readonly TimeProvider _time;
@@ -26,7 +26,7 @@ internal sealed class ApiSocket : IDisposable
 
     public ApiSocket(WebSocket socket, ApiBridge bridge, TimeProvider time)
     {
-        (_bridge, _time, _closed) = (bridge, time, new CancellationTokenSource(Patience, time));
+        (_bridge, _time, _closed) = (bridge, time, new CancellationTokenSource(Timeout, time));
         _socket = new JsonSocket(socket, _closed.Token);
     }
 
@@ -45,7 +45,7 @@ internal sealed class ApiSocket : IDisposable
             ClientMessage? first = await _socket.ReceiveAsync(ApiJson.LargestLoginBytes);
             var credentials = new Credentials(first?.Token ?? "", client);
             using IDisposable place = await _bridge.Gatekeeper.EnterAsync(credentials, _closed.Token);
-            _closed.CancelAfter(Timeout.InfiniteTimeSpan);
+            _closed.CancelAfter(System.Threading.Timeout.InfiniteTimeSpan);
             loggedIn();
             loops = [BeatAsync(credentials, hello), ReceiveAllAsync(credentials)];
             await Task.WhenAny(loops).Unwrap();
@@ -75,7 +75,7 @@ internal sealed class ApiSocket : IDisposable
 
     private async Task CloseAsync(Status? error)
     {
-        _closed.CancelAfter(Patience);
+        _closed.CancelAfter(Timeout);
         if (error is { } status)
         {
             await _socket.SendAsync(json => json.WriteError(status));
@@ -114,9 +114,9 @@ internal sealed class ApiSocket : IDisposable
                 _calls.GetValueOrDefault(frame.Id)?.Take(frame);
                 continue;
             }
-            if (_calls.Count >= MostCalls || _calls.ContainsKey(frame.Id))
+            if (_calls.Count >= MaxCalls || _calls.ContainsKey(frame.Id))
             {
-                throw Refusal.TooMuch($"a socket takes at most {MostCalls} open calls, each with an id of its own");
+                throw Refusal.TooMuch($"a socket takes at most {MaxCalls} open calls, each with an id of its own");
             }
             var call = new SocketCall(frame, _socket, _bridge, credentials, _time);
             _calls.Add(frame.Id, call);

@@ -16,10 +16,10 @@ internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, C
 {
     // A read is followed by a pause of so many times its duration, within the two bounds.
     private const int PauseFactor = 50;
-    private const int LargestAnswerBytes = 2 * 1024 * 1024;
+    private const int LargestResponseBytes = 2 * 1024 * 1024;
 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(15);
 
     // Usage, streams and the managers change without the store.
     private static readonly TimeSpan PauseWithoutChanges = TimeSpan.FromSeconds(4);
@@ -62,7 +62,7 @@ internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, C
     private async Task PauseAsync(TimeSpan read, ulong version, Task ownChange, CancellationToken ct)
     {
         // A single slow read has waited for something, such as an election, and says nothing about its cost.
-        TimeSpan least = (read < _lastRead ? read : _lastRead) * PauseFactor;
+        TimeSpan min = (read < _lastRead ? read : _lastRead) * PauseFactor;
         _lastRead = read;
         TimeSpan paused = TimeSpan.Zero;
         do
@@ -71,8 +71,8 @@ internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, C
             ct.ThrowIfCancellationRequested();
             paused += ShortestPause;
         }
-        while (!ownChange.IsCompleted && paused < LongestPause
-            && (paused < least || (paused < PauseWithoutChanges && bridge.StoreVersion == version)));
+        while (!ownChange.IsCompleted && paused < MaxPause
+            && (paused < min || (paused < PauseWithoutChanges && bridge.StoreVersion == version)));
     }
 
     private async Task ReadAsync(ApiMethod method, IMessage request, CancellationToken ct)
@@ -80,9 +80,9 @@ internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, C
         try
         {
             Answer answer = await bridge.CallAsync(method, request, credentials, ct);
-            if (answer.Message.CalculateSize() > LargestAnswerBytes)
+            if (answer.Message.CalculateSize() > LargestResponseBytes)
             {
-                throw Refusal.TooMuch($"a watched answer may have {LargestAnswerBytes} bytes: watch a page of the service Lists instead");
+                throw Refusal.TooMuch($"a watched answer may have {LargestResponseBytes} bytes: watch a page of the service Lists instead");
             }
             await SendIfNewAsync(Convert.ToHexString(SHA256.HashData(answer.Message.ToByteArray())) + answer.Stale, json =>
             {

@@ -9,7 +9,7 @@ namespace Skep.WebConsole.Web;
 /// </summary>
 internal sealed class AnonymousConnections
 {
-    public const int Most = 512;
+    public const int Max = 512;
 
     private readonly Lock _gate = new();
     private readonly LinkedList<ConnectionContext> _oldestFirst = [];
@@ -38,7 +38,7 @@ internal sealed class AnonymousConnections
         lock (_gate)
         {
             _oldestFirst.AddLast(place);
-            if (_oldestFirst.Count <= Most)
+            if (_oldestFirst.Count <= Max)
             {
                 return null;
             }

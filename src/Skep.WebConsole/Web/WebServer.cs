@@ -18,11 +18,11 @@ namespace Skep.WebConsole.Web;
 /// <summary>The console's web server. It shares no listener and no limit with the ports that nodes use.</summary>
 internal sealed class WebServer : IAsyncDisposable
 {
-    private const int MostConnections = 4_096;
+    private const int MaxConnections = 4_096;
     private const int ReadAheadBytes = 64 * 1024;
 
-    private static readonly TimeSpan OpeningPatience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OpeningTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly AnonymousConnections _anonymous = new();
     private readonly GrpcChannel _channel;
@@ -63,8 +63,8 @@ internal sealed class WebServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var patience = new CancellationTokenSource(StopPatience);
-        await _app.StopAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(StopTimeout);
+        await _app.StopAsync(timeout.Token);
         await _app.DisposeAsync();
         _provider?.Dispose();
         _channel.Dispose();
@@ -82,10 +82,10 @@ internal sealed class WebServer : IAsyncDisposable
     private void Listen(KestrelServerOptions kestrel, ConsoleOptions? options)
     {
         kestrel.AddServerHeader = false;
-        kestrel.Limits.MaxConcurrentConnections = MostConnections;
-        kestrel.Limits.MaxConcurrentUpgradedConnections = MostConnections;
+        kestrel.Limits.MaxConcurrentConnections = MaxConnections;
+        kestrel.Limits.MaxConcurrentUpgradedConnections = MaxConnections;
         kestrel.Limits.MaxRequestBodySize = ApiJson.LargestRequestBytes;
-        kestrel.Limits.RequestHeadersTimeout = OpeningPatience;
+        kestrel.Limits.RequestHeadersTimeout = OpeningTimeout;
 
         // A tab needs one WebSocket and few requests, so HTTP/2 would only add ways to tie up a connection.
         kestrel.ConfigureEndpointDefaults(listen =>
@@ -98,7 +98,7 @@ internal sealed class WebServer : IAsyncDisposable
         {
             kestrel.Listen(options.Listen, listen => listen.UseHttps(new TlsHandshakeCallbackOptions
             {
-                HandshakeTimeout = OpeningPatience,
+                HandshakeTimeout = OpeningTimeout,
                 OnConnection = hello => new(ForBrowsers(tls, ((IPEndPoint)hello.Connection.LocalEndPoint!).Address)),
             }));
         }

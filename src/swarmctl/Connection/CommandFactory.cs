@@ -23,11 +23,11 @@ internal static class CommandFactory
 
     /// <summary>The positional arguments of a subcommand, such as <c>streams create</c>.</summary>
     /// <exception cref="UserException">There are too few or too many.</exception>
-    public static string[] Given(ParseResult flags, Argument<string[]> words, int least, int most, string usage)
+    public static string[] Given(ParseResult flags, Argument<string[]> words, int min, int max, string usage)
     {
         string[] given = flags.GetValue(words) ?? [];
         Command command = flags.CommandResult.Command;
-        return given.Length >= least && given.Length <= most
+        return given.Length >= min && given.Length <= max
             ? given
             : throw new UserException($"expected: swarmctl {command.Parents.First().Name} {command.Name} {usage}");
     }

@@ -14,7 +14,7 @@ internal sealed record SshResult(int ExitCode, IReadOnlyList<string> Errors)
 /// <summary>Runs a command on another machine by the system's <c>ssh</c>, with the user's own keys and settings.</summary>
 internal static class SshCommand
 {
-    private const int MostErrorLines = 20;
+    private const int MaxErrorLines = 20;
 
     // It asks nothing: several machines may be reached at once, and their questions would mix. A connection that is cut off ends.
     private static readonly string[] Settings =
@@ -41,7 +41,7 @@ internal static class SshCommand
             line =>
             {
                 errors.Enqueue(line);
-                if (errors.Count > MostErrorLines)
+                if (errors.Count > MaxErrorLines)
                 {
                     errors.Dequeue();
                 }

@@ -47,8 +47,8 @@ internal sealed class CoordinationRun(ParseResult flags)
 
     /// <summary>The positional arguments.</summary>
     /// <exception cref="UserException">There are too few or too many.</exception>
-    public string[] Words(Argument<string[]> words, int least, int most, string usage) =>
-        CommandFactory.Given(flags, words, least, most, usage);
+    public string[] Words(Argument<string[]> words, int min, int max, string usage) =>
+        CommandFactory.Given(flags, words, min, max, usage);
 
     /// <summary>Checks a path, and removes a trailing slash.</summary>
     /// <exception cref="UserException">The text is not a path.</exception>

@@ -11,7 +11,7 @@ namespace Swarmctl.Coordination;
 /// <summary>Sends a server one of ZooKeeper's four-letter words.</summary>
 internal static class FourLetterWord
 {
-    private const int MaxAnswerBytes = 64 * 1024 * 1024;
+    private const int MaxResponseBytes = 64 * 1024 * 1024;
 
     /// <summary>The answer of the first server that gives one; null if the server does not allow this word.</summary>
     /// <exception cref="UserException">No server can be reached.</exception>
@@ -75,7 +75,7 @@ internal static class FourLetterWord
         using var answer = new MemoryStream();
         byte[] buffer = new byte[16 * 1024];
         for (int read = await stream.ReadAsync(buffer, ct); read > 0
-            && answer.Length < MaxAnswerBytes; read = await stream.ReadAsync(buffer, ct))
+            && answer.Length < MaxResponseBytes; read = await stream.ReadAsync(buffer, ct))
         {
             answer.Write(buffer, 0, read);
         }

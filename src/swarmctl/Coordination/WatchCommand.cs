@@ -18,7 +18,7 @@ internal static class WatchCommand
     private static async Task RunAsync(CoordinationRun run, CancellationToken ct)
     {
         string path = CoordinationRun.Path(run.Words(Words, 1, 1, "PATH")[0]);
-        ulong most = run.Flags.GetValue(Count);
+        ulong max = run.Flags.GetValue(Count);
         await using CoordinationClient client = await run.ConnectAsync(ct);
         await using WatchStream events = await client.OpenWatchAsync(
             path, run.Flags.GetValue(Recursive) ? WatchMode.PersistentRecursive : WatchMode.Persistent, ct: ct);
@@ -31,7 +31,7 @@ internal static class WatchCommand
         {
             Write(run, e);
             await run.Output.FlushAsync(ct);
-            if (++seen == most)
+            if (++seen == max)
             {
                 return;
             }

@@ -16,7 +16,7 @@ internal static class WriteCommands
     private const int DeletionsUnderWay = 512;
 
     // Other clients may add znodes during the removal; the command does not try for ever.
-    private const int MostPasses = 5;
+    private const int MaxPasses = 5;
 
     private static readonly Argument<string[]> Path = CommandFactory.Words("PATH");
     private static readonly Argument<string[]> PathAndData = CommandFactory.Words("PATH DATA");
@@ -149,7 +149,7 @@ internal static class WriteCommands
                 await RemoveAllAsync(client, path, ct);
                 return;
             }
-            catch (CoordinationException e) when (e.ErrorCode == ErrorCode.NotEmpty && pass < MostPasses)
+            catch (CoordinationException e) when (e.ErrorCode == ErrorCode.NotEmpty && pass < MaxPasses)
             {
                 // Another client added a child: the next pass removes it.
             }

@@ -57,7 +57,7 @@ internal static class CaptureCommand
         string file = run.Flags.GetValue(Write) is { Length: > 0 } given
             ? given
             : throw new UserException("no output file given: name one with --write, or - for standard output");
-        ulong most = run.Flags.GetValue(Count);
+        ulong max = run.Flags.GetValue(Count);
         var request = new CaptureRequest
         {
             Host = run.Flags.GetValue(Host) ?? "",
@@ -75,7 +75,7 @@ internal static class CaptureCommand
             {
                 pcap = new PcapWriter(OutputFile.OpenForStreaming(file, run.Around));
             }
-            while (seen != most || most == 0)
+            while (seen != max || max == 0)
             {
                 if (!await call.ResponseStream.MoveNext(ct))
                 {

@@ -20,7 +20,7 @@ internal static class OutputFile
     public const UnixFileMode Readable = Secret | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
     private const UnixFileMode GroupBits = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute;
-    private const int MostLinks = 40;
+    private const int MaxLinks = 40;
 
     /// <summary>Refuses to replace a file without permission.</summary>
     /// <exception cref="UserException">The file exists already, or the path is a folder.</exception>
@@ -84,15 +84,16 @@ internal static class OutputFile
     /// <summary>The file that a path leads to after all symbolic links; the file itself need not exist.</summary>
     public static string Resolve(string path)
     {
-        for (int links = 0; links < MostLinks; links++)
+        for (int links = 0; links < MaxLinks; links++)
         {
-            string folder = Posix.RealPath(Path.GetDirectoryName(path) is { Length: > 0 } given ? given : path.StartsWith('/') ? "/" : ".");
-            string file = Path.Combine(folder, Path.GetFileName(path));
+            string directory = Posix.RealPath(
+                Path.GetDirectoryName(path) is { Length: > 0 } given ? given : path.StartsWith('/') ? "/" : ".");
+            string file = Path.Combine(directory, Path.GetFileName(path));
             if (new FileInfo(file).LinkTarget is not { } target)
             {
                 return file;
             }
-            path = Path.Combine(folder, target);
+            path = Path.Combine(directory, target);
         }
         throw new IOException("too many symbolic links follow each other");
     }
@@ -125,7 +126,7 @@ internal static class OutputFile
                 size = file.Length;
             }
             File.Move(part, path, overwrite: replace);
-            WholeFile.SyncFolder(Path.GetDirectoryName(path)!);
+            WholeFile.SyncDirectory(Path.GetDirectoryName(path)!);
             return size;
         }
         catch

@@ -5,7 +5,7 @@ namespace Swarmctl.Flags;
 /// <summary>Reads a password from a file, as people save it.</summary>
 internal static class PasswordFile
 {
-    private const int MostBytes = 64 * 1024;
+    private const int MaxBytes = 64 * 1024;
 
     /// <param name="path">The file; "-" for standard input.</param>
     /// <param name="flag">The flag that names it, for messages.</param>
@@ -16,7 +16,7 @@ internal static class PasswordFile
         {
             using Stream file = path == "-" ? Console.OpenStandardInput() : File.OpenRead(path);
             using var reader = new StreamReader(file, Encoding.UTF8);
-            char[] all = new char[MostBytes];
+            char[] all = new char[MaxBytes];
             string text = new(all, 0, reader.ReadBlock(all, 0, all.Length));
             string password = text.TrimEnd('\r', '\n');
             return password.Length > 0 && !password.Contains('\n', StringComparison.Ordinal) ? password

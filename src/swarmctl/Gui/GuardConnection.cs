@@ -16,7 +16,7 @@ internal sealed class GuardConnection : IDisposable
     private const uint Primary = 1;
     private const uint Secondary = 2;
     private const uint PointerRoot = 1;
-    private const int AnswerBytes = 32;
+    private const int ResponseBytes = 32;
     private const byte Error = 0;
     private const byte Answer = 1;
     private const byte GenericEvent = 35;
@@ -166,7 +166,7 @@ internal sealed class GuardConnection : IDisposable
     private byte[] Ask(byte opcode, byte data, byte[] body)
     {
         Send(opcode, data, body);
-        byte[] answer = new byte[AnswerBytes];
+        byte[] answer = new byte[ResponseBytes];
         while (true)
         {
             _stream.ReadExactly(answer);

@@ -63,8 +63,8 @@ internal static partial class RunCommand
         finally
         {
             // Also after an interrupt.
-            using var patience = new CancellationTokenSource(CleanUpTimeout);
-            await RemoveAsync(s, service.Id, patience.Token);
+            using var timeout = new CancellationTokenSource(CleanUpTimeout);
+            await RemoveAsync(s, service.Id, timeout.Token);
         }
     }
 

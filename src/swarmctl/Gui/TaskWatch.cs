@@ -86,10 +86,10 @@ internal static class TaskWatch
     /// Whether a task ends soon. Its viewer ends a moment before the managers know that the program has. Managers that choose a leader are
     /// asked again.
     /// </summary>
-    public static async Task<bool> EndsWithinAsync(Session s, string id, TimeSpan patience, CancellationToken ct)
+    public static async Task<bool> EndsWithinAsync(Session s, string id, TimeSpan timeout, CancellationToken ct)
     {
         long start = s.Time.GetTimestamp();
-        while (s.Time.GetElapsedTime(start) < patience)
+        while (s.Time.GetElapsedTime(start) < timeout)
         {
             try
             {

@@ -11,7 +11,7 @@ internal static partial class Posix
     /// <summary>Keeps the owner or group as it is.</summary>
     public const uint Same = uint.MaxValue;
 
-    private const int LongestPath = 4096;
+    private const int MaxPathLength = 4096;
     private const int BrokenPipe = 32;
     private const short Readable = 1;
     private const short Writable = 4;
@@ -19,12 +19,12 @@ internal static partial class Posix
 
     /// <summary>The path of a folder without symbolic links.</summary>
     /// <exception cref="IOException">The folder does not exist.</exception>
-    public static string RealPath(string folder)
+    public static string RealPath(string directory)
     {
-        Span<byte> real = stackalloc byte[LongestPath];
-        return RealPath(folder, ref MemoryMarshal.GetReference(real)) != 0
+        Span<byte> real = stackalloc byte[MaxPathLength];
+        return RealPath(directory, ref MemoryMarshal.GetReference(real)) != 0
             ? Encoding.UTF8.GetString(real[..real.IndexOf((byte)0)])
-            : throw new IOException($"its folder {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
+            : throw new IOException($"its folder {directory}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
     /// <returns>False if this user may not do it.</returns>
@@ -34,9 +34,9 @@ internal static partial class Posix
     /// Waits until no other process has the folder locked, and locks it until the result is disposed; null if the file system does not
     /// support locks.
     /// </summary>
-    public static SafeFileHandle? LockFolder(string folder)
+    public static SafeFileHandle? LockDirectory(string directory)
     {
-        var handle = new SafeFileHandle(Libc.Open(folder, Libc.OpenReadOnlyCloseOnExec), ownsHandle: true);
+        var handle = new SafeFileHandle(Libc.Open(directory, Libc.OpenReadOnlyCloseOnExec), ownsHandle: true);
         while (!handle.IsInvalid)
         {
             if (Libc.Lock(handle, Libc.LockExclusive) == 0)

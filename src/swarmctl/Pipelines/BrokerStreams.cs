@@ -119,13 +119,13 @@ internal sealed class BrokerStreams(StreamsRun run, PipelineDefinition definitio
     }
 
     // After any fault it is asked for anew.
-    private async Task<TAnswer> AskCoordinatorAsync<TAnswer>(
-        IKafkaStructure request, short version, Func<TAnswer, short> errorOf, CancellationToken ct)
-        where TAnswer : IKafkaMessage<TAnswer>
+    private async Task<TResponse> AskCoordinatorAsync<TResponse>(
+        IKafkaStructure request, short version, Func<TResponse, short> errorOf, CancellationToken ct)
+        where TResponse : IKafkaMessage<TResponse>
     {
         int broker = _coordinator ?? await run.CoordinatorAsync(definition.Group, ct);
         _coordinator = null;
-        TAnswer answer = await run.AskAsync<TAnswer>(broker, request, version, ct);
+        TResponse answer = await run.AskAsync<TResponse>(broker, request, version, ct);
         CheckPassing(errorOf(answer), definition.Group);
         _coordinator = broker;
         return answer;

@@ -9,7 +9,7 @@ namespace Swarmctl.Pipelines;
 /// <summary><c>pipeline rm</c>: takes away what <c>pipeline create</c> has made, but for the results and their topic.</summary>
 internal static class RemovePipelineCommand
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
     private static readonly Argument<string[]> Words = CommandFactory.Words("NAME");
 
@@ -31,7 +31,7 @@ internal static class RemovePipelineCommand
         // A task that still runs would commit its place again.
         long begin = s.Time.GetTimestamp();
         while ((await s.Control.ListTasksAsync(new(), cancellationToken: ct)).Tasks.Any(t => t.ServiceAnnotations?.Name == group)
-            && s.Time.GetElapsedTime(begin) < Patience)
+            && s.Time.GetElapsedTime(begin) < Timeout)
         {
             await Task.Delay(Look, s.Time, ct);
         }

@@ -9,8 +9,8 @@ namespace Swarmctl.Registries;
 /// </summary>
 internal static class CredentialHelper
 {
-    private const int MaxAnswer = 64 * 1024;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private const int MaxResponse = 64 * 1024;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The login for a server; null if the program has none.</summary>
     /// <exception cref="UserException">The program does not exist, or does not answer.</exception>
@@ -19,7 +19,7 @@ internal static class CredentialHelper
         // By default, .NET would search the working directory first, where anybody may have put such a program.
         string program = "docker-credential-" + name;
         string found =
-            searchPath.Split(':').Where(Path.IsPathFullyQualified).Select(folder => Path.Combine(folder, program)).FirstOrDefault(
+            searchPath.Split(':').Where(Path.IsPathFullyQualified).Select(directory => Path.Combine(directory, program)).FirstOrDefault(
                 File.Exists)
                 ?? throw new UserException($"{program}, which stores your registry logins, was not found in $PATH");
         try
@@ -31,12 +31,12 @@ internal static class CredentialHelper
                 RedirectStandardError = true,
             })!;
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            limit.CancelAfter(Patience);
+            limit.CancelAfter(Timeout);
             try
             {
                 await helper.StandardInput.WriteLineAsync(server.AsMemory(), limit.Token);
                 helper.StandardInput.Close();
-                char[] answer = new char[MaxAnswer];
+                char[] answer = new char[MaxResponse];
                 int length = await helper.StandardOutput.ReadBlockAsync(answer.AsMemory(), limit.Token);
                 await helper.WaitForExitAsync(limit.Token);
                 if (helper.ExitCode != 0)
@@ -49,7 +49,7 @@ internal static class CredentialHelper
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
-                throw new UserException($"{program}, which stores your registry logins, did not answer within {Patience.TotalSeconds} s");
+                throw new UserException($"{program}, which stores your registry logins, did not answer within {Timeout.TotalSeconds} s");
             }
             finally
             {

@@ -29,10 +29,10 @@ internal sealed class DockerLogins
     /// <exception cref="UserException">The file exists but cannot be read.</exception>
     public static DockerLogins Read(CommandEnvironment around)
     {
-        string folder = around.Variable("DOCKER_CONFIG") is { Length: > 0 } given
+        string directory = around.Variable("DOCKER_CONFIG") is { Length: > 0 } given
             ? given
             : System.IO.Path.Combine(around.Variable("HOME") ?? "/", ".docker");
-        string path = System.IO.Path.Combine(folder, "config.json");
+        string path = System.IO.Path.Combine(directory, "config.json");
         try
         {
             using var json = JsonDocument.Parse(File.Exists(path) ? around.ReadText(path, MaxFileBytes) : "{}");

@@ -74,12 +74,12 @@ internal static class PublishFlag
         }
     }
 
-    private static (uint From, uint To) Range(string range, string text, string flag, uint least)
+    private static (uint From, uint To) Range(string range, string text, string flag, uint min)
     {
         string[] ends = range.Split('-');
-        return ends.Length <= 2 && Port(ends[0], out ushort from) && Port(ends[^1], out ushort to) && from >= least && to >= from
+        return ends.Length <= 2 && Port(ends[0], out ushort from) && Port(ends[^1], out ushort to) && from >= min && to >= from
             ? (from, to)
-            : throw Bad(text, flag, $"\"{range}\" is not a port from {least} to 65535");
+            : throw Bad(text, flag, $"\"{range}\" is not a port from {min} to 65535");
     }
 
     private static bool Port(string text, out ushort port) =>

@@ -23,7 +23,7 @@ internal static class ServiceChange
                 {
                     return service;
                 }
-                string? warning = await RoomWarning.FindAsync(s, service, wanted, ct);
+                string? warning = await CapacityWarning.FindAsync(s, service, wanted, ct);
                 Service changed = await SendAsync(s, service, wanted, UpdateServiceRequest.Types.Rollback.None, ct);
                 if (warning is not null)
                 {

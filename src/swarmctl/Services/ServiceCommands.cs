@@ -52,7 +52,7 @@ internal static class ServiceCommands
         var spec = new ServiceSpec { Task = new() { Restart = SpecMerge.NewRestartPolicy() } };
         await SpecMerge.MergeAsync(s, spec, ct);
         await new ImagePin(s).ApplyAsync(spec.Task.Container, present: null, ct);
-        string? warning = await RoomWarning.FindAsync(s, null, spec, ct);
+        string? warning = await CapacityWarning.FindAsync(s, null, spec, ct);
         Service service = (await s.Control.CreateServiceAsync(new() { Spec = spec }, cancellationToken: ct)).Service;
         if (warning is not null)
         {

@@ -22,7 +22,7 @@ internal static class ServiceProgress
     private static readonly TimeSpan NodesInterval = TimeSpan.FromSeconds(1);
 
     // Meanwhile the managers may elect a new leader or restart.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     // The explanation is optional, so the command does not wait long for it.
     private static readonly TimeSpan ExplanationTimeout = TimeSpan.FromSeconds(5);
@@ -86,7 +86,7 @@ internal static class ServiceProgress
                     one.Verdict = ServiceVerdict.Of(one.Asked, snapshot, answered = s.Now, one.Verdict);
                 }
             }
-            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable && s.Now - answered < Patience)
+            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable && s.Now - answered < Timeout)
             {
                 continue;
             }

@@ -8,7 +8,7 @@ namespace Swarmctl.Sketches;
 /// <summary><c>swarmctl sketch …</c>: answers questions about large files in little memory. No manager is needed.</summary>
 internal static class SketchCommands
 {
-    private const int MostShown = 1_000_000;
+    private const int MaxShown = 1_000_000;
     private const double DefaultRate = 0.01;
     private static readonly Option<int> Count = new("--count", "-k")
     {
@@ -152,9 +152,9 @@ internal static class SketchCommands
 
     // The sketch keeps ten times as many keys for each worker.
     private static int CountOf(ParseResult flags) =>
-        flags.GetValue(Count) is >= 1 and <= MostShown and var count
+        flags.GetValue(Count) is >= 1 and <= MaxShown and var count
             ? count
-            : throw new UserException($"--count {flags.GetValue(Count)}: expected 1 to {MostShown}");
+            : throw new UserException($"--count {flags.GetValue(Count)}: expected 1 to {MaxShown}");
 
     private static void Top(ParseResult flags, CommandEnvironment around, bool json)
     {
@@ -291,7 +291,7 @@ internal static class SketchCommands
                 break;
             default:
                 throw new UserException(
-                    $"{firstPath} is not a saved sketch{(DamagedSketch.Cause(first) is { } cause ? ": " + cause : "")}");
+                    $"{firstPath} is not a saved sketch{(CorruptSketch.Cause(first) is { } cause ? ": " + cause : "")}");
         }
 
         // Each file is read only once, because it may be a pipe.

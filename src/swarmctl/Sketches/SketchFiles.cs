@@ -67,7 +67,7 @@ internal static class SketchFiles
     /// </summary>
     public static IDisposable? Lock(string path, CommandEnvironment around)
     {
-        SafeFileHandle? handle = Posix.LockFolder(Path.GetDirectoryName(OutputFile.Resolve(path))!);
+        SafeFileHandle? handle = Posix.LockDirectory(Path.GetDirectoryName(OutputFile.Resolve(path))!);
         if (handle is null)
         {
             around.Error.WriteLine(
@@ -105,7 +105,7 @@ internal static class SketchFiles
     /// <summary>Reads a sketch; an error names the file.</summary>
     public static T Parse<T>(string path, ReadOnlySpan<byte> bytes, SketchSeed? seed, Parser<T> parse)
     {
-        if (DamagedSketch.Cause(bytes) is { } cause)
+        if (CorruptSketch.Cause(bytes) is { } cause)
         {
             throw new UserException($"{path}: {cause}");
         }

@@ -51,9 +51,9 @@ internal static class AnswerCommands
     private static async Task TopAsync(StreamsRun run, CancellationToken ct)
     {
         int count = run.Flags.GetValue(Count);
-        if (count is < 1 or > TopMeasure.MostKeys)
+        if (count is < 1 or > TopMeasure.MaxKeys)
         {
-            throw new UserException($"--count {count}: expected 1 to {TopMeasure.MostKeys}");
+            throw new UserException($"--count {count}: expected 1 to {TopMeasure.MaxKeys}");
         }
         var measure = new TopMeasure(count);
         ITally tally = await CountAsync(run, measure, ct);

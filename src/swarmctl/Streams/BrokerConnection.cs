@@ -10,7 +10,7 @@ namespace Swarmctl.Streams;
 /// <summary>A connection to a broker. It has one request under way at a time.</summary>
 internal sealed class BrokerConnection : IDisposable
 {
-    private const int MostAnswerBytes = 256 * 1024 * 1024;
+    private const int MaxResponseBytes = 256 * 1024 * 1024;
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Stream _stream;
@@ -27,28 +27,28 @@ internal sealed class BrokerConnection : IDisposable
     public static async Task<BrokerConnection> ConnectAsync(
         string host, int port, SshMachine? via, SslClientAuthenticationOptions? tls, SaslLogin? login, CancellationToken ct)
     {
-        TimeSpan timeout = via is null ? ConnectTimeout : SshConnection.LoginTimeout;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(timeout);
+        TimeSpan deadline = via is null ? ConnectTimeout : SshConnection.LoginTimeout;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(deadline);
         Stream? stream = null;
         try
         {
-            stream = await ServerConnection.OpenAsync(via, host, port, patience.Token);
+            stream = await ServerConnection.OpenAsync(via, host, port, timeout.Token);
             if (tls is not null)
             {
                 var secure = new SslStream(stream);
                 stream = secure;
-                await secure.AuthenticateAsClientAsync(WithName(tls, host), patience.Token);
+                await secure.AuthenticateAsClientAsync(WithName(tls, host), timeout.Token);
             }
             var connection = new BrokerConnection(stream);
             if (login is not null)
             {
-                await login.RunAsync(connection, isPrivate: tls is not null, patience.Token);
+                await login.RunAsync(connection, isPrivate: tls is not null, timeout.Token);
             }
             else if (via is not null)
             {
                 // Only a response shows that ssh has reached the broker.
-                await connection.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0, patience.Token);
+                await connection.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0, timeout.Token);
             }
             stream = null;
             return connection;
@@ -56,7 +56,7 @@ internal sealed class BrokerConnection : IDisposable
         catch (Exception e) when (e is SocketException or AuthenticationException
             || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {
-            throw new IOException(e is OperationCanceledException ? $"no answer within {timeout.TotalSeconds:0} seconds" : e.Message, e);
+            throw new IOException(e is OperationCanceledException ? $"no answer within {deadline.TotalSeconds:0} seconds" : e.Message, e);
         }
         finally
         {
@@ -66,10 +66,10 @@ internal sealed class BrokerConnection : IDisposable
 
     /// <summary>Sends a request, and returns the answer.</summary>
     /// <exception cref="IOException">The connection broke.</exception>
-    public async Task<TAnswer> AskAsync<TAnswer>(IKafkaStructure request, short version, CancellationToken ct)
-        where TAnswer : IKafkaMessage<TAnswer>
+    public async Task<TResponse> AskAsync<TResponse>(IKafkaStructure request, short version, CancellationToken ct)
+        where TResponse : IKafkaMessage<TResponse>
     {
-        KafkaApi api = TAnswer.Api;
+        KafkaApi api = TResponse.Api;
         _writer.Clear();
         int frame = _writer.BeginFrame();
         _writer.Int16(api.Key);
@@ -82,12 +82,12 @@ internal sealed class BrokerConnection : IDisposable
         }
         request.Write(_writer, version);
         _writer.EndFrame(frame);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(Timeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(Timeout);
         try
         {
-            await _stream.WriteAsync(_writer.Written, patience.Token);
-            return Read<TAnswer>(await ReadFrameAsync(patience.Token), api, version);
+            await _stream.WriteAsync(_writer.Written, timeout.Token);
+            return Read<TResponse>(await ReadFrameAsync(timeout.Token), api, version);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -112,7 +112,7 @@ internal sealed class BrokerConnection : IDisposable
                 "the broker has closed the connection; its log says why. It may be waiting for the managers, or want a login: see --user");
         }
         int bytes = BinaryPrimitives.ReadInt32BigEndian(length);
-        if (bytes is < sizeof(int) or > MostAnswerBytes)
+        if (bytes is < sizeof(int) or > MaxResponseBytes)
         {
             throw new IOException($"the answer has {bytes} bytes: this is no broker of Kafka's protocol");
         }
@@ -121,8 +121,8 @@ internal sealed class BrokerConnection : IDisposable
         return frame;
     }
 
-    private static TAnswer Read<TAnswer>(byte[] frame, KafkaApi api, short version)
-        where TAnswer : IKafkaMessage<TAnswer>
+    private static TResponse Read<TResponse>(byte[] frame, KafkaApi api, short version)
+        where TResponse : IKafkaMessage<TResponse>
     {
         var reader = new KafkaReader(frame);
         reader.Int32();
@@ -130,6 +130,6 @@ internal sealed class BrokerConnection : IDisposable
         {
             reader.TagCount();
         }
-        return TAnswer.Read(ref reader, version);
+        return TResponse.Read(ref reader, version);
     }
 }

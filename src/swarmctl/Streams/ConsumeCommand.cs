@@ -124,11 +124,11 @@ internal static class ConsumeCommand
     }
 
     // Writes records until there are enough.
-    private sealed class RecordOutput(StreamsRun run, string? separator, long most)
+    private sealed class RecordOutput(StreamsRun run, string? separator, long max)
     {
         private long _written;
 
-        public bool IsOver => _written >= most;
+        public bool IsOver => _written >= max;
 
         public long Write(FetchedPartition partition, long next)
         {

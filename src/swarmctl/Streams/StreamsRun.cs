@@ -19,7 +19,7 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
     private const short MetadataVersion = 12;
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly Option<string> Server = new("--server")
     {
@@ -77,7 +77,7 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
     public OffsetLookup Offsets => field ??= new OffsetLookup(this);
 
     /// <summary>Whether the command has time left for <see cref="WaitForLeadersAsync"/>.</summary>
-    public bool MayWait => _waitsSince is not { } since || Around.Time.GetElapsedTime(since) < LeaderPatience;
+    public bool MayWait => _waitsSince is not { } since || Around.Time.GetElapsedTime(since) < LeaderTimeout;
 
     /// <summary>Makes a command whose failures are all reported as <see cref="UserException"/>.</summary>
     public static Command Command(
@@ -102,18 +102,18 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
 
     /// <summary>The positional arguments.</summary>
     /// <exception cref="UserException">There are too few or too many.</exception>
-    public string[] Words(Argument<string[]> words, int least, int most, string usage) =>
-        CommandFactory.Given(flags, words, least, most, usage);
+    public string[] Words(Argument<string[]> words, int min, int max, string usage) =>
+        CommandFactory.Given(flags, words, min, max, usage);
 
     /// <summary>Asks any broker.</summary>
     /// <exception cref="UserException">None can be reached.</exception>
-    public async Task<TAnswer> AskAsync<TAnswer>(IKafkaStructure request, short version, CancellationToken ct)
-        where TAnswer : IKafkaMessage<TAnswer>
+    public async Task<TResponse> AskAsync<TResponse>(IKafkaStructure request, short version, CancellationToken ct)
+        where TResponse : IKafkaMessage<TResponse>
     {
         _first ??= await ConnectAsync(ct);
         try
         {
-            return await _first.AskAsync<TAnswer>(request, version, ct);
+            return await _first.AskAsync<TResponse>(request, version, ct);
         }
         catch (IOException)
         {
@@ -125,8 +125,8 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
     }
 
     /// <summary>Asks one broker.</summary>
-    public async Task<TAnswer> AskAsync<TAnswer>(int broker, IKafkaStructure request, short version, CancellationToken ct)
-        where TAnswer : IKafkaMessage<TAnswer>
+    public async Task<TResponse> AskAsync<TResponse>(int broker, IKafkaStructure request, short version, CancellationToken ct)
+        where TResponse : IKafkaMessage<TResponse>
     {
         if (!_brokers.TryGetValue(broker, out BrokerConnection? connection))
         {
@@ -139,7 +139,7 @@ internal sealed class StreamsRun(ParseResult flags) : IDisposable
         }
         try
         {
-            return await connection.AskAsync<TAnswer>(request, version, ct);
+            return await connection.AskAsync<TResponse>(request, version, ct);
         }
         catch (IOException)
         {

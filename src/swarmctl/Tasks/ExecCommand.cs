@@ -20,7 +20,8 @@ internal static class ExecCommand
     private static readonly Argument<string[]> Words = CommandFactory.Words("task command [arg...]");
     private static readonly Option<string[]> Env = CommonFlags.List("--env", "Environment variables, as NAME=VALUE").Alias("-e");
     private static readonly Option<string> User = CommonFlags.Text("--user", "User to run as (default: the task's)").Alias("-u");
-    private static readonly Option<string> Folder = CommonFlags.Text("--workdir", "Folder to start in (default: the task's)").Alias("-w");
+    private static readonly Option<string> Directory = CommonFlags.Text("--workdir", "Folder to start in (default: the task's)").Alias(
+        "-w");
     private static readonly Option<bool> Terminal = new("--tty", "-t")
     {
         Description = "Give the command a terminal (default: where standard input and output are one)",
@@ -31,7 +32,7 @@ internal static class ExecCommand
     };
 
     public static Command Make() => CommandFactory.Make(
-        Name, "Run a command in a running task, on whichever node it is", RunAsync, Words, Env, Interactive, Terminal, User, Folder);
+        Name, "Run a command in a running task, on whichever node it is", RunAsync, Words, Env, Interactive, Terminal, User, Directory);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
@@ -48,7 +49,7 @@ internal static class ExecCommand
             Command = { words[1..] },
             Env = { s.Flags.GetValue(Env) ?? [] },
             User = s.Flags.GetValue(User) ?? "",
-            Dir = s.Flags.GetValue(Folder) ?? "",
+            Dir = s.Flags.GetValue(Directory) ?? "",
             Terminal = isTerminal ? RawTerminal.Size() : null,
         };
         using AsyncDuplexStreamingCall<ClientFrame, TaskFrame> call = new TaskConnections.TaskConnectionsClient(s.Connection.Invoker)

@@ -56,9 +56,9 @@ internal static class TaskArchive
     /// <exception cref="UserException">The destination does not suit, an entry would leave it, or a name is not UTF-8.</exception>
     public static async Task UnpackAsync(Stream archive, string to, CancellationToken ct)
     {
-        bool intoFolder = Directory.Exists(to);
+        bool intoDirectory = Directory.Exists(to);
         string target = Path.TrimEndingDirectorySeparator(Path.GetFullPath(to));
-        if (!intoFolder && !Directory.Exists(Path.GetDirectoryName(target)))
+        if (!intoDirectory && !Directory.Exists(Path.GetDirectoryName(target)))
         {
             throw new UserException($"{to}: there is no folder {Path.GetDirectoryName(target)} on this machine");
         }
@@ -84,7 +84,7 @@ internal static class TaskArchive
                     throw new UserException(
                         $"the task's archive has an entry {entry.Name}, which would leave {to}; nothing after it is copied");
                 }
-                string path = Place(entry.Name, parts, target, intoFolder);
+                string path = Place(entry.Name, parts, target, intoDirectory);
                 if (entry.EntryType is TarEntryType.SymbolicLink or TarEntryType.HardLink)
                 {
                     links.Add((path, entry));
@@ -96,7 +96,7 @@ internal static class TaskArchive
             }
             foreach ((string path, TarEntry entry) in links)
             {
-                Link(entry, path, target, intoFolder);
+                Link(entry, path, target, intoDirectory);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -110,10 +110,10 @@ internal static class TaskArchive
         [.. entry.Split('/', StringSplitOptions.RemoveEmptyEntries).Where(static p => p != Content)];
 
     // The first part is the name of what is copied, which the destination replaces if it is not there yet.
-    private static string Place(string entry, string[] parts, string target, bool intoFolder)
+    private static string Place(string entry, string[] parts, string target, bool intoDirectory)
     {
         bool isContent = entry == Content || entry.StartsWith("./", StringComparison.Ordinal);
-        return Path.Combine([target, .. intoFolder || isContent ? parts : parts.Skip(1)]);
+        return Path.Combine([target, .. intoDirectory || isContent ? parts : parts.Skip(1)]);
     }
 
     private static async Task AddAsync(TarWriter archive, string path, string name, CancellationToken ct)
@@ -174,7 +174,7 @@ internal static class TaskArchive
         }
     }
 
-    private static void Link(TarEntry entry, string path, string root, bool intoFolder)
+    private static void Link(TarEntry entry, string path, string root, bool intoDirectory)
     {
         RefuseLinks(path, root);
         File.Delete(path);
@@ -184,7 +184,7 @@ internal static class TaskArchive
             return;
         }
         string[] parts = PartsOf(entry.LinkName);
-        string source = Place(entry.LinkName, parts, root, intoFolder);
+        string source = Place(entry.LinkName, parts, root, intoDirectory);
         if (!parts.Contains("..") && File.Exists(source))
         {
             RefuseLinks(source, root);

@@ -23,7 +23,7 @@ internal static class UsageCommand
     private const int LinesBesideRows = 5;
 
     private static readonly TimeSpan Pace = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly string[] Sorts = ["cpu", "memory", "disk", "network", "name"];
 
     private static readonly Argument<string[]> Kind = CommandFactory.Words("services|tasks|nodes");
@@ -98,15 +98,15 @@ internal static class UsageCommand
 
     private static async Task<UsageTopResponse> AskAsync(Session s, UsageTopRequest request, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(Timeout);
         try
         {
-            return await new Usage.UsageClient(s.Connection.Invoker).TopAsync(request, cancellationToken: patience.Token);
+            return await new Usage.UsageClient(s.Connection.Invoker).TopAsync(request, cancellationToken: timeout.Token);
         }
-        catch (Exception) when (patience.IsCancellationRequested && !ct.IsCancellationRequested)
+        catch (Exception) when (timeout.IsCancellationRequested && !ct.IsCancellationRequested)
         {
-            throw new RpcException(new Status(StatusCode.DeadlineExceeded, $"the manager did not answer within {Patience.TotalSeconds} s"));
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, $"the manager did not answer within {Timeout.TotalSeconds} s"));
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {

@@ -42,8 +42,8 @@ internal static class InstallCommand
         var service = DaemonService.OfThisMachine(options.StateDirectory);
         bool runs = await service.RunsAsync(ct);
         await CheckMachineAsync(options, ct);
-        (string programs, bool changed) = InstalledPrograms.Place();
-        Say("programs", $"{programs}: {string.Join(", ", InstalledPrograms.Names)}");
+        (string programs, bool changed) = InstalledBinaries.Place();
+        Say("programs", $"{programs}: {string.Join(", ", InstalledBinaries.Names)}");
         if (before.Length == 0 && options.ControlGroup is null)
         {
             await MakeGroupAsync(ct);
@@ -96,10 +96,10 @@ internal static class InstallCommand
     // The daemon's own way of reading the file says whether it will take it.
     private static NodeOptions Check(string settings)
     {
-        string folder = Directory.CreateTempSubdirectory("swarmd-install-").FullName;
+        string directory = Directory.CreateTempSubdirectory("swarmd-install-").FullName;
         try
         {
-            string file = Path.Combine(folder, Path.GetFileName(SettingsFile.FilePath));
+            string file = Path.Combine(directory, Path.GetFileName(SettingsFile.FilePath));
             WholeFile.Write(file, System.Text.Encoding.UTF8.GetBytes(settings));
             ParseResult parsed = ConfigFile.Parse(DaemonCommand.Make(), ["--config", file]);
             NodeOptions options = DaemonCommand.Options(parsed);
@@ -108,7 +108,7 @@ internal static class InstallCommand
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
     }
 

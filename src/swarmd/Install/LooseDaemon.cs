@@ -29,10 +29,10 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
     public override async Task StartAsync(string programs, CancellationToken ct)
     {
         await StopAsync(ct);
-        string folder = Directory.CreateTempSubdirectory("swarmd-start-").FullName;
+        string directory = Directory.CreateTempSubdirectory("swarmd-start-").FullName;
         try
         {
-            string path = Path.Combine(folder, "ready");
+            string path = Path.Combine(directory, "ready");
             using var ready = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
             ready.Bind(new UnixDomainSocketEndPoint(path));
             long before = File.Exists(LogFile) ? new FileInfo(LogFile).Length : 0;
@@ -53,7 +53,7 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
     }
 
@@ -83,13 +83,13 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
 
     private static async Task WaitAsync(Process daemon, Socket ready, long logBefore, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(StartWithin);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(StartWithin);
         byte[] notice = new byte[1024];
-        Task<int> told = ready.ReceiveAsync(notice, patience.Token).AsTask();
+        Task<int> told = ready.ReceiveAsync(notice, timeout.Token).AsTask();
         try
         {
-            if (await Task.WhenAny(told, daemon.WaitForExitAsync(patience.Token)) == told
+            if (await Task.WhenAny(told, daemon.WaitForExitAsync(timeout.Token)) == told
                 && Encoding.UTF8.GetString(notice, 0, await told).StartsWith(
                     ReadyNotice.Ready, StringComparison.Ordinal))
             {

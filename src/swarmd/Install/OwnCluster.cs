@@ -14,7 +14,7 @@ namespace Swarmd.Install;
 /// <param name="Address">Where other machines reach a manager, host:port.</param>
 internal sealed record OwnCluster(Cluster Cluster, string Address)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Whether that is an address that only this machine reaches.</summary>
@@ -32,7 +32,7 @@ internal sealed record OwnCluster(Cluster Cluster, string Address)
             },
             DisposeHttpClient = true,
         });
-        DateTime until = DateTime.UtcNow + Patience;
+        DateTime until = DateTime.UtcNow + Timeout;
         while (File.Exists(options.ControlSocket) && DateTime.UtcNow < until)
         {
             try

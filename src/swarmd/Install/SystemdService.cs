@@ -29,7 +29,7 @@ internal sealed class SystemdService(Func<string, string[], CancellationToken, T
     {
         string text = TextFor(programs);
         bool changes;
-        if (programs != InstalledPrograms.LocalFolder)
+        if (programs != InstalledBinaries.LocalDirectory)
         {
             // The package has its own unit, which one of a former installation would hide.
             changes = File.Exists(OwnUnit);

@@ -53,13 +53,13 @@ internal static class UninstallCommand
         }
         File.Delete(SettingsFile.FilePath);
         Console.WriteLine(
-            InstalledPrograms.Remove()
-                ? $"The programs in {InstalledPrograms.LocalFolder} are removed."
+            InstalledBinaries.Remove()
+                ? $"The programs in {InstalledBinaries.LocalDirectory} are removed."
                 : "The programs belong to the Debian package: sudo apt remove skep");
         Console.WriteLine($"The cluster still lists this node. Remove it on a manager: swarmctl node remove --force {options.Hostname}");
     }
 
-    private static bool IsToDelete(ParseResult given, string folder)
+    private static bool IsToDelete(ParseResult given, string directory)
     {
         if (given.GetValue(DeleteData) != given.GetValue(KeepData))
         {
@@ -74,14 +74,15 @@ internal static class UninstallCommand
             throw new NodeStartException("there is no terminal to ask on: say --delete-data or --keep-data");
         }
         Console.Write(
-            $"Delete the node's data in {folder}, too? A manager's copy of the cluster's state is part of it; without another manager or a "
+            $"Delete the node's data in {directory}, too? A manager's copy of the cluster's state is part of it; "
+            + "without another manager or a "
             + "backup the cluster is lost. [y/N] ");
         return Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
     }
 
-    private static void Delete(string folder)
+    private static void Delete(string directory)
     {
-        foreach (string path in StateFiles.Select(name => Path.Combine(folder, name)))
+        foreach (string path in StateFiles.Select(name => Path.Combine(directory, name)))
         {
             if (Directory.Exists(path))
             {
@@ -92,9 +93,9 @@ internal static class UninstallCommand
                 File.Delete(path);
             }
         }
-        if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
+        if (Directory.Exists(directory) && !Directory.EnumerateFileSystemEntries(directory).Any())
         {
-            Directory.Delete(folder);
+            Directory.Delete(directory);
         }
     }
 }

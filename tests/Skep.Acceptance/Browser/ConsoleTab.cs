@@ -9,7 +9,7 @@ namespace Skep.Acceptance.Browser;
 internal sealed class ConsoleTab(IPlaywright driver, IBrowser browser, IPage page) : IAsyncDisposable
 {
     public const string Password = "correct horse battery";
-    private const int PatienceMs = 60_000;
+    private const int TimeoutMs = 60_000;
     private const int WideScreen = 1440;
     private const int PhoneScreen = 360;
     private const int ScreenHeight = 900;
@@ -27,16 +27,17 @@ internal sealed class ConsoleTab(IPlaywright driver, IBrowser browser, IPage pag
     }
 
     public static string? OnPath(string program) =>
-        Environment.GetEnvironmentVariable("PATH")?.Split(':').Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
+        Environment.GetEnvironmentVariable("PATH")?.Split(':').Select(directory => Path.Combine(directory, program)).FirstOrDefault(
+            File.Exists);
 
     public static async Task<ConsoleTab> OpenAsync(string url)
     {
-        Assertions.SetDefaultExpectTimeout(PatienceMs);
+        Assertions.SetDefaultExpectTimeout(TimeoutMs);
         IPlaywright driver = await Playwright.CreateAsync();
         IBrowser browser = await driver.Chromium.LaunchAsync(new() { ExecutablePath = OnPath("chromium"), Args = ["--disable-gpu"] });
         IBrowserContext context = await browser.NewContextAsync(
             new() { ViewportSize = new() { Width = WideScreen, Height = ScreenHeight } });
-        context.SetDefaultTimeout(PatienceMs);
+        context.SetDefaultTimeout(TimeoutMs);
         var tab = new ConsoleTab(driver, browser, await context.NewPageAsync());
         tab.Page.PageError += (_, error) => tab._scriptErrors.Enqueue(error);
         await tab.Page.GotoAsync(url);

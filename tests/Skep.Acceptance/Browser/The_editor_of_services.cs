@@ -113,7 +113,7 @@ public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixtu
     private static async Task RunAsync(SkepCluster c, string line)
     {
         var environment = new Dictionary<string, string> { ["SWARM_SOCKET"] = c.Socket };
-        Said said = await Shell.RunAsync("bash", ["-ec", $"PATH=$0:$PATH; {line}", Programs.Folder], environment: environment);
+        Said said = await Shell.RunAsync("bash", ["-ec", $"PATH=$0:$PATH; {line}", Programs.Directory], environment: environment);
         Assert.True(said.Exit == 0, $"{line}\n{said.Errors}");
     }
 }

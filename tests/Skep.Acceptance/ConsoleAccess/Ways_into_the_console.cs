@@ -14,7 +14,7 @@ public sealed class Ways_into_the_console
         ConsoleTab.Need();
         Assert.SkipWhen(SshServer.WhyNot is not null, SshServer.WhyNot ?? "");
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 0);
-        await using SshServer ssh = await SshServer.StartAsync(Programs.Folder);
+        await using SshServer ssh = await SshServer.StartAsync(Programs.Directory);
         Assert.Contains("no manager runs with --console", (await c.CtlAsync("console", "--link")).Errors);
 
         using var console = new Following(
@@ -38,7 +38,7 @@ public sealed class Ways_into_the_console
         using var provider = new Following(
             "node", [], Path.Combine(clients, "provider.mjs"), $"{issuer}", $"http://127.0.0.1:{port}/login/openid/done", Secret);
         await using var c = new SkepCluster();
-        string file = Path.Combine(c.Folder, "secret");
+        string file = Path.Combine(c.Directory, "secret");
         await File.WriteAllTextAsync(file, Secret + "\r\n", Encoding.Unicode);
         await c.FoundAsync(
             "--console", $"{port}", "--console-openid-issuer", $"http://127.0.0.1:{issuer}",

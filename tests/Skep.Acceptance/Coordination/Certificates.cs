@@ -6,12 +6,12 @@ namespace Skep.Acceptance.Coordination;
 /// <summary>An authority of the user's own, and what it signs, in files of a folder.</summary>
 internal sealed class Certificates : IDisposable
 {
-    private readonly string _folder;
+    private readonly string _directory;
     private readonly X509Certificate2 _authority;
 
-    public Certificates(string folder, string name)
+    public Certificates(string directory, string name)
     {
-        (_folder, AuthorityFile) = (folder, Path.Combine(folder, $"{name}.crt"));
+        (_directory, AuthorityFile) = (directory, Path.Combine(directory, $"{name}.crt"));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
@@ -33,7 +33,7 @@ internal sealed class Certificates : IDisposable
             new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")], false));
         byte[] number = RandomNumberGenerator.GetBytes(8);
         using X509Certificate2 signed = request.Create(_authority, _authority.NotBefore, _authority.NotAfter, number);
-        string file = Path.Combine(_folder, Convert.ToHexString(number));
+        string file = Path.Combine(_directory, Convert.ToHexString(number));
         File.WriteAllText(file + ".crt", signed.ExportCertificatePem());
         File.WriteAllText(file + ".key", key.ExportPkcs8PrivateKeyPem());
         return (file + ".crt", file + ".key");

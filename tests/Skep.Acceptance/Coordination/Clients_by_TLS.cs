@@ -92,8 +92,8 @@ public sealed class Clients_by_TLS : IAsyncDisposable
     [Fact]
     public async Task With_ones_own_certificates_whoever_the_authority_signed_is_known_others_are_refused_and_nobody_else_notices()
     {
-        using var own = new Certificates(_cluster.Folder, "hive");
-        using var other = new Certificates(_cluster.Folder, "wasps");
+        using var own = new Certificates(_cluster.Directory, "hive");
+        using var other = new Certificates(_cluster.Directory, "wasps");
         (string certificate, string key) = own.Sign("CN=localhost");
         await _cluster.FoundAsync(
             "--coordination",
@@ -139,7 +139,7 @@ public sealed class Clients_by_TLS : IAsyncDisposable
     private static async Task NotAllowedAsync(Func<Task> call) =>
         Assert.Equal(ErrorCode.NoAuth, (await Assert.ThrowsAsync<CoordinationException>(call)).ErrorCode);
 
-    private Task<CoordinationClient> ConnectAsync(string root, string? certificate = null, string? key = null, TimeSpan? patience = null)
+    private Task<CoordinationClient> ConnectAsync(string root, string? certificate = null, string? key = null, TimeSpan? timeout = null)
     {
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         policy.CustomTrustStore.ImportFromPemFile(root);
@@ -150,7 +150,7 @@ public sealed class Clients_by_TLS : IAsyncDisposable
                 X509Certificate2.CreateFromPemFile(certificate, key), null, offline: true);
         }
         return CoordinationClient.ConnectAsync(
-            new CoordinationClientOptions { Servers = [_server], Tls = tls, ConnectTimeout = patience ?? TimeSpan.FromSeconds(20) },
+            new CoordinationClientOptions { Servers = [_server], Tls = tls, ConnectTimeout = timeout ?? TimeSpan.FromSeconds(20) },
             TestContext.Current.CancellationToken);
     }
 
@@ -161,14 +161,14 @@ public sealed class Clients_by_TLS : IAsyncDisposable
     private async Task ClosedAsync(byte[] opening)
     {
         using var client = new TcpClient();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(5));
         string[] parts = _server.Split(':');
-        await client.ConnectAsync(parts[0], int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture), patience.Token);
-        await client.GetStream().WriteAsync(opening, patience.Token);
+        await client.ConnectAsync(parts[0], int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture), timeout.Token);
+        await client.GetStream().WriteAsync(opening, timeout.Token);
         var said = new MemoryStream();
         try
         {
-            await client.GetStream().CopyToAsync(said, patience.Token);
+            await client.GetStream().CopyToAsync(said, timeout.Token);
         }
         catch (IOException)
         {
@@ -183,6 +183,6 @@ public sealed class Clients_by_TLS : IAsyncDisposable
     private (string Certificate, string Key) FilesOf(Daemon node)
     {
         using var shown = NodeCertificate.Of(node);
-        return shown.Export(Path.Combine(_cluster.Folder, node.Name + "-shown"));
+        return shown.Export(Path.Combine(_cluster.Directory, node.Name + "-shown"));
     }
 }

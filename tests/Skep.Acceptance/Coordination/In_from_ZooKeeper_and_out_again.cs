@@ -23,7 +23,7 @@ public sealed class In_from_ZooKeeper_and_out_again
             first.Stop();
         }
 
-        Assert.Contains($"{original.Count - 1}", await RunAsync(skep, "import", first.DataFolder), StringComparison.Ordinal);
+        Assert.Contains($"{original.Count - 1}", await RunAsync(skep, "import", first.DataDirectory), StringComparison.Ordinal);
         await using CoordinationClient reader = await ConnectAsync(skep.Connect);
         Assert.Equal(original, Imported(await Trees.DescribeAsync(reader)));
         Assert.Contains("greeting\n", await RunAsync(skep, "ls", "/"), StringComparison.Ordinal);
@@ -34,10 +34,10 @@ public sealed class In_from_ZooKeeper_and_out_again
         Assert.Matches($@"(?m)^0x{reader.SessionId:x}\s+30000 ms\s+127\.0\.0\.1:\d+\s+/here$", await RunAsync(skep, "sessions"));
 
         await reader.DeleteAsync("/here");
-        string folder = Directory.CreateDirectory(Path.Combine(Path.GetDirectoryName(first.DataFolder)!, "exported")).FullName;
+        string directory = Directory.CreateDirectory(Path.Combine(Path.GetDirectoryName(first.DataDirectory)!, "exported")).FullName;
         List<string> served = await Trees.DescribeAsync(reader, withStat: true);
-        await RunAsync(skep, "export", folder, "--auth", "digest:ann:secret");
-        using var last = RealZooKeeper.StartOrSkip(prepare: data => Directory.Move(folder, data));
+        await RunAsync(skep, "export", directory, "--auth", "digest:ann:secret");
+        using var last = RealZooKeeper.StartOrSkip(prepare: data => Directory.Move(directory, data));
         await using CoordinationClient judge = await ConnectAsync($"127.0.0.1:{last.Port}");
 
         // The root counts its children: Skep's own part stays behind.
@@ -56,15 +56,15 @@ public sealed class In_from_ZooKeeper_and_out_again
             return true;
         });
         Assert.Equal("/jobs/job-2000000000", (await client.CreateAsync("/jobs/job-", mode: CreateMode.PersistentSequential)).Path);
-        string folder = Directory.CreateTempSubdirectory("skep-queue-").FullName;
+        string directory = Directory.CreateTempSubdirectory("skep-queue-").FullName;
         try
         {
-            await RunAsync(skep, "export", folder);
-            await RunAsync(skep, "import", folder, "--into", "/copy");
+            await RunAsync(skep, "export", directory);
+            await RunAsync(skep, "import", directory, "--into", "/copy");
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
         foreach (string server in skep.Connect.Split(','))
         {

@@ -89,12 +89,12 @@ internal static class Judges
         using var client = new TcpClient();
 
         // While it starts, ZooKeeper may take a connection that it then never answers.
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         string[] parts = address.Split(':');
-        await client.ConnectAsync(parts[0], int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture), patience.Token);
-        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(word), patience.Token);
+        await client.ConnectAsync(parts[0], int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture), timeout.Token);
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(word), timeout.Token);
         using var reader = new StreamReader(client.GetStream(), Encoding.ASCII);
-        return await reader.ReadToEndAsync(patience.Token);
+        return await reader.ReadToEndAsync(timeout.Token);
     }
 
     private static void Need(string file, string package) =>

@@ -10,15 +10,15 @@ namespace Skep.Acceptance.Coordination;
 public sealed class Requests_in_pieces
 {
     private const int Ping = -2;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Are_answered_wherever_they_are_cut()
     {
         await using SkepServers servers = await SkepServers.StartAsync(1);
-        using var patience = new CancellationTokenSource(Patience);
-        await using CoordinationClient other = await CoordinationClient.ConnectAsync(servers.Connect, patience.Token);
-        using RawClient client = await RawClient.ConnectAsync(servers.Connect, patience.Token);
+        using var timeout = new CancellationTokenSource(Timeout);
+        await using CoordinationClient other = await CoordinationClient.ConnectAsync(servers.Connect, timeout.Token);
+        using RawClient client = await RawClient.ConnectAsync(servers.Connect, timeout.Token);
         byte[] ping = JuteFrame.Make(static output => JuteFrame.Put(output, new RequestHeader(Ping, (int)OpCode.Ping)));
         int xid = 0;
         for (int length = 40; length < 60; length++)
@@ -26,16 +26,16 @@ public sealed class Requests_in_pieces
             byte[] request = RawClient.Get(++xid, "/" + new string('a', length));
             foreach (int cut in (int[])[0, 1, 4, 12, 63, 64, 65, request.Length - 1])
             {
-                await client.SendAsync(ping, patience.Token);
-                Assert.Equal(Ping, await client.ReadAsync(patience.Token));
+                await client.SendAsync(ping, timeout.Token);
+                Assert.Equal(Ping, await client.ReadAsync(timeout.Token));
 
                 int first = Math.Min(cut, request.Length);
-                await client.SendAsync(request.AsMemory(0, first), patience.Token);
+                await client.SendAsync(request.AsMemory(0, first), timeout.Token);
 
                 // Answered after what was sent before it has been read.
                 await other.SyncAsync("/");
-                await client.SendAsync(new ReadOnlyMemory<byte>([.. request.AsSpan(first), .. request]), patience.Token);
-                Assert.Equal((xid, xid), (await client.ReadAsync(patience.Token), await client.ReadAsync(patience.Token)));
+                await client.SendAsync(new ReadOnlyMemory<byte>([.. request.AsSpan(first), .. request]), timeout.Token);
+                Assert.Equal((xid, xid), (await client.ReadAsync(timeout.Token), await client.ReadAsync(timeout.Token)));
             }
         }
     }

@@ -9,7 +9,7 @@ namespace Skep.Acceptance.Coordination;
 /// <summary>Requests as long as one entry of the managers' log can be, at a manager that has to hand them on.</summary>
 public sealed class Requests_near_the_limit
 {
-    private const int Most = 4_193_280;
+    private const int Max = 4_193_280;
 
     // Of a frame with setData: its header, the path and its length, the data's length, the version.
     private const int Around = 8 + 4 + 5 + 4 + 4;
@@ -20,7 +20,7 @@ public sealed class Requests_near_the_limit
     [Fact]
     public async Task What_fits_is_read_back_everywhere_and_a_byte_more_ends_one_connection_and_nothing_else()
     {
-        await using SkepServers servers = await SkepServers.StartAsync(3, ["--coordination-max-buffer-bytes", $"{Most}"]);
+        await using SkepServers servers = await SkepServers.StartAsync(3, ["--coordination-max-buffer-bytes", $"{Max}"]);
         try
         {
             Daemon leader = await servers.LeaderAsync();
@@ -36,11 +36,11 @@ public sealed class Requests_near_the_limit
             await writer.CreateAsync("/one0");
             await writer.CreateAsync("/one1");
 
-            byte[] whole = Bytes(Most - Around);
+            byte[] whole = Bytes(Max - Around);
             await writer.SetDataAsync("/one0", whole);
             await ReadBackAsync(readers, "/one0", whole);
 
-            byte[] first = Bytes((Most - AroundTwo) / 2), second = Bytes(Most - AroundTwo - first.Length);
+            byte[] first = Bytes((Max - AroundTwo) / 2), second = Bytes(Max - AroundTwo - first.Length);
             await writer.MultiAsync(new Transaction().SetData("/one0", first).SetData("/one1", second));
             await ReadBackAsync(readers, "/one0", first);
             await ReadBackAsync(readers, "/one1", second);
@@ -48,14 +48,14 @@ public sealed class Requests_near_the_limit
             await Assert.ThrowsAsync<ConnectionLossException>(() => writer.SetDataAsync("/one0", Bytes(whole.Length + 1)));
             await Assert.ThrowsAsync<ConnectionLossException>(
                 () => writer.MultiAsync(new Transaction().SetData("/one0", first).SetData("/one1", Bytes(second.Length + 1))));
-            Assert.Contains($"a request of {Most + 1} bytes came, and at most {Most} are taken", follower.Log, StringComparison.Ordinal);
-            foreach (int claimed in (int[])[Most + 1, int.MaxValue, -1])
+            Assert.Contains($"a request of {Max + 1} bytes came, and at most {Max} are taken", follower.Log, StringComparison.Ordinal);
+            foreach (int claimed in (int[])[Max + 1, int.MaxValue, -1])
             {
                 await LetGoBeforeItSendsAsync(servers.AddressOf(follower), claimed);
             }
             // A name that would be longer in the log than it is on the way here.
             CoordinationException refused = await Assert.ThrowsAnyAsync<CoordinationException>(
-                () => writer.AddAuthAsync(new AuthInfo("digest", Enumerable.Repeat((byte)0xff, Most / 2).ToArray())));
+                () => writer.AddAuthAsync(new AuthInfo("digest", Enumerable.Repeat((byte)0xff, Max / 2).ToArray())));
             Assert.Equal(ErrorCode.AuthFailed, refused.ErrorCode);
 
             await ReadBackAsync(readers, "/one0", first);
@@ -80,7 +80,7 @@ public sealed class Requests_near_the_limit
 
     private static Task<CoordinationClient> ConnectAsync(string server) =>
         CoordinationClient.ConnectAsync(
-            new CoordinationClientOptions { Servers = [server], MaxFrameBytes = 2 * Most }, TestContext.Current.CancellationToken);
+            new CoordinationClientOptions { Servers = [server], MaxFrameBytes = 2 * Max }, TestContext.Current.CancellationToken);
 
     private static byte[] Bytes(int length)
     {
@@ -111,12 +111,12 @@ public sealed class Requests_near_the_limit
     private static async Task LetGoBeforeItSendsAsync(string server, int claimed)
     {
         using var client = new TcpClient();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
         string[] parts = server.Split(':');
-        await client.ConnectAsync(parts[0], int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture), patience.Token);
+        await client.ConnectAsync(parts[0], int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture), timeout.Token);
         byte[] length = new byte[4];
         BinaryPrimitives.WriteInt32BigEndian(length, claimed);
-        await client.GetStream().WriteAsync(length, patience.Token);
-        Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1], patience.Token));
+        await client.GetStream().WriteAsync(length, timeout.Token);
+        Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1], timeout.Token));
     }
 }

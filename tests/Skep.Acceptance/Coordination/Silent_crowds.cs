@@ -10,8 +10,8 @@ namespace Skep.Acceptance.Coordination;
 public sealed partial class Silent_crowds
 {
     private const int Crowd = 5_000;
-    private const int MostMiB = 40;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private const int MaxMiB = 40;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     [Fact]
     public async Task Cost_little_memory_and_keep_nobody_waiting_who_has_something_to_ask()
@@ -34,12 +34,12 @@ public sealed partial class Silent_crowds
                     server[0], int.Parse(server[1], CultureInfo.InvariantCulture), TestContext.Current.CancellationToken);
                 if (crowd.Count % 100 == 0)
                 {
-                    await other.SetDataAsync("/asked", new byte[crowd.Count]).WaitAsync(Patience);
+                    await other.SetDataAsync("/asked", new byte[crowd.Count]).WaitAsync(Timeout);
                 }
             }
             await Wait.Until("all are connected", async () => await ConnectionsAsync(servers) > Crowd, servers.LogsAsync);
-            await other.SetDataAsync("/asked", new byte[1]).WaitAsync(Patience);
-            Assert.InRange(Posix.ResidentMiB(pid) - before, -before, MostMiB);
+            await other.SetDataAsync("/asked", new byte[1]).WaitAsync(Timeout);
+            Assert.InRange(Posix.ResidentMiB(pid) - before, -before, MaxMiB);
         }
         finally
         {

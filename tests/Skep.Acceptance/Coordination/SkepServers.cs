@@ -13,7 +13,7 @@ internal sealed class SkepServers : ICoordinationServers
 
     private SkepServers((string Name, string Password)[] users, string[] flags) => (_users, _flags) = (users, flags);
 
-    private string AuditFile => Path.Combine(_cluster.Folder, "audit.log");
+    private string AuditFile => Path.Combine(_cluster.Directory, "audit.log");
 
     public string Connect => string.Join(',', _addresses);
 
@@ -124,7 +124,7 @@ internal sealed class SkepServers : ICoordinationServers
         {
             return serving;
         }
-        string file = Path.Combine(_cluster.Folder, "users");
+        string file = Path.Combine(_cluster.Directory, "users");
         File.WriteAllLines(file, _users.Select(static u => $"{u.Name}:{u.Password}"));
         File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         return [.. serving, "--coordination-sasl-users", file, "--coordination-audit", AuditFile];

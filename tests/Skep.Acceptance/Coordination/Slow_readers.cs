@@ -7,7 +7,7 @@ namespace Skep.Acceptance.Coordination;
 public sealed class Slow_readers
 {
     private const int Large = 1_000_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task Are_served_on_once_they_have_read_and_cost_no_more_than_is_on_its_way_to_them()
@@ -17,26 +17,26 @@ public sealed class Slow_readers
         await using CoordinationClient writer = await CoordinationClient.ConnectAsync(server, TestContext.Current.CancellationToken);
         await writer.CreateAsync("/large", new byte[Large]);
 
-        using var patience = new CancellationTokenSource(Patience);
-        using RawClient client = await RawClient.ConnectAsync(server, patience.Token);
+        using var timeout = new CancellationTokenSource(Timeout);
+        using RawClient client = await RawClient.ConnectAsync(server, timeout.Token);
 
         // One by one, so that the server is at the next while nobody takes the last; then many at once.
         const int Single = 30, AtOnce = 300;
         for (int i = 1; i <= Single; i++)
         {
-            await client.SendAsync(RawClient.Get(i, "/large"), patience.Token);
+            await client.SendAsync(RawClient.Get(i, "/large"), timeout.Token);
             await writer.SyncAsync("/large");
         }
         await client.SendAsync(
-            Enumerable.Range(Single + 1, AtOnce).SelectMany(static i => RawClient.Get(i, "/large")).ToArray(), patience.Token);
+            Enumerable.Range(Single + 1, AtOnce).SelectMany(static i => RawClient.Get(i, "/large")).ToArray(), timeout.Token);
         await writer.SyncAsync("/large");
 
         for (int i = 1; i <= Single + AtOnce; i++)
         {
-            Assert.Equal(i, await client.ReadAsync(patience.Token));
+            Assert.Equal(i, await client.ReadAsync(timeout.Token));
         }
-        await client.SendAsync(RawClient.Get(1_000, "/large"), patience.Token);
-        Assert.Equal(1_000, await client.ReadAsync(patience.Token));
+        await client.SendAsync(RawClient.Get(1_000, "/large"), timeout.Token);
+        Assert.Equal(1_000, await client.ReadAsync(timeout.Token));
         Assert.InRange(Posix.PeakMiB(servers.Daemons[0].Pid), 0, 250);
     }
 }

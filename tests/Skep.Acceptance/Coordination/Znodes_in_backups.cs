@@ -11,7 +11,7 @@ public sealed class Znodes_in_backups
     {
         string server = $"127.0.0.1:{SkepCluster.FreePort()}", joiner = $"127.0.0.1:{SkepCluster.FreePort()}";
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 0, flags: ["--coordination", server]);
-        string file = Path.Combine(c.Folder, "cluster.skep"), passphrase = file + ".passphrase";
+        string file = Path.Combine(c.Directory, "cluster.skep"), passphrase = file + ".passphrase";
         await File.WriteAllTextAsync(passphrase, "correct horse\n", TestContext.Current.CancellationToken);
         string[] restore = ["--restore", file, "--restore-passphrase-file", passphrase];
         string[] backup = [Programs.Swarmctl, "--socket", c.Socket, "cluster", "backup", file, "--passphrase-file", passphrase];

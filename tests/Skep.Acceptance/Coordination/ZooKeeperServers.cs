@@ -8,7 +8,7 @@ internal sealed class ZooKeeperServers : ICoordinationServers
 {
     private const string Classes = "/usr/share/java/zookeeper.jar";
     private const string AuditLogger = "AuditLogger - ";
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-zookeeper-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-zookeeper-").FullName;
     private readonly List<Process> _processes = [];
     private readonly string[] _addresses;
     private readonly (string Name, string Password)[] _users;
@@ -24,7 +24,7 @@ internal sealed class ZooKeeperServers : ICoordinationServers
             : string.Concat(Enumerable.Range(0, servers).Select(i => $"server.{i + 1}=127.0.0.1:{peer[i]}:{election[i]}\n"));
         for (int i = 0; i < servers; i++)
         {
-            string own = Path.Combine(_folder, $"{i + 1}");
+            string own = Path.Combine(_directory, $"{i + 1}");
             Directory.CreateDirectory(Path.Combine(own, "data"));
             File.WriteAllText(Path.Combine(own, "data", "myid"), $"{i + 1}\n");
             File.WriteAllText(
@@ -76,7 +76,7 @@ internal sealed class ZooKeeperServers : ICoordinationServers
             await process.WaitForExitAsync();
             process.Dispose();
         }
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private static int[] Ports(int count) => [.. Enumerable.Range(0, count).Select(_ => SkepCluster.FreePort())];
@@ -88,7 +88,7 @@ internal sealed class ZooKeeperServers : ICoordinationServers
         {
             return [];
         }
-        string file = Path.Combine(_folder, "jaas.conf");
+        string file = Path.Combine(_directory, "jaas.conf");
         string known = string.Join(' ', _users.Select(u => $"user_{u.Name}=\"{u.Password}\""));
         File.WriteAllText(file, $"Server {{ org.apache.zookeeper.server.auth.DigestLoginModule required {known}; }};\n");
         return
@@ -130,7 +130,7 @@ internal sealed class ZooKeeperServers : ICoordinationServers
             ];
             var start = new ProcessStartInfo("/usr/bin/java", java)
             {
-                WorkingDirectory = Path.Combine(_folder, $"{i + 1}"),
+                WorkingDirectory = Path.Combine(_directory, $"{i + 1}"),
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
             };

@@ -7,10 +7,10 @@ namespace Skep.Acceptance.DataPlane;
 public sealed class A_data_plane_of_its_own : IAsyncLifetime
 {
     private readonly string _place = $"skep-dp-{Environment.ProcessId}";
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-dp-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-dp-").FullName;
     private Process? _process;
 
-    private string Socket => Path.Combine(_folder, "dataplane.sock");
+    private string Socket => Path.Combine(_directory, "dataplane.sock");
 
     public async ValueTask InitializeAsync()
     {
@@ -26,7 +26,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
     {
         await KillAsync();
         await Shell.RunAsync("ip", ["netns", "del", _place]);
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
 
         // A file counts when the data plane was not started with it before: after that, what was applied meanwhile is newer.
         await KillAsync();
-        string given = Path.Combine(_folder, "given.json");
+        string given = Path.Combine(_directory, "given.json");
         await File.WriteAllTextAsync(given, """{ "denied": [ "203.0.113.9" ] }""", TestContext.Current.CancellationToken);
         await StartAsync("--table", given);
         Assert.Equal("""{ "version": "8", "denied": [ "203.0.113.9" ] }""" + "\n", (await CtlAsync("table")).Ok);
@@ -110,7 +110,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
     public async Task A_capture_is_a_file_that_others_read(string workers)
     {
         await StartAsync("--workers", workers);
-        string file = Path.Combine(_folder, "seen.pcap");
+        string file = Path.Combine(_directory, "seen.pcap");
         Task<Said> capturing = CtlAsync("capture", "--write", file, "--protocol", "arp", "--count", "1");
 
         // The kernel asks for a neighbour through the tap device, as often as it takes for the capture to have begun.
@@ -165,7 +165,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
 
     private async Task<string> TableAsync(string text)
     {
-        string file = Path.Combine(_folder, "table.json");
+        string file = Path.Combine(_directory, "table.json");
         await File.WriteAllTextAsync(file, text, TestContext.Current.CancellationToken);
         return file;
     }

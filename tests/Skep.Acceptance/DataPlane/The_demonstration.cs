@@ -10,7 +10,7 @@ public sealed class The_demonstration
     public async Task Connections_go_on_around_a_dead_backend_and_every_backend_sees_its_clients_own_address()
     {
         Programs.Need();
-        Said said = await Shell.RunAsync(Programs.Swarmctl, ["dataplane", "demo", "--seconds", "9"], patience: TimeSpan.FromMinutes(3));
+        Said said = await Shell.RunAsync(Programs.Swarmctl, ["dataplane", "demo", "--seconds", "9"], timeout: TimeSpan.FromMinutes(3));
         Assert.True(said.Exit == 0, said.Errors + said.Output);
         Assert.Contains("Every backend saw the address of the client itself.", said.Output, StringComparison.Ordinal);
         Match answered = Regex.Match(

@@ -12,7 +12,7 @@ public sealed class A_frozen_supervisor
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 0);
         await c.CreateAsync("web", "exec sleep 100000");
         SwarmTask task = (await c.RunsAsync("web", 1))[0];
-        int supervisor = Posix.WithCommandLine(c.Folder + "/")
+        int supervisor = Posix.WithCommandLine(c.Directory + "/")
             .Single(static pid => Posix.Read($"/proc/{pid}/cmdline").Contains("swarmd-supervisor", StringComparison.Ordinal));
 
         Posix.Signal(supervisor, Posix.Stop);

@@ -34,7 +34,7 @@ public sealed class Storage
     {
         Programs.Need();
         await using var c = new SkepCluster();
-        string disk = Path.Combine(c.Folder, "node-1");
+        string disk = Path.Combine(c.Directory, "node-1");
         Directory.CreateDirectory(disk);
         Said mounted = await Shell.RunAsync("mount", ["-t", "tmpfs", "-o", "size=300m,mode=0700", "tmpfs", disk]);
         Assert.SkipUnless(mounted.Exit == 0, "no tmpfs can be mounted here: " + mounted.Errors.Trim());

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Skep.Acceptance.Harness;
 
 /// <summary>One swarmd: its state directory, its flags and its process, which can be killed and started again.</summary>
-internal sealed class Daemon(string folder, string name, string[] flags, string[] wrapper) : IAsyncDisposable
+internal sealed class Daemon(string directory, string name, string[] flags, string[] wrapper) : IAsyncDisposable
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
     private Process? _process;
@@ -16,9 +16,9 @@ internal sealed class Daemon(string folder, string name, string[] flags, string[
     /// <summary>How far its clock is ahead from the next start on.</summary>
     public int ClockOffsetDays { get; set; }
 
-    public string StateDirectory { get; } = Path.Combine(folder, name);
+    public string StateDirectory { get; } = Path.Combine(directory, name);
 
-    public string LogPath { get; } = Path.Combine(folder, name + ".log");
+    public string LogPath { get; } = Path.Combine(directory, name + ".log");
 
     /// <summary>Its control socket.</summary>
     public string Socket => Flag("--listen-control-api");

@@ -6,7 +6,7 @@ namespace Skep.Acceptance.Harness;
 internal static partial class GuideTour
 {
     private const string EndOfFence = "=== end of fence";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     public static Task<string> ReadAsync(string path) => File.ReadAllTextAsync(Path.Combine(Programs.Repository, "docs/guide", path));
 
@@ -43,12 +43,12 @@ internal static partial class GuideTour
     // What is left of it when it ends, well or not, ends with its processes' namespace.
     private static async Task<string> RunAsync(string script)
     {
-        string folder = Directory.CreateTempSubdirectory("skep-tour-").FullName;
+        string directory = Directory.CreateTempSubdirectory("skep-tour-").FullName;
         try
         {
             var environment = new Dictionary<string, string>
             {
-                ["TMPDIR"] = folder,
+                ["TMPDIR"] = directory,
                 ["PATH"] = $"{Path.GetDirectoryName(Programs.Swarmd)}:{Environment.GetEnvironmentVariable("PATH")}",
             };
             string[] apart =
@@ -63,28 +63,28 @@ internal static partial class GuideTour
                 "ip link set lo up && cd \"$0\" && exec bash -e -s",
                 Programs.Repository,
             ];
-            Said said = await Shell.RunAsync("unshare", apart, script, environment, Patience);
+            Said said = await Shell.RunAsync("unshare", apart, script, environment, Timeout);
             Assert.True(
                 said.Exit == 0,
                 $"the tour ended with {said.Exit} in fence "
-                + $"{said.Output.Split(EndOfFence).Length}:\n{said.Output}{said.Errors}\n{await LogsAsync(folder)}");
+                + $"{said.Output.Split(EndOfFence).Length}:\n{said.Output}{said.Errors}\n{await LogsAsync(directory)}");
             return said.Output;
         }
         catch (TimeoutException e)
         {
-            throw new TimeoutException($"{e.Message}\n{await LogsAsync(folder)}", e);
+            throw new TimeoutException($"{e.Message}\n{await LogsAsync(directory)}", e);
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
     }
 
-    private static async Task<string> LogsAsync(string folder) =>
+    private static async Task<string> LogsAsync(string directory) =>
         string.Join(
             '\n',
             await Task.WhenAll(
-                Directory.EnumerateFiles(folder, "*.log", SearchOption.AllDirectories).Select(
+                Directory.EnumerateFiles(directory, "*.log", SearchOption.AllDirectories).Select(
                     async f => $"--- {f}\n{await File.ReadAllTextAsync(f)}")));
 
     [GeneratedRegex("^## Five minutes$(.*?)(?=^## |\\z)", RegexOptions.Multiline | RegexOptions.Singleline)]

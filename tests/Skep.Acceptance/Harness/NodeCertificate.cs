@@ -24,12 +24,12 @@ internal sealed class NodeCertificate : IDisposable
 
     public static NodeCertificate Of(Daemon daemon)
     {
-        string folder = Path.Combine(daemon.StateDirectory, "certificates");
+        string directory = Path.Combine(daemon.StateDirectory, "certificates");
 
         // .NET takes no headers in a PEM; they are lines of "name: value".
         string key = string.Join(
-            '\n', File.ReadLines(Path.Combine(folder, "swarm-node.key")).Where(l => !l.Contains(':', StringComparison.Ordinal)));
-        using var read = X509Certificate2.CreateFromPem(File.ReadAllText(Path.Combine(folder, "swarm-node.crt")), key);
+            '\n', File.ReadLines(Path.Combine(directory, "swarm-node.key")).Where(l => !l.Contains(':', StringComparison.Ordinal)));
+        using var read = X509Certificate2.CreateFromPem(File.ReadAllText(Path.Combine(directory, "swarm-node.crt")), key);
         return new(X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pfx), null));
     }
 

@@ -5,27 +5,27 @@ namespace Skep.Acceptance.Harness;
 /// <summary>The published executables that are tested: those in $SKEP_BIN, else in bin/ of the repository.</summary>
 internal static class Programs
 {
-    public static readonly string Folder = Environment.GetEnvironmentVariable("SKEP_BIN") is { Length: > 0 } given
+    public static readonly string Directory = Environment.GetEnvironmentVariable("SKEP_BIN") is { Length: > 0 } given
         ? given
         : Path.Combine(Repository, "bin");
 
     /// <summary>The folder that the tests were built in.</summary>
     public static string Repository => FindRepository();
 
-    public static string Swarmd => Path.Combine(Folder, "swarmd");
+    public static string Swarmd => Path.Combine(Directory, "swarmd");
 
     /// <summary>The swarmd of the latest release, in $SKEP_EARLIER_BIN. The test fails if there is none, or it is this version.</summary>
     public static string EarlierSwarmd => field ??= FindEarlierSwarmd();
 
     public static string EarlierSwarmctl => Path.Combine(Path.GetDirectoryName(EarlierSwarmd)!, "swarmctl");
 
-    public static string Swarmctl => Path.Combine(Folder, "swarmctl");
+    public static string Swarmctl => Path.Combine(Directory, "swarmctl");
 
     /// <summary>Skips the test where the programs were not built, or process tasks cannot run.</summary>
     public static void Need()
     {
         Assert.SkipUnless(
-            File.Exists(Swarmd) && File.Exists(Swarmctl), $"swarmd and swarmctl are not in {Folder}: ./run --build puts them there");
+            File.Exists(Swarmd) && File.Exists(Swarmctl), $"swarmd and swarmctl are not in {Directory}: ./run --build puts them there");
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a node that runs process tasks needs root");
     }
 

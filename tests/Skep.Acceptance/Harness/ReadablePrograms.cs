@@ -11,21 +11,21 @@ internal static class ReadablePrograms
     private static string Find()
     {
         const UnixFileMode Enter = UnixFileMode.OtherExecute | UnixFileMode.OtherRead;
-        for (DirectoryInfo? folder = new(Programs.Folder); folder is not null; folder = folder.Parent)
+        for (DirectoryInfo? directory = new(Programs.Directory); directory is not null; directory = directory.Parent)
         {
-            if (!folder.UnixFileMode.HasFlag(UnixFileMode.OtherExecute))
+            if (!directory.UnixFileMode.HasFlag(UnixFileMode.OtherExecute))
             {
                 return Copy(Enter);
             }
         }
-        return Programs.Folder;
+        return Programs.Directory;
     }
 
     private static string Copy(UnixFileMode enter)
     {
         DirectoryInfo copy = Directory.CreateTempSubdirectory("skep-programs-");
         copy.UnixFileMode |= enter;
-        foreach (string file in Directory.EnumerateFiles(Programs.Folder))
+        foreach (string file in Directory.EnumerateFiles(Programs.Directory))
         {
             File.Copy(file, Path.Combine(copy.FullName, Path.GetFileName(file)));
         }

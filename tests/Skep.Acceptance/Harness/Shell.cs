@@ -18,13 +18,13 @@ internal static class Shell
     /// <param name="arguments">With what.</param>
     /// <param name="input">What it reads.</param>
     /// <param name="environment">Variables set besides.</param>
-    /// <param name="patience">When it must have ended; a minute where none is given.</param>
+    /// <param name="timeout">When it must have ended; a minute where none is given.</param>
     public static async Task<Said> RunAsync(
         string program,
         IEnumerable<string> arguments,
         string? input = null,
         IReadOnlyDictionary<string, string>? environment = null,
-        TimeSpan? patience = null)
+        TimeSpan? timeout = null)
     {
         var start = new ProcessStartInfo(program, arguments)
         {
@@ -37,22 +37,22 @@ internal static class Shell
             start.Environment[name] = value;
         }
         using Process process = Process.Start(start)!;
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        timeout.CancelAfter(patience ?? Timeout);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        deadline.CancelAfter(timeout ?? Timeout);
         try
         {
             Task<string> output = process.StandardOutput.ReadToEndAsync(
-                timeout.Token), errors = process.StandardError.ReadToEndAsync(timeout.Token);
+                deadline.Token), errors = process.StandardError.ReadToEndAsync(deadline.Token);
             await process.StandardInput.WriteAsync(input);
             process.StandardInput.Close();
-            await process.WaitForExitAsync(timeout.Token);
+            await process.WaitForExitAsync(deadline.Token);
             return new Said(process.ExitCode, await output, await errors);
         }
         catch (OperationCanceledException)
         {
             process.Kill();
             throw new TimeoutException(
-                $"{program} {string.Join(' ', start.ArgumentList)} did not end within {(patience ?? Timeout).TotalSeconds:0} s");
+                $"{program} {string.Join(' ', start.ArgumentList)} did not end within {(timeout ?? Timeout).TotalSeconds:0} s");
         }
     }
 }

@@ -19,12 +19,12 @@ internal sealed partial class SkepCluster : IAsyncDisposable
     public SkepCluster(string host = "127.0.0.1")
     {
         Programs.Need();
-        Folder = Directory.CreateTempSubdirectory("skep-accept-").FullName;
-        Socket = Path.Combine(Folder, "manager", "swarm.sock");
+        Directory = System.IO.Directory.CreateTempSubdirectory("skep-accept-").FullName;
+        Socket = Path.Combine(Directory, "manager", "swarm.sock");
         Address = $"{host}:{FreePort()}";
     }
 
-    public string Folder { get; }
+    public string Directory { get; }
 
     /// <summary>The swarmd that its nodes start with.</summary>
     public string Program { get; set; } = Programs.Swarmd;
@@ -126,8 +126,8 @@ internal sealed partial class SkepCluster : IAsyncDisposable
     public Daemon AddIn(string[] wrapper, string name, params string[] flags)
     {
         // No engine unless a test brings one: what an engine of the machine does is not these tests' matter.
-        string[] engine = flags.Contains("--engine-addr") ? [] : ["--engine-addr", "unix://" + Path.Combine(Folder, "no-engine.sock")];
-        var daemon = new Daemon(Folder, name, [.. flags, .. engine], wrapper) { Program = Program, ClockOffsetDays = ClockOffsetDays };
+        string[] engine = flags.Contains("--engine-addr") ? [] : ["--engine-addr", "unix://" + Path.Combine(Directory, "no-engine.sock")];
+        var daemon = new Daemon(Directory, name, [.. flags, .. engine], wrapper) { Program = Program, ClockOffsetDays = ClockOffsetDays };
         _daemons.Add(daemon);
         return daemon;
     }
@@ -139,7 +139,7 @@ internal sealed partial class SkepCluster : IAsyncDisposable
         return Add(
             name,
             ["--join-addr", address, "--join-token", token, "--listen-control-api", Path.Combine(
-                Folder, name + ".d", "swarm.sock"), .. flags]).Start();
+                Directory, name + ".d", "swarm.sock"), .. flags]).Start();
     }
 
     public Task<Said> CtlAsync(params string[] arguments) => CtlWithInputAsync(null, arguments);
@@ -266,7 +266,7 @@ internal sealed partial class SkepCluster : IAsyncDisposable
             channel.Dispose();
         }
         await Task.WhenAll(_daemons.Select(d => d.DisposeAsync().AsTask()));
-        foreach (int supervisor in Posix.WithCommandLine(Folder + "/"))
+        foreach (int supervisor in Posix.WithCommandLine(Directory + "/"))
         {
             string cgroup = GroupName().Match(Posix.Read($"/proc/{supervisor}/cgroup")).Value;
             foreach (int pid in (int[])[.. Posix.Descendants(supervisor), supervisor])
@@ -284,7 +284,8 @@ internal sealed partial class SkepCluster : IAsyncDisposable
         }
         await Shell.RunAsync(
             "/bin/sh",
-            ["-c", $"awk '$5 ~ \"^{Folder}/\" {{ print $5 }}' /proc/self/mountinfo | sort -r | xargs -r -n 1 umount -l; rm -rf {Folder}"]);
+            ["-c", $"awk '$5 ~ \"^{Directory}/\" {{ print $5 }}' /proc/self/mountinfo | sort -r | xargs -r -n 1 umount "
+                + $"-l; rm -rf {Directory}"]);
     }
 
     // So that tasks, their cgroups and their mounts are removed by those who made them.

@@ -48,7 +48,7 @@ internal sealed class UserScreen : IAsyncDisposable
     /// <summary>The pixels of the whole screen, three bytes each, whatever the format in which xwd has them.</summary>
     public async Task<byte[]> PictureAsync()
     {
-        string file = Path.Combine(_server.Folder, "picture.xwd");
+        string file = Path.Combine(_server.Directory, "picture.xwd");
         (await RunAsync("xwd", "-root", "-silent", "-out", file)).Ok.ToString();
         byte[] dump = await File.ReadAllBytesAsync(file);
         int Field(int number) => BinaryPrimitives.ReadInt32BigEndian(dump.AsSpan(4 * number));

@@ -22,21 +22,22 @@ internal sealed class BareMachines : IAsyncDisposable
 
     private readonly Process _keeper;
 
-    private BareMachines(Process keeper, string folder, IReadOnlyList<BareMachine> all) => (_keeper, Folder, All) = (keeper, folder, all);
+    private BareMachines(Process keeper, string directory, IReadOnlyList<BareMachine> all) =>
+        (_keeper, Directory, All) = (keeper, directory, all);
 
     public IReadOnlyList<BareMachine> All { get; }
 
     /// <summary>The file with the private key for ssh.</summary>
-    public string Key => Path.Combine(Folder, "key");
+    public string Key => Path.Combine(Directory, "key");
 
     /// <summary>The file with the machines' own keys, in ssh's form.</summary>
-    public string KnownHosts => Path.Combine(Folder, "known_hosts");
+    public string KnownHosts => Path.Combine(Directory, "known_hosts");
 
     /// <summary>The variables with which a program finds an <c>ssh</c> and <c>scp</c> that use both files.</summary>
     public IReadOnlyDictionary<string, string> Variables =>
-        new Dictionary<string, string> { ["PATH"] = $"{Folder}:{Environment.GetEnvironmentVariable("PATH")}" };
+        new Dictionary<string, string> { ["PATH"] = $"{Directory}:{Environment.GetEnvironmentVariable("PATH")}" };
 
-    private string Folder { get; }
+    private string Directory { get; }
 
     public BareMachine this[int index] => All[index];
 
@@ -46,11 +47,11 @@ internal sealed class BareMachines : IAsyncDisposable
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a bare machine has namespaces of its own, which needs root");
         Assert.SkipUnless(File.Exists(Debootstrap), $"there is no {Debootstrap} (Debian: debootstrap)");
         string system = await SystemAsync();
-        string folder = NewFolder();
+        string directory = NewDirectory();
         (Process keeper, List<string> said) = await StartKeeperAsync(
-            "start", system, folder, count.ToString(CultureInfo.InvariantCulture));
+            "start", system, directory, count.ToString(CultureInfo.InvariantCulture));
         var machines = new BareMachines(
-            keeper, folder, [.. said.Select(line => line.Split(' ')).Select(parts => new BareMachine(parts[0], parts[1]))]);
+            keeper, directory, [.. said.Select(line => line.Split(' ')).Select(parts => new BareMachine(parts[0], parts[1]))]);
         try
         {
             foreach (BareMachine machine in machines.All)
@@ -97,12 +98,12 @@ internal sealed class BareMachines : IAsyncDisposable
         {
             return kept;
         }
-        string folder = NewFolder();
-        (_baseKeeper, _) = await StartKeeperAsync("base", folder);
-        return Path.Combine(folder, "base");
+        string directory = NewDirectory();
+        (_baseKeeper, _) = await StartKeeperAsync("base", directory);
+        return Path.Combine(directory, "base");
     }
 
-    private static string NewFolder() => Directory.CreateTempSubdirectory("skep-bare-").FullName;
+    private static string NewDirectory() => System.IO.Directory.CreateTempSubdirectory("skep-bare-").FullName;
 
     /// <summary>Starts the script, and returns what it wrote before it was ready. It cleans up when its input is closed.</summary>
     private static async Task<(Process Keeper, List<string> Said)> StartKeeperAsync(params string[] arguments)
@@ -131,8 +132,8 @@ internal sealed record BareMachine(string Address, string Pid)
     /// <summary>Runs a line of shell as root.</summary>
     /// <param name="command">The line.</param>
     /// <param name="online">Whether it has this machine's network instead of its own, as <c>apt</c> needs to reach a mirror.</param>
-    /// <param name="patience">When it must have ended; a minute where none is given.</param>
-    public Task<Said> RunAsync(string command, bool online = false, TimeSpan? patience = null)
+    /// <param name="timeout">When it must have ended; a minute where none is given.</param>
+    public Task<Said> RunAsync(string command, bool online = false, TimeSpan? timeout = null)
     {
         string[] network = online ? [] : ["--net"];
         return Shell.RunAsync(
@@ -142,14 +143,14 @@ internal sealed record BareMachine(string Address, string Pid)
                 "env", "-i", "HOME=/root", "LC_ALL=C.UTF-8", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
                 "/bin/sh", "-c", command,
             ],
-            patience: patience);
+            timeout: timeout);
     }
 
     /// <summary>Copies a file of this machine there, with its mode.</summary>
     public void CopyIn(string file, string to)
     {
         string target = $"/proc/{Pid}/root{to}";
-        Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+        System.IO.Directory.CreateDirectory(Path.GetDirectoryName(target)!);
         File.Copy(file, target, overwrite: true);
     }
 }

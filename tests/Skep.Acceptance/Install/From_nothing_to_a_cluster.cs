@@ -5,7 +5,7 @@ namespace Skep.Acceptance.Install;
 /// <summary>Bare machines become a cluster by one command each, take another build, and are left as they were.</summary>
 public sealed class From_nothing_to_a_cluster(Packages packages) : IClassFixture<Packages>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     [Fact]
     public async Task Three_machines_run_a_service_exchange_their_programs_and_forget_Skep()
@@ -13,16 +13,16 @@ public sealed class From_nothing_to_a_cluster(Packages packages) : IClassFixture
         await using BareMachines machines = await BareMachines.StartAsync(3);
         BareMachine first = machines[0];
         first.CopyIn(await packages.DebAsync(), "/root/skep.deb");
-        _ = (await first.RunAsync("DEBIAN_FRONTEND=noninteractive apt-get --yes install /root/skep.deb", online: true, Patience)).Ok;
+        _ = (await first.RunAsync("DEBIAN_FRONTEND=noninteractive apt-get --yes install /root/skep.deb", online: true, Timeout)).Ok;
 
-        string installed = (await first.RunAsync("swarmd install", patience: Patience)).Ok;
+        string installed = (await first.RunAsync("swarmd install", timeout: Timeout)).Ok;
 
         Assert.Contains("swarmd.service serves\n", installed, StringComparison.Ordinal);
         Assert.Contains(
             $"sudo swarmd install --join-addr {first.Address}:4242 --join-token SWMTKN-1-", installed, StringComparison.Ordinal);
         string pid = await PidAsync(first);
         Assert.Contains(
-            "runs already; nothing has changed", (await first.RunAsync("swarmd install", patience: Patience)).Ok, StringComparison.Ordinal);
+            "runs already; nothing has changed", (await first.RunAsync("swarmd install", timeout: Timeout)).Ok, StringComparison.Ordinal);
         Assert.Equal(pid, await PidAsync(first));
 
         // From the user's own machine, as a member of the group that may command the cluster.
@@ -50,7 +50,7 @@ public sealed class From_nothing_to_a_cluster(Packages packages) : IClassFixture
         Assert.Contains("active", (await first.RunAsync("systemctl is-active swarmd")).Output, StringComparison.Ordinal);
 
         _ = (await CtlAsync(machines, "node", "demote", "machine-3")).Ok;
-        string removed = (await machines[2].RunAsync("swarmd uninstall --delete-data", patience: Patience)).Ok;
+        string removed = (await machines[2].RunAsync("swarmd uninstall --delete-data", timeout: Timeout)).Ok;
         Assert.Contains("swarmctl node remove --force machine-3", removed, StringComparison.Ordinal);
         string left = (await machines[2].RunAsync(
             "ls -d /usr/local/bin/swarm* /etc/systemd/system/swarmd.service /var/lib/swarmd; pgrep -x swarmd")).Output;
@@ -61,7 +61,7 @@ public sealed class From_nothing_to_a_cluster(Packages packages) : IClassFixture
         Programs.Swarmctl,
         ["--socket", $"ssh://{BareMachines.User}@{machines[0].Address}", .. arguments],
         environment: machines.Variables,
-        patience: Patience);
+        timeout: Timeout);
 
     private static async Task<string> PidAsync(BareMachine machine) =>
         (await machine.RunAsync("systemctl show --property MainPID swarmd")).Ok;

@@ -10,7 +10,7 @@ namespace Skep.Acceptance.Install;
 /// </summary>
 public sealed class Machines_added_over_ssh(OneNode nodes) : IClassFixture<OneNode>, IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     private readonly string _machine = Directory.CreateTempSubdirectory("skep-machine-").FullName;
 
@@ -26,14 +26,14 @@ public sealed class Machines_added_over_ssh(OneNode nodes) : IClassFixture<OneNo
     public async Task Join_and_are_left_alone_the_second_time()
     {
         SkepCluster c = await GetAsync();
-        await using SshServer ssh = await MachineAsync(Path.Combine(c.Folder, "added"));
+        await using SshServer ssh = await MachineAsync(Path.Combine(c.Directory, "added"));
         string[] command =
         [
             "--socket", c.Socket, "node", "add", $"ssh://root@127.0.0.1:{ssh.Port}", $"ssh://127.0.0.1:{SkepCluster.FreePort()}",
-            "--join-addr", c.Address, "--", "--state-dir", Path.Combine(c.Folder, "added"),
+            "--join-addr", c.Address, "--", "--state-dir", Path.Combine(c.Directory, "added"),
         ];
 
-        Task<Said> adding = Shell.RunAsync(Programs.Swarmctl, command, null, ssh.Variables, Patience);
+        Task<Said> adding = Shell.RunAsync(Programs.Swarmctl, command, null, ssh.Variables, Timeout);
         await Wait.Until("the machine has its settings", () => adding.IsCompleted || File.Exists(Settings));
         Assert.False(adding.IsCompleted, adding.IsCompleted ? (await adding).ToString() : "");
         c.Add("added", "--config", Settings, "--listen-control-api", Path.Combine(_machine, "swarm.sock")).Start();
@@ -47,7 +47,7 @@ public sealed class Machines_added_over_ssh(OneNode nodes) : IClassFixture<OneNo
         Assert.Equal(255, first.Exit);
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(_machine, "tmp")));
 
-        Said again = await Shell.RunAsync(Programs.Swarmctl, command, null, ssh.Variables, Patience);
+        Said again = await Shell.RunAsync(Programs.Swarmctl, command, null, ssh.Variables, Timeout);
         Assert.Contains($"is in this cluster already, as node added ({id})", again.Output, StringComparison.Ordinal);
     }
 
@@ -59,7 +59,7 @@ public sealed class Machines_added_over_ssh(OneNode nodes) : IClassFixture<OneNo
         string digest = userData.Split("digest=")[1][..64];
         string file = Path.Combine(_machine, "package");
         Task<Said> Curl(string path, params string[] flags) => Shell.RunAsync(
-            "curl", ["-sS", "--insecure", "-w", "%{http_code}", .. flags, $"https://{c.Address}{path}"], patience: Patience);
+            "curl", ["-sS", "--insecure", "-w", "%{http_code}", .. flags, $"https://{c.Address}{path}"], timeout: Timeout);
 
         Assert.Equal("200", (await Curl("/skep/package/" + digest, "-o", file)).Ok);
         Assert.Equal("200", (await Curl("/skep/package/" + digest, "--head", "-o", "/dev/null")).Ok);

@@ -5,18 +5,18 @@ namespace Skep.Acceptance.Install;
 /// <summary>The packages of the programs that are tested, made once for the tests of a class.</summary>
 public sealed class Packages : IDisposable
 {
-    private readonly Lazy<Task<string>> _folder = new(() => MakeAsync());
+    private readonly Lazy<Task<string>> _directory = new(() => MakeAsync());
 
     /// <summary>The Debian package.</summary>
-    public async Task<string> DebAsync() => Directory.GetFiles(await _folder.Value, "skep_*_amd64.deb").Single();
+    public async Task<string> DebAsync() => Directory.GetFiles(await _directory.Value, "skep_*_amd64.deb").Single();
 
     /// <summary>The tarball for other distributions.</summary>
-    public async Task<string> TarballAsync() => Directory.GetFiles(await _folder.Value, "skep-*-linux-amd64.tar.gz").Single();
+    public async Task<string> TarballAsync() => Directory.GetFiles(await _directory.Value, "skep-*-linux-amd64.tar.gz").Single();
 
     /// <summary>Packs the programs once more, into a folder that the caller deletes.</summary>
     /// <param name="environment">Variables set meanwhile.</param>
     public static Task<string> MakeAsync(IReadOnlyDictionary<string, string>? environment = null) =>
-        MakeAsync(Programs.Folder, environment);
+        MakeAsync(Programs.Directory, environment);
 
     /// <summary>Packs another build, whose programs do the same.</summary>
     public static async Task<string> MakeLaterAsync()
@@ -26,7 +26,7 @@ public sealed class Packages : IDisposable
         {
             foreach (string name in (string[])["swarmd", "swarmctl", "swarmd-supervisor"])
             {
-                File.Copy(Path.Combine(Programs.Folder, name), Path.Combine(programs, name));
+                File.Copy(Path.Combine(Programs.Directory, name), Path.Combine(programs, name));
             }
             // A program may have anything behind its end.
             await File.AppendAllTextAsync(Path.Combine(programs, "swarmd"), "later");
@@ -40,30 +40,30 @@ public sealed class Packages : IDisposable
 
     private static async Task<string> MakeAsync(string programs, IReadOnlyDictionary<string, string>? environment)
     {
-        Assert.SkipUnless(File.Exists(Programs.Swarmctl), $"swarmctl is not in {Programs.Folder}: ./run --build puts it there");
+        Assert.SkipUnless(File.Exists(Programs.Swarmctl), $"swarmctl is not in {Programs.Directory}: ./run --build puts it there");
         Assert.SkipUnless(File.Exists("/usr/bin/dpkg-deb"), "there is no /usr/bin/dpkg-deb (Debian: dpkg)");
-        string folder = Directory.CreateTempSubdirectory("skep-packages-").FullName;
+        string directory = Directory.CreateTempSubdirectory("skep-packages-").FullName;
         try
         {
             _ = (await Shell.RunAsync(
                 Path.Combine(Programs.Repository, "eng/package.sh"),
-                [programs, folder],
+                [programs, directory],
                 environment: environment,
-                patience: TimeSpan.FromMinutes(5))).Ok;
-            return folder;
+                timeout: TimeSpan.FromMinutes(5))).Ok;
+            return directory;
         }
         catch
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
             throw;
         }
     }
 
     public void Dispose()
     {
-        if (_folder is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
+        if (_directory is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
         {
-            Directory.Delete(_folder.Value.Result, recursive: true);
+            Directory.Delete(_directory.Value.Result, recursive: true);
         }
     }
 }

@@ -5,7 +5,7 @@ namespace Skep.Acceptance.Install;
 /// <summary>What the packages bring to a machine that has nothing of Skep, and what is left when they go.</summary>
 public sealed class Packages_on_a_bare_machine(Packages packages) : IClassFixture<Packages>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     private const string TaskPid = "cat /sys/fs/cgroup/skep-*/task-*/cgroup.procs | head -n 1";
 
@@ -17,7 +17,7 @@ public sealed class Packages_on_a_bare_machine(Packages packages) : IClassFixtur
         machine.CopyIn(await packages.DebAsync(), "/root/skep.deb");
         _ = (await machine.RunAsync("dpkg --purge ca-certificates")).Ok;
 
-        string installed = (await machine.RunAsync(Apt("install /root/skep.deb"), online: true, Patience)).Ok;
+        string installed = (await machine.RunAsync(Apt("install /root/skep.deb"), online: true, Timeout)).Ok;
 
         Assert.Contains("sudo swarmd install", installed, StringComparison.Ordinal);
         Assert.Equal("ok\n", (await machine.RunAsync("test -s /etc/ssl/certs/ca-certificates.crt && echo ok")).Ok);
@@ -28,15 +28,15 @@ public sealed class Packages_on_a_bare_machine(Packages packages) : IClassFixtur
         // An empty file of flags: all of them have defaults.
         await StartAsync(machine);
         string task = (await machine.RunAsync(TaskPid)).Ok;
-        _ = (await machine.RunAsync(Apt("reinstall /root/skep.deb"), patience: Patience)).Ok;
+        _ = (await machine.RunAsync(Apt("reinstall /root/skep.deb"), timeout: Timeout)).Ok;
         await Wait.Until(
             "swarmd is back", async () => (await machine.RunAsync("systemctl is-active swarmd && swarmctl node ls")).Exit == 0);
         Assert.Equal(task, (await machine.RunAsync(TaskPid)).Ok);
 
-        _ = (await machine.RunAsync(Apt("remove skep"), patience: Patience)).Ok;
+        _ = (await machine.RunAsync(Apt("remove skep"), timeout: Timeout)).Ok;
         Assert.Equal("inactive\n", (await machine.RunAsync("systemctl is-active swarmd")).Output);
         Assert.Equal("/etc/skep/swarmd.toml\n", (await machine.RunAsync("ls /etc/skep/swarmd.toml")).Ok);
-        _ = (await machine.RunAsync(Apt("purge skep"), patience: Patience)).Ok;
+        _ = (await machine.RunAsync(Apt("purge skep"), timeout: Timeout)).Ok;
         Assert.Equal("/var/lib/swarmd\n", (await machine.RunAsync("ls -d /etc/skep /var/lib/swarmd")).Output);
     }
 

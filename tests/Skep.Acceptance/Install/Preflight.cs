@@ -10,7 +10,7 @@ namespace Skep.Acceptance.Install;
 /// <summary>What <c>swarmd preflight</c> says on real machines, beside a manager that runs.</summary>
 public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisposable
 {
-    private readonly string _folder = Path.Combine(Path.GetTempPath(), "skep-preflight-" + Path.GetRandomFileName());
+    private readonly string _directory = Path.Combine(Path.GetTempPath(), "skep-preflight-" + Path.GetRandomFileName());
 
     private string[] Usual => At($"127.0.0.1:{SkepCluster.FreePort()}");
 
@@ -18,7 +18,7 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
     public async ValueTask DisposeAsync()
     {
         await node.TellAsync();
-        Assert.False(Path.Exists(_folder) || Path.Exists(_folder + ".sock"));
+        Assert.False(Path.Exists(_directory) || Path.Exists(_directory + ".sock"));
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
     private static Task ShownAsync(SkepCluster c, string name) => Wait.Until(
         $"node inspect shows that {name} has no engine",
         async () => (await c.OkAsync("node", "inspect", name)).Contains(
-            $"warn  engine: nothing answers at {c.Folder}/no-engine.sock. ", StringComparison.Ordinal),
+            $"warn  engine: nothing answers at {c.Directory}/no-engine.sock. ", StringComparison.Ordinal),
         c.LogsAsync);
 
     // A check that got no answer in time says so and passes, which happens on a busy machine.
@@ -158,9 +158,9 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
         return Shell.RunAsync(command[0], command[1..]);
     }
 
-    private string[] At(string listen, string? folder = null) =>
+    private string[] At(string listen, string? directory = null) =>
     [
-        "-d", folder ?? _folder, "--listen-control-api", _folder + ".sock", "--engine-addr", $"unix://{_folder}/no-engine.sock",
+        "-d", directory ?? _directory, "--listen-control-api", _directory + ".sock", "--engine-addr", $"unix://{_directory}/no-engine.sock",
         "--listen-remote-api", listen,
     ];
 

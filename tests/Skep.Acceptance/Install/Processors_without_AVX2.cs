@@ -17,7 +17,8 @@ public sealed class Processors_without_AVX2
         Said preflight = await Shell.RunAsync(
             c.Program,
             [
-                "preflight", "-d", $"{c.Folder}/new", "--listen-remote-api", FreeAddress(), "--listen-control-api", $"{c.Folder}/new.sock",
+                "preflight", "-d", $"{c.Directory}/new", "--listen-remote-api", FreeAddress(), "--listen-control-api",
+                $"{c.Directory}/new.sock",
                 "--engine-addr", c.Manager.Flag("--engine-addr"),
             ]);
         Assert.Contains("this machine is in no cluster yet", preflight.Ok, StringComparison.Ordinal);
@@ -40,7 +41,7 @@ public sealed class Processors_without_AVX2
 
     private static string Emulated(SkepCluster c, string processor)
     {
-        string script = Path.Combine(c.Folder, $"swarmd-{processor}");
+        string script = Path.Combine(c.Directory, $"swarmd-{processor}");
         File.WriteAllText(script, $"#!/bin/sh\nexec qemu-x86_64 -cpu {processor} '{Programs.Swarmd}' \"$@\"\n");
         File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         return script;

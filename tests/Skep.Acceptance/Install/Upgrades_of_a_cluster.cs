@@ -6,7 +6,7 @@ namespace Skep.Acceptance.Install;
 /// <summary><c>swarmctl cluster upgrade</c>, on nodes that each have programs of their own.</summary>
 public sealed class Upgrades_of_a_cluster
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
     [Fact]
     public async Task Exchange_the_managers_one_by_one_and_then_the_workers_while_tasks_go_on()
@@ -59,7 +59,7 @@ public sealed class Upgrades_of_a_cluster
     public async Task Refuse_what_is_no_package()
     {
         await using SkepCluster c = await StartAsync(managers: 1, workers: 0);
-        string file = Path.Combine(c.Folder, "notes.txt");
+        string file = Path.Combine(c.Directory, "notes.txt");
         await File.WriteAllTextAsync(file, "no package");
 
         Said said = await UpgradeAsync(c, file);
@@ -73,7 +73,7 @@ public sealed class Upgrades_of_a_cluster
     {
         Programs.Need();
         Assert.SkipWhen(
-            File.Exists(Path.Combine(Programs.Folder, "swarmd.dll")), "an upgrade exchanges programs for production: ./run --build");
+            File.Exists(Path.Combine(Programs.Directory, "swarmd.dll")), "an upgrade exchanges programs for production: ./run --build");
         var c = new SkepCluster();
         // As a service of systemd, which starts the daemon again itself.
         Environment.SetEnvironmentVariable("INVOCATION_ID", "test");
@@ -92,21 +92,21 @@ public sealed class Upgrades_of_a_cluster
 
     private static string Copy(SkepCluster c, int node)
     {
-        DirectoryInfo folder = Directory.CreateDirectory(Path.Combine(c.Folder, $"programs-{node}"));
+        DirectoryInfo directory = Directory.CreateDirectory(Path.Combine(c.Directory, $"programs-{node}"));
         foreach (string name in (string[])["swarmd", "swarmctl", "swarmd-supervisor"])
         {
-            File.Copy(Path.Combine(Programs.Folder, name), Path.Combine(folder.FullName, name));
+            File.Copy(Path.Combine(Programs.Directory, name), Path.Combine(directory.FullName, name));
         }
-        return Path.Combine(folder.FullName, "swarmd");
+        return Path.Combine(directory.FullName, "swarmd");
     }
 
     // A program may have anything behind its end: that makes it another one, which does the same.
     private static async Task<string> PackAsync(SkepCluster c, string name, string swarmd, string more)
     {
-        string root = Path.Combine(c.Folder, name), bin = Path.Combine(root, "skep", "bin");
+        string root = Path.Combine(c.Directory, name), bin = Path.Combine(root, "skep", "bin");
         Directory.CreateDirectory(bin);
         File.Copy(Programs.Swarmctl, Path.Combine(bin, "swarmctl"));
-        File.Copy(Path.Combine(Programs.Folder, "swarmd-supervisor"), Path.Combine(bin, "swarmd-supervisor"));
+        File.Copy(Path.Combine(Programs.Directory, "swarmd-supervisor"), Path.Combine(bin, "swarmd-supervisor"));
         File.Copy(swarmd, Path.Combine(bin, "swarmd"));
         await File.AppendAllTextAsync(Path.Combine(bin, "swarmd"), more);
         string package = root + ".tar.gz";
@@ -118,7 +118,7 @@ public sealed class Upgrades_of_a_cluster
         Programs.Swarmctl,
         ["cluster", "upgrade", package],
         environment: new Dictionary<string, string> { ["SWARM_SOCKET"] = c.Socket, ["NO_COLOR"] = "1" },
-        patience: Patience);
+        timeout: Timeout);
 
     private static async Task<string> LastWordsAsync(string program)
     {

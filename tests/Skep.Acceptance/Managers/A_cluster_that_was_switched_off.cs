@@ -15,7 +15,7 @@ public sealed class A_cluster_that_was_switched_off
         await c.FoundAsync();
         string token = await c.WorkerTokenAsync(), managerToken = await c.ManagerTokenAsync();
         Daemon prepared = c.Join("prepared", token), removed = c.Join("removed", token);
-        Daemon bare = c.Add("bare", ["--listen-control-api", Path.Combine(c.Folder, "bare.sock"), .. Brokers.Flags()])
+        Daemon bare = c.Add("bare", ["--listen-control-api", Path.Combine(c.Directory, "bare.sock"), .. Brokers.Flags()])
             .Start("--join-addr", c.Address, "--join-token", token);
         await c.ReadyAsync(4);
         await c.OkAsync("node", "update", "bare", "--label", "disk=ssd");

@@ -17,7 +17,7 @@ public sealed class All_managers_lost
         string workerId = (await c.NodeAsync(worker.Name)).Id;
         SwarmTask before = (await c.RunsAsync("stay", 2)).Single(t => t.NodeId == workerId);
         string cluster = NodeCertificate.Of(worker).ClusterId;
-        string file = Path.Combine(c.Folder, "cluster.skep"), passphrase = file + ".passphrase";
+        string file = Path.Combine(c.Directory, "cluster.skep"), passphrase = file + ".passphrase";
         await File.WriteAllTextAsync(passphrase, "correct horse\n", TestContext.Current.CancellationToken);
         Assert.Contains(
             $"cluster {cluster} at index ",
@@ -31,7 +31,8 @@ public sealed class All_managers_lost
         Directory.Delete(lost.StateDirectory, recursive: true);
 
         // At the lost one's address, which the worker knows.
-        Daemon next = c.Add("node-9", "--listen-control-api", Path.Combine(c.Folder, "node-9.sock"), "--listen-remote-api", lost.Address);
+        Daemon next = c.Add(
+            "node-9", "--listen-control-api", Path.Combine(c.Directory, "node-9.sock"), "--listen-remote-api", lost.Address);
         string wrong = file + ".wrong", cut = file + ".cut";
         await File.WriteAllTextAsync(wrong, "correct house\n", TestContext.Current.CancellationToken);
         await File.WriteAllBytesAsync(

@@ -87,7 +87,7 @@ public sealed partial class Locked_managers
 
     private static Task<Said> OnAsync(SkepCluster c, Daemon d, string? input, params string[] arguments) =>
         c.CtlWithInputAsync(
-            input, ["--socket", d == c.Manager ? c.Socket : Path.Combine(c.Folder, d.Name + ".d", "swarm.sock"), .. arguments]);
+            input, ["--socket", d == c.Manager ? c.Socket : Path.Combine(c.Directory, d.Name + ".d", "swarm.sock"), .. arguments]);
 
     private static string KeyFile(Daemon d) => Posix.Read(Path.Combine(d.StateDirectory, "certificates", "swarm-node.key"));
 

@@ -150,11 +150,11 @@ public sealed class Strangers_among_managers(ThreeManagers managers) : IClassFix
     /// <summary>Waits until the other side closes, whatever it says before.</summary>
     private static async Task EndsAsync(SslStream stream)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         byte[] buffer = new byte[4096];
         try
         {
-            while (await stream.ReadAsync(buffer, patience.Token) > 0)
+            while (await stream.ReadAsync(buffer, timeout.Token) > 0)
             {
             }
         }

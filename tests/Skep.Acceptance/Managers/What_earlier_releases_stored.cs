@@ -24,8 +24,8 @@ public sealed class What_earlier_releases_stored
         Programs.Need();
         string server = $"127.0.0.1:{SkepCluster.FreePort()}";
         await using var c = new SkepCluster { Program = ReadablePrograms.Swarmd, ClockOffsetDays = daysAhead };
-        (await Shell.RunAsync("tar", ["-xzf", Kept(release, "state.tar.gz"), "-C", c.Folder])).Ok.ToString();
-        Directory.Move(Path.Combine(c.Folder, "state"), Path.Combine(c.Folder, "node-1"));
+        (await Shell.RunAsync("tar", ["-xzf", Kept(release, "state.tar.gz"), "-C", c.Directory])).Ok.ToString();
+        Directory.Move(Path.Combine(c.Directory, "state"), Path.Combine(c.Directory, "node-1"));
         await c.FoundAsync(["--coordination", server, .. Brokers.Flags()]);
         await HasAllAsync(c, release);
 

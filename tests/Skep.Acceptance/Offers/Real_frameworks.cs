@@ -85,7 +85,7 @@ public sealed class Real_frameworks
         else
         {
             string[] flags = ["--join-addr", c.Address, "--join-token", token, "--engine-addr", "unix://" + engine.Socket];
-            c.AddIn([.. network.Wrapper], "node-2", [.. flags, "--listen-control-api", Path.Combine(c.Folder, "node-2.sock")]).Start();
+            c.AddIn([.. network.Wrapper], "node-2", [.. flags, "--listen-control-api", Path.Combine(c.Directory, "node-2.sock")]).Start();
         }
         await c.ReadyAsync(2);
         await c.OkAsync("node", "pause", "node-1");

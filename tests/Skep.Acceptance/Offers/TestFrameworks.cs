@@ -20,15 +20,15 @@ internal static class TestFrameworks
     {
         Assert.SkipUnless(Directory.Exists(Path.Combine(Clients, "node_modules")), $"npm ci --prefix {Clients} was not run");
         Assert.SkipUnless(File.Exists("/bin/busybox"), "there is no /bin/busybox (Debian: busybox-static)");
-        return (await Shell.RunAsync("node", [Path.Combine(Clients, "framework.js"), manager.Flag("--offers"), kind, c.Folder])).Ok;
+        return (await Shell.RunAsync("node", [Path.Combine(Clients, "framework.js"), manager.Flag("--offers"), kind, c.Directory])).Ok;
     }
 
     /// <summary>The guide's sample, which speaks protobuf.</summary>
     public static async Task<Said> BatchAsync(
         SkepCluster c, string masters, IEnumerable<string> commands, string role = "*", Dictionary<string, string>? environment = null)
     {
-        string file = Path.Combine(c.Folder, Path.GetRandomFileName());
+        string file = Path.Combine(c.Directory, Path.GetRandomFileName());
         await File.WriteAllLinesAsync(file, commands);
-        return await Shell.RunAsync(Sample, [masters, file, role], environment: environment, patience: TimeSpan.FromMinutes(3));
+        return await Shell.RunAsync(Sample, [masters, file, role], environment: environment, timeout: TimeSpan.FromMinutes(3));
     }
 }

@@ -13,7 +13,7 @@ public sealed class Docker_Swarm_as_manager
         using var network = NetworkNamespace.Create();
         await using DockerEngine engine = await DockerEngine.StartAsync(network.Wrapper);
         (await Docker_Engine_as_worker.DockerAsync(engine, "swarm", "init", "--advertise-addr", network.Inside)).Ok.ToString();
-        string socket = Path.Combine(engine.Folder, "exec", "swarm", "control.sock");
+        string socket = Path.Combine(engine.Directory, "exec", "swarm", "control.sock");
 
         await using var c = new SkepCluster(network.Outside);
         async Task<string> CtlAsync(params string[] arguments) => (await c.CtlAsync(["-s", socket, .. arguments])).Ok;
@@ -22,7 +22,7 @@ public sealed class Docker_Swarm_as_manager
         string token = (await Docker_Engine_as_worker.DockerAsync(engine, "swarm", "join-token", "-q", "worker")).Ok.Trim();
         Daemon worker = c.Add(
             "skep-worker", "--join-addr", network.Inside + ":2377", "--join-token", token, "--engine-addr", "unix://" + engine.Socket,
-            "--listen-control-api", Path.Combine(c.Folder, "worker", "swarm.sock")).Start();
+            "--listen-control-api", Path.Combine(c.Directory, "worker", "swarm.sock")).Start();
         await Wait.Until(
             "our node is READY in the Docker Swarm",
             async () => (await CtlAsync("node", "ls")).Split('\n').Any(

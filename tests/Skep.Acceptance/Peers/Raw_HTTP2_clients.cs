@@ -95,14 +95,14 @@ public sealed class Raw_HTTP2_clients(OneNode node) : IClassFixture<OneNode>, IA
             var deaf = new RawHttp2(await RawHttp2.UnixAsync(c.Socket));
             idle.Add(deaf.Stream);
             await deaf.PrefaceAsync();
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(5));
             try
             {
-                for (int id = 1; id < 2000 && !patience.IsCancellationRequested; id += 2)
+                for (int id = 1; id < 2000 && !timeout.IsCancellationRequested; id += 2)
                 {
                     await deaf.FrameAsync(RawHttp2.Headers, RawHttp2.EndHeaders, id, RawHttp2.Call(ListNodes, RawHttp2.Plain(c.Socket)))
-                        .WaitAsync(patience.Token);
-                    await deaf.FrameAsync(RawHttp2.Data, RawHttp2.EndStream, id, NoMessage).WaitAsync(patience.Token);
+                        .WaitAsync(timeout.Token);
+                    await deaf.FrameAsync(RawHttp2.Data, RawHttp2.EndStream, id, NoMessage).WaitAsync(timeout.Token);
                 }
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)

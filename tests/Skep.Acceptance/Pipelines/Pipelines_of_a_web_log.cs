@@ -68,10 +68,10 @@ public sealed class Pipelines_of_a_web_log
             var top = result.GetProperty("top").EnumerateArray().ToDictionary(static t => t.GetProperty("key").GetString()!);
             Assert.All(exact, page =>
             {
-                (long least, long most) = top.TryGetValue(page.Key, out JsonElement hit)
+                (long min, long max) = top.TryGetValue(page.Key, out JsonElement hit)
                     ? (hit.Number("at_least"), hit.Number("at_most"))
                     : (0, result.Number("others_at_most"));
-                Assert.InRange(page.Value, least, most);
+                Assert.InRange(page.Value, min, max);
             });
         }
     }

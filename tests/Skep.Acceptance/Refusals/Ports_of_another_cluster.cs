@@ -16,7 +16,7 @@ public sealed class Ports_of_another_cluster
         foreach (string taken in all)
         {
             IEnumerable<string> flags = all.SelectMany(f => new[] { f, f == taken ? c.Manager.Flag(f) : Free() });
-            Daemon second = c.Add($"second{taken}", ["--listen-control-api", Path.Combine(c.Folder, "second.sock"), .. flags]).Start();
+            Daemon second = c.Add($"second{taken}", ["--listen-control-api", Path.Combine(c.Directory, "second.sock"), .. flags]).Start();
 
             Assert.Equal(1, await second.EndedAsync());
             Assert.Matches($"(?i)Error: .*{taken} {c.Manager.Flag(taken)}.*in use", second.Log);

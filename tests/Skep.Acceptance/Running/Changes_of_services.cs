@@ -130,7 +130,7 @@ public sealed class Changes_of_services(ThreeNodes nodes) : IClassFixture<ThreeN
         await c.RemoveAsync("reader");
         await c.OkAsync("secret", "remove", "pass");
         await c.OkAsync("config", "remove", "conf");
-        foreach (string root in (string[])["/run", "/dev/shm", c.Folder])
+        foreach (string root in (string[])["/run", "/dev/shm", c.Directory])
         {
             Said found = await Shell.RunAsync(
                 "/bin/sh", ["-c", $"grep -rls s3cret-of-the-hive {root} --include=pass --include='*{task.Id}*'"]);

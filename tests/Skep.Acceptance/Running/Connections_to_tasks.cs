@@ -51,7 +51,7 @@ public sealed class Connections_to_tasks(ThreeNodes nodes) : IClassFixture<Three
         await Wait.Until("the task has written", async () => (await c.CtlAsync("exec", "writer", "cat", "out.txt")).Output == "hi\n");
         Assert.Equal("hi\n", await c.OkAsync("exec", "--user", "nobody", "writer", "sh", "-c", "cat $HOME/out.txt"));
 
-        string copy = Path.Combine(c.Folder, "out.txt");
+        string copy = Path.Combine(c.Directory, "out.txt");
         await c.OkAsync("task", "cp", "writer:/run/skep-home/out.txt", copy);
         await c.OkAsync("task", "cp", copy, "writer:/run/skep-home/in.txt");
         Assert.Equal("hi\n", await c.OkAsync("exec", "writer", "cat", "in.txt"));

@@ -19,7 +19,7 @@ public sealed class Images_from_a_registry : IAsyncLifetime
 
     private SkepCluster C => _cluster!;
 
-    private string DataRoot => Path.Combine(_engine!.Folder, "data");
+    private string DataRoot => Path.Combine(_engine!.Directory, "data");
 
     public async ValueTask InitializeAsync()
     {
@@ -155,5 +155,6 @@ public sealed class Images_from_a_registry : IAsyncLifetime
     private Task<Said> InsideAsync(string[] command) => Shell.RunAsync(
         _net!.Wrapper[0],
         [.. _net.Wrapper.Skip(1), .. command],
-        environment: new Dictionary<string, string> { ["SWARM_SOCKET"] = C.Socket, ["DOCKER_CONFIG"] = Path.Combine(C.Folder, "docker") });
+        environment: new Dictionary<string,
+        string> { ["SWARM_SOCKET"] = C.Socket, ["DOCKER_CONFIG"] = Path.Combine(C.Directory, "docker") });
 }

@@ -116,14 +116,14 @@ public sealed class Services_of_containers(ContainerNodes nodes) : IClassFixture
             new Dictionary<string, string>(screen.Variables) { ["SWARM_SOCKET"] = c.Socket });
         await screen.WindowAsync("ticking");
 
-        string folder = Directory.CreateTempSubdirectory("skep-files-").FullName;
-        await c.OkAsync("task", "cp", "clock:/etc/hostname", folder);
+        string directory = Directory.CreateTempSubdirectory("skep-files-").FullName;
+        await c.OkAsync("task", "cp", "clock:/etc/hostname", directory);
         Assert.Equal(
             (await c.OkAsync("exec", "clock", "cat", "/etc/hostname")).Trim(),
-            (await File.ReadAllTextAsync(Path.Combine(folder, "hostname"), TestContext.Current.CancellationToken)).Trim());
-        await File.WriteAllTextAsync(Path.Combine(folder, "go"), "now\n", TestContext.Current.CancellationToken);
-        await c.OkAsync("task", "cp", Path.Combine(folder, "go"), "clock:/tmp");
-        Directory.Delete(folder, recursive: true);
+            (await File.ReadAllTextAsync(Path.Combine(directory, "hostname"), TestContext.Current.CancellationToken)).Trim());
+        await File.WriteAllTextAsync(Path.Combine(directory, "go"), "now\n", TestContext.Current.CancellationToken);
+        await c.OkAsync("task", "cp", Path.Combine(directory, "go"), "clock:/tmp");
+        Directory.Delete(directory, recursive: true);
 
         // The program ends when it finds the file.
         Assert.Equal(5, (await running).Exit);

@@ -20,7 +20,7 @@ public sealed class What_tasks_use
         await using DockerEngine engine = await DockerEngine.StartAsync();
         await using var cluster = new SkepCluster();
         string metrics = $"127.0.0.1:{SkepCluster.FreePort()}";
-        string[] noDataPlane = ["--dataplane-socket", Path.Combine(cluster.Folder, "none.sock")];
+        string[] noDataPlane = ["--dataplane-socket", Path.Combine(cluster.Directory, "none.sock")];
         await cluster.FoundAsync(["--listen-metrics", metrics, .. noDataPlane]);
         cluster.Join("node-2", await cluster.WorkerTokenAsync(), ["--engine-addr", "unix://" + engine.Socket, .. noDataPlane]);
         await cluster.ReadyAsync(2);

@@ -59,8 +59,8 @@ public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNode
         SkepCluster c = await nodes.GetAsync();
         Assert.SkipUnless(File.Exists("/usr/bin/chromium"), "there is no /usr/bin/chromium (Debian: chromium)");
         await using UserScreen screen = await UserScreen.StartAsync();
-        string folder = Directory.CreateTempSubdirectory("skep-page-").FullName;
-        string page = Path.Combine(folder, "page.html");
+        string directory = Directory.CreateTempSubdirectory("skep-page-").FullName;
+        string page = Path.Combine(directory, "page.html");
         await File.WriteAllTextAsync(
             page,
             """
@@ -68,10 +68,10 @@ public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNode
             <script>onscroll = () => document.title = 'scrolled'</script>
             """,
             TestContext.Current.CancellationToken);
-        (await Shell.RunAsync("chmod", ["-R", "777", folder])).Ok.ToString();
+        (await Shell.RunAsync("chmod", ["-R", "777", directory])).Ok.ToString();
         using Process browser = Gui(
-            c, screen, "run", "--runtime", "process", "--constraint", "node.hostname==node-2", "--env", "HOME=" + folder, "chromium",
-            "--no-sandbox", "--disable-gpu", "--no-first-run", "--user-data-dir=" + folder, "--window-size=700,500", "file://" + page);
+            c, screen, "run", "--runtime", "process", "--constraint", "node.hostname==node-2", "--env", "HOME=" + directory, "chromium",
+            "--no-sandbox", "--disable-gpu", "--no-first-run", "--user-data-dir=" + directory, "--window-size=700,500", "file://" + page);
 
         string window = await screen.WindowAsync("empty");
         await Wait.Until("the page has what is typed", async () =>
@@ -83,8 +83,8 @@ public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNode
         (await screen.RunAsync("xdotool", "click", "--repeat", "3", "5")).Ok.ToString();
         await screen.WindowAsync("scrolled");
         browser.Kill();
-        await NothingIsLeftAsync(c, folder);
-        Directory.Delete(folder, recursive: true);
+        await NothingIsLeftAsync(c, directory);
+        Directory.Delete(directory, recursive: true);
     }
 
     [Fact]
@@ -358,7 +358,7 @@ public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNode
         await Wait.Until(
             "the displays' folders are removed",
             () => c.Daemons.All(static d =>
-                Path.Combine(d.StateDirectory, "worker", "displays") is var folder
-                && (!Directory.Exists(folder) || !Directory.EnumerateFileSystemEntries(folder).Any())));
+                Path.Combine(d.StateDirectory, "worker", "displays") is var directory
+                && (!Directory.Exists(directory) || !Directory.EnumerateFileSystemEntries(directory).Any())));
     }
 }

@@ -13,7 +13,7 @@ public sealed class A_full_disk
     public async Task Refuses_records_leaves_space_to_the_manager_and_is_freed_by_retention_also_after_a_restart()
     {
         await using var c = new SkepCluster();
-        await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Folder, "node-1"), DiskMb);
+        await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Directory, "node-1"), DiskMb);
         using WireClient filler = await StartAsync(c, []);
         int written = await FillAsync(filler);
 
@@ -34,7 +34,7 @@ public sealed class A_full_disk
     public async Task That_another_program_has_filled_to_the_last_byte_survives_a_restart_and_is_freed_by_deleting_a_topic()
     {
         await using var c = new SkepCluster();
-        await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Folder, "disk"), megabytes: 100);
+        await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Directory, "disk"), megabytes: 100);
         using WireClient filler = await StartAsync(c, ["--streams-dir", Path.Combine(disk.Path, "records")]);
         int written = await FillAsync(filler);
         await disk.FillAsync();
@@ -52,7 +52,7 @@ public sealed class A_full_disk
     public async Task On_which_the_broker_cannot_start_keeps_only_the_broker_waiting()
     {
         await using var c = new SkepCluster();
-        await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Folder, "disk"), megabytes: 100);
+        await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Directory, "disk"), megabytes: 100);
         await disk.FillAsync();
 
         await c.FoundAsync([.. Brokers.Flags(), "--streams-dir", Path.Combine(disk.Path, "records")]);

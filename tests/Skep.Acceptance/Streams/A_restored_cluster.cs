@@ -10,7 +10,8 @@ public sealed class A_restored_cluster
     {
         Programs.Need();
         await using var c = new SkepCluster();
-        string records = Path.Combine(c.Folder, "records"), file = Path.Combine(c.Folder, "backup"), passphrase = file + ".passphrase";
+        string records = Path.Combine(c.Directory, "records"), file = Path.Combine(c.Directory, "backup"),
+        passphrase = file + ".passphrase";
         await c.FoundAsync([.. Brokers.Flags(), "--streams-dir", records]);
         await Brokers.ServeAsync(c, 1);
         await Brokers.OkAsync(c, "create", "kept", "--config", "retention.ms=1234567890");
@@ -27,7 +28,7 @@ public sealed class A_restored_cluster
 
         Daemon next = c.Add(
             "node-2",
-            ["--listen-control-api", Path.Combine(c.Folder, "node-2.sock"), "--listen-remote-api", lost.Address, .. Brokers.Flags(),
+            ["--listen-control-api", Path.Combine(c.Directory, "node-2.sock"), "--listen-remote-api", lost.Address, .. Brokers.Flags(),
                 "--streams-dir", records]);
         next.Start("--restore", file, "--restore-passphrase-file", passphrase);
         c.Ask(next);

@@ -7,7 +7,7 @@ namespace Skep.Acceptance.Streams;
 /// <summary>What does not follow the protocol, sent to a broker that others use at the same time.</summary>
 public sealed class Broken_requests(OneBroker broker)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public static TheoryData<string, string> Frames => new()
     {
@@ -77,11 +77,11 @@ public sealed class Broken_requests(OneBroker broker)
     // How much comes before the broker closes the connection.
     private static async Task<int> ReadAsync(TcpClient client)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(Timeout);
         try
         {
-            return await client.GetStream().ReadAsync(new byte[100], patience.Token);
+            return await client.GetStream().ReadAsync(new byte[100], timeout.Token);
         }
         catch (IOException)
         {

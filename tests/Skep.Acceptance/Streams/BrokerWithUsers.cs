@@ -27,7 +27,7 @@ public sealed class BrokerWithUsers : IAsyncLifetime
     {
         Programs.Need();
         _cluster = new SkepCluster();
-        _certificates = new Certificates(_cluster.Folder, "hive");
+        _certificates = new Certificates(_cluster.Directory, "hive");
         (string certificate, string key) = _certificates.Sign("CN=localhost");
         await _cluster.FoundAsync(
             "--streams", Address, "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}", "--streams-tls-cert", certificate,
@@ -57,7 +57,7 @@ public sealed class BrokerWithUsers : IAsyncLifetime
     /// <summary>Runs <c>swarmctl streams</c> as a user.</summary>
     internal async Task<Said> StreamsAsync(string user, string? input, params string[] arguments)
     {
-        string file = Path.Combine(Cluster.Folder, user + ".password");
+        string file = Path.Combine(Cluster.Directory, user + ".password");
         await File.WriteAllTextAsync(file, user + Password + "\r\n");
         return await Cluster.CtlWithInputAsync(
             input,

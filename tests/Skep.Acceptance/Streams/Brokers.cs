@@ -54,7 +54,7 @@ internal static class Brokers
         {
             c.AddIn(network.WrapperOf(i), $"node-{i + 1}",
             [
-                "--join-addr", c.Address, "--join-token", token, "--listen-control-api", Path.Combine(c.Folder, $"node-{i + 1}.sock"),
+                "--join-addr", c.Address, "--join-token", token, "--listen-control-api", Path.Combine(c.Directory, $"node-{i + 1}.sock"),
                 "--listen-remote-api", $"{network.AddressOf(i)}:4242", .. Flags(i),
             ]).Start();
         }

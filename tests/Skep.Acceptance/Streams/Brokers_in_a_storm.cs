@@ -88,7 +88,8 @@ public sealed class Brokers_in_a_storm
         Assert.DoesNotContain("Unexpected error", await c.LogsAsync(), StringComparison.Ordinal);
     }
 
-    private static Task<SmallDisk> MountAsync(SkepCluster c, int node) => SmallDisk.MountAsync(Path.Combine(c.Folder, $"disk-{node}"), 100);
+    private static Task<SmallDisk> MountAsync(SkepCluster c, int node) =>
+        SmallDisk.MountAsync(Path.Combine(c.Directory, $"disk-{node}"), 100);
 
     private static string Records(SmallDisk disk) => Path.Combine(disk.Path, "records");
 

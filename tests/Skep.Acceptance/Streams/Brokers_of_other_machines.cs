@@ -24,7 +24,7 @@ public sealed class Brokers_of_other_machines
             string name = $"node-{i + 1}";
             cluster.AddIn(
                 network.WrapperOf(i), name, "--join-addr", cluster.Address, "--join-token", token, "--listen-control-api",
-                Path.Combine(cluster.Folder, $"{name}.sock"), "--listen-remote-api", $"{network.AddressOf(i)}:4242",
+                Path.Combine(cluster.Directory, $"{name}.sock"), "--listen-remote-api", $"{network.AddressOf(i)}:4242",
                 "--streams", "9092").Start();
         }
         string[] here = network.WrapperOf(0);

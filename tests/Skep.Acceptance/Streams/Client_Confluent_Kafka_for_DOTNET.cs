@@ -12,7 +12,7 @@ public sealed class Client_Confluent_Kafka_for_DOTNET(OneBroker broker) : Client
 
     // Within the retention time, or the broker would delete the records.
     private static readonly long FirstMs = DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeMilliseconds();
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
     private readonly StringBuilder _said = new();
 
     /// <summary>
@@ -126,8 +126,8 @@ public sealed class Client_Confluent_Kafka_for_DOTNET(OneBroker broker) : Client
         second.Subscribe(topic);
         var partition = new TopicPartition(topic, 0);
         _said.Append(Read(second, 1)[0].Message.Value).Append('\n');
-        WatermarkOffsets ends = second.QueryWatermarkOffsets(partition, Patience);
-        _said.Append($"committed {second.Committed([partition], Patience)[0].Offset.Value} of {ends.Low.Value} to {ends.High.Value}\n");
+        WatermarkOffsets ends = second.QueryWatermarkOffsets(partition, Timeout);
+        _said.Append($"committed {second.Committed([partition], Timeout)[0].Offset.Value} of {ends.Low.Value} to {ends.High.Value}\n");
         second.Close();
     }
 
@@ -136,7 +136,7 @@ public sealed class Client_Confluent_Kafka_for_DOTNET(OneBroker broker) : Client
         await ProduceAsync(client, topic, Numbers());
         using IConsumer<string?, string?> reader = Consumer(client, topic);
         TopicPartitionOffset At(long ms) => reader.OffsetsForTimes(
-            [new TopicPartitionTimestamp(topic, 0, new Timestamp(ms, TimestampType.CreateTime))], Patience)[0];
+            [new TopicPartitionTimestamp(topic, 0, new Timestamp(ms, TimestampType.CreateTime))], Timeout)[0];
         reader.Assign(At(FirstMs + 3500));
         Offset after = At(FirstMs + 1_000_000).Offset;
         _said.Append(CultureInfo.InvariantCulture, $"the first since then is {Read(reader, 1)[0].Message.Value}; ")
@@ -157,7 +157,7 @@ public sealed class Client_Confluent_Kafka_for_DOTNET(OneBroker broker) : Client
             new Dictionary<ConfigResource, List<ConfigEntry>> { [resource] = [new() { Name = "max.message.bytes", Value = "2000000" }] });
         _said.Append($"{await SettingAsync("max.message.bytes")}, {await SettingAsync("retention.ms")}\n");
         await admin.DeleteTopicsAsync([topic]);
-        _said.Append(admin.GetMetadata(Patience).Topics.Exists(t => t.Topic == topic) ? "still there\n" : "deleted\n");
+        _said.Append(admin.GetMetadata(Timeout).Topics.Exists(t => t.Topic == topic) ? "still there\n" : "deleted\n");
     }
 
     private async Task DescribedAsync(ClientConfig client, IAdminClient admin, string topic)
@@ -192,7 +192,7 @@ public sealed class Client_Confluent_Kafka_for_DOTNET(OneBroker broker) : Client
         _said.Append($"groups: {before}, then {await ListedAsync()}\n");
         await admin.DeleteRecordsAsync([new TopicPartitionOffset(partition, 7)]);
         using IConsumer<string?, string?> reader = Consumer(client, topic);
-        WatermarkOffsets ends = reader.QueryWatermarkOffsets(partition, Patience);
+        WatermarkOffsets ends = reader.QueryWatermarkOffsets(partition, Timeout);
         _said.Append($"records: {ends.Low.Value} to {ends.High.Value}\n");
     }
 
@@ -228,7 +228,7 @@ public sealed class Client_Confluent_Kafka_for_DOTNET(OneBroker broker) : Client
         var read = new List<ConsumeResult<string?, string?>>();
         while (read.Count < count)
         {
-            read.Add(reader.Consume(Patience) ?? throw new TimeoutException($"{read.Count} of {count} records came in {Patience}"));
+            read.Add(reader.Consume(Timeout) ?? throw new TimeoutException($"{read.Count} of {count} records came in {Timeout}"));
         }
         return read;
     }
@@ -249,7 +249,7 @@ public sealed class Client_Confluent_Kafka_for_DOTNET(OneBroker broker) : Client
                 return had;
             }
             Assert.True(
-                TimeProvider.System.GetElapsedTime(start) < Patience, $"{what}: the members have {string.Join(' ', had)} of 4 partitions");
+                TimeProvider.System.GetElapsedTime(start) < Timeout, $"{what}: the members have {string.Join(' ', had)} of 4 partitions");
         }
     }
 

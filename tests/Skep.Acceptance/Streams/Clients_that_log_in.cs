@@ -86,13 +86,13 @@ public sealed class Clients_that_log_in(BrokerWithUsers broker) : IClassFixture<
     public async Task Who_guesses_passwords_is_refused_for_a_while_and_others_are_not()
     {
         await broker.AddUserAsync("guessed");
-        const int MostGuesses = 50;
+        const int MaxGuesses = 50;
         int guesses = 0;
-        while (guesses++ < MostGuesses
+        while (guesses++ < MaxGuesses
             && (await GuessAsync("guessed", $"guess number {guesses}")).Contains("the password is wrong", StringComparison.Ordinal))
         {
         }
-        Assert.InRange(guesses, 6, MostGuesses - 1); // each guess is tried with two mechanisms
+        Assert.InRange(guesses, 6, MaxGuesses - 1); // each guess is tried with two mechanisms
         Assert.Contains("too many passwords from there were wrong", await broker.Cluster.LogsAsync(), StringComparison.Ordinal);
         Assert.Contains("orders", (await broker.StreamsAsync("reader", null, "ls")).Ok, StringComparison.Ordinal);
     }
@@ -183,7 +183,7 @@ public sealed class Clients_that_log_in(BrokerWithUsers broker) : IClassFixture<
 
     private async Task<string> GuessAsync(string user, string password)
     {
-        string file = Path.Combine(broker.Cluster.Folder, "guess");
+        string file = Path.Combine(broker.Cluster.Directory, "guess");
         await File.WriteAllTextAsync(file, password);
         Said said = await broker.Cluster.CtlWithInputAsync(
             null, "streams", "ls", "--server", broker.Address, "--tls-ca", broker.AuthorityFile, "--user", user, "--password-file", file);

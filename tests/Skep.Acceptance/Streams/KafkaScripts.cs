@@ -5,7 +5,7 @@ namespace Skep.Acceptance.Streams;
 /// <summary>Runs the scripts by which clients of Kafka ask.</summary>
 internal static class KafkaScripts
 {
-    private static readonly string Folder = Path.Combine(Programs.Repository, "tests", "Skep.Acceptance", "Streams", "clients");
+    private static readonly string Directory = Path.Combine(Programs.Repository, "tests", "Skep.Acceptance", "Streams", "clients");
     private static readonly Dictionary<string, string> NoTraces = new() { ["PYTHONDONTWRITEBYTECODE"] = "1" };
 
     /// <summary>Has confluent-kafka for Python do something.</summary>
@@ -21,16 +21,16 @@ internal static class KafkaScripts
     {
         string[] parts = package.Split(':');
         Assert.SkipUnless(File.Exists(parts[1]), $"{parts[1]} is not here: apt-get install {parts[0]}");
-        return await RunAsync([.. wrapper, "/usr/bin/python3", Path.Combine(Folder, script), .. arguments]);
+        return await RunAsync([.. wrapper, "/usr/bin/python3", Path.Combine(Directory, script), .. arguments]);
     }
 
     /// <summary>Runs a script on the Node.js that came with the clients, or else on the machine's.</summary>
     public static async Task<string> NodeAsync(string script, string[] arguments, params string[] wrapper)
     {
-        string modules = Path.Combine(Folder, "node_modules");
-        Assert.SkipUnless(Directory.Exists(modules), $"{modules} is not here: npm ci --prefix {Folder}");
+        string modules = Path.Combine(Directory, "node_modules");
+        Assert.SkipUnless(System.IO.Directory.Exists(modules), $"{modules} is not here: npm ci --prefix {Directory}");
         string own = Path.Combine(modules, ".bin", "node");
-        return await RunAsync([.. wrapper, File.Exists(own) ? own : "node", Path.Combine(Folder, script), .. arguments]);
+        return await RunAsync([.. wrapper, File.Exists(own) ? own : "node", Path.Combine(Directory, script), .. arguments]);
     }
 
     private static async Task<string> RunAsync(string[] command) =>

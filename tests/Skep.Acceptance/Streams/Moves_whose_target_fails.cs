@@ -31,7 +31,7 @@ public sealed class Moves_whose_target_fails
     public async Task End_where_they_began_when_its_disk_is_full()
     {
         await using SkepCluster cluster = await StartAsync();
-        string disk = Path.Combine(cluster.Folder, "disk");
+        string disk = Path.Combine(cluster.Directory, "disk");
         Directory.CreateDirectory(disk);
         Said mounted = await Shell.RunAsync("mount", ["-t", "tmpfs", "-o", $"size={DiskMb}m", "tmpfs", disk]);
         Assert.SkipUnless(mounted.Exit == 0, "no tmpfs can be mounted here: " + mounted.Errors.Trim());

@@ -11,7 +11,7 @@ public sealed class Partitions_that_move_by_themselves
     private static readonly string[] Topics = ["apples", "pears", "plums"];
 
     // A loaded machine takes its time. The pauses themselves are reported.
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
 
     [Theory]
     [InlineData("drained")]
@@ -54,9 +54,9 @@ public sealed class Partitions_that_move_by_themselves
 
     private static void Report(SteadyTraffic traffic, string what)
     {
-        (TopicPartition partition, TimeSpan time) = traffic.LongestPause;
+        (TopicPartition partition, TimeSpan time) = traffic.MaxPause;
         TestContext.Current.SendDiagnosticMessage($"{what}: the longest pause was {time.TotalMilliseconds:0} ms, of {partition}");
-        Assert.InRange(time, TimeSpan.Zero, LongestPause);
+        Assert.InRange(time, TimeSpan.Zero, MaxPause);
         traffic.Measure();
     }
 

@@ -61,7 +61,7 @@ public sealed class Replicas_on_bad_disks
         await using SkepCluster c = await StartAsync();
         Daemon leader = await LeaderAsync(c);
 
-        Directory.Move(StoredRecords.DirectoryOf(leader), Path.Combine(c.Folder, "unplugged"));
+        Directory.Move(StoredRecords.DirectoryOf(leader), Path.Combine(c.Directory, "unplugged"));
 
         await new FaultReport(c, Topic).NamesActiveAsync(leader, Kind.DiskFailed);
         await Brokers.ProduceAsync(c, Topic, ["after"]);

@@ -12,7 +12,7 @@ namespace Skep.Acceptance.Streams;
 internal sealed class SteadyTraffic : IAsyncDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly TopicPartition[] _partitions;
     private readonly IProducer<Null, string> _producer;
@@ -44,7 +44,7 @@ internal sealed class SteadyTraffic : IAsyncDisposable
     }
 
     /// <summary>The longest time in which a partition gave the consumer nothing.</summary>
-    public (TopicPartition Partition, TimeSpan Time) LongestPause =>
+    public (TopicPartition Partition, TimeSpan Time) MaxPause =>
         _pauses.Select(static p => (p.Key, p.Value.Longest)).MaxBy(static p => p.Longest);
 
     /// <summary>How many numbers each partition has got.</summary>
@@ -59,7 +59,7 @@ internal sealed class SteadyTraffic : IAsyncDisposable
     {
         await _ending.CancelAsync();
         await _writing;
-        _producer.Flush(Patience);
+        _producer.Flush(Timeout);
         await Harness.Wait.Until(
             "everything is read", () => !_wrong.IsEmpty || _partitions.All(p => _read.GetValueOrDefault(p) == Written));
         return [.. _wrong];

@@ -27,11 +27,11 @@ internal sealed class WireClient(TcpClient client) : IDisposable
     });
 
     /// <summary>Sends a request in a version, and reads the answer, which must have that version's layout to its last byte.</summary>
-    public async Task<TAnswer> AskAsync<TAnswer>(short version, IKafkaStructure request)
-        where TAnswer : IKafkaMessage<TAnswer>
+    public async Task<TResponse> AskAsync<TResponse>(short version, IKafkaStructure request)
+        where TResponse : IKafkaMessage<TResponse>
     {
         const short ApiVersions = 18;
-        KafkaApi api = TAnswer.Api;
+        KafkaApi api = TResponse.Api;
         byte[] answer = await AskAsync(api.Key, version, api.IsFlexible(version), writer => request.Write(writer, version));
         var reader = new KafkaReader(answer);
         Assert.Equal(_last, reader.Int32());
@@ -39,7 +39,7 @@ internal sealed class WireClient(TcpClient client) : IDisposable
         {
             Assert.Equal(0, reader.TagCount());
         }
-        TAnswer read = TAnswer.Read(ref reader, version);
+        TResponse read = TResponse.Read(ref reader, version);
         Assert.Equal(0, reader.Left);
         return read;
     }

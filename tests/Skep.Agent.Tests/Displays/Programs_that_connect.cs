@@ -9,7 +9,7 @@ namespace Skep.Agent.Tests.Displays;
 /// <summary>What a task's programs meet at their display while nobody looks, and when somebody does.</summary>
 public sealed class Programs_that_connect : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-display-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-display-").FullName;
     private readonly FakeTimeProvider _time = new();
     private TaskDisplay _display;
 
@@ -17,12 +17,12 @@ public sealed class Programs_that_connect : IDisposable
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    private string DisplayFolder => Path.Combine(_folder, "displays", "task");
+    private string DisplayDirectory => Path.Combine(_directory, "displays", "task");
 
     public void Dispose()
     {
         _display.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Fact]
@@ -128,11 +128,11 @@ public sealed class Programs_that_connect : IDisposable
         Assert.Empty(await ReadAllAsync(program));
     }
 
-    private TaskDisplay Open(bool waits) => WindowDisplay.Open(DisplayFolder, waits, _time, NullLogger.Instance);
+    private TaskDisplay Open(bool waits) => WindowDisplay.Open(DisplayDirectory, waits, _time, NullLogger.Instance);
 
-    private byte[] Cookie() => AuthorityFile.CookieFor(File.ReadAllBytes(Path.Combine(DisplayFolder, "cookie")), "any", 0)!;
+    private byte[] Cookie() => AuthorityFile.CookieFor(File.ReadAllBytes(Path.Combine(DisplayDirectory, "cookie")), "any", 0)!;
 
-    private UnixDomainSocketEndPoint Address() => new(Directory.EnumerateFiles(DisplayFolder, "X*").Single());
+    private UnixDomainSocketEndPoint Address() => new(Directory.EnumerateFiles(DisplayDirectory, "X*").Single());
 
     private static byte[] Hello(byte[] cookie) => new ClientHello(true, ClientHello.CookieName, cookie).ToBytes();
 

@@ -10,11 +10,11 @@ namespace Skep.Agent.Tests.Ingress;
 
 public sealed class IngressRelayTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
     private readonly ConcurrentQueue<(string Task, string Problem)> _problems = new();
     private readonly SemaphoreSlim _said = new(0);
     private readonly IngressRelay _relay;
-    private readonly CancellationTokenSource _deadline = new(Patience);
+    private readonly CancellationTokenSource _deadline = new(Timeout);
 
     public IngressRelayTests()
     {
@@ -68,7 +68,7 @@ public sealed class IngressRelayTests : IAsyncDisposable
         while (!_problems.Any(
             p => p.Task == task && p.Problem.Contains(problem, StringComparison.Ordinal) && (problem.Length > 0 || p.Problem.Length == 0)))
         {
-            Assert.True(await _said.WaitAsync(Patience), $"nothing was said of {task}: {problem}");
+            Assert.True(await _said.WaitAsync(Timeout), $"nothing was said of {task}: {problem}");
         }
     }
 

@@ -31,7 +31,7 @@ public sealed class PublishedServiceTests(EngineFixture fixture)
         var agent = new NodeAgent(
             new AgentOptions
             {
-                Folder = Path.Combine(run.StateDirectory, "worker"),
+                Directory = Path.Combine(run.StateDirectory, "worker"),
                 Remotes = new Remotes([manager.Known], new Random(1)),
                 OpenChannel = FakeManager.Open,
                 TlsInfo = () => null,
@@ -49,7 +49,7 @@ public sealed class PublishedServiceTests(EngineFixture fixture)
         await Assert.ThrowsAsync<SocketException>(() => ConnectAsync(port));
         manager.Assign(AssignmentsMessage.Types.Type.Complete, "2", "3");
         await stopping.CancelAsync();
-        await running.WaitAsync(FakeManager.Patience);
+        await running.WaitAsync(FakeManager.Timeout);
     }
 
     private static int FreePort()
@@ -69,7 +69,7 @@ public sealed class PublishedServiceTests(EngineFixture fixture)
     // Both the port and the program behind it open a moment after the task runs.
     private static async Task<string> AskAsync(int port)
     {
-        using var deadline = new CancellationTokenSource(FakeManager.Patience);
+        using var deadline = new CancellationTokenSource(FakeManager.Timeout);
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         while (true)
         {

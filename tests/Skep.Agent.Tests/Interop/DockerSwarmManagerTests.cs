@@ -17,7 +17,7 @@ namespace Skep.Agent.Tests.Interop;
 /// <summary>The agent as a worker of a real Docker Swarm.</summary>
 public sealed class DockerSwarmManagerTests(EngineFixture fixture)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task The_agent_joins_a_Docker_Swarm_runs_its_tasks_sends_their_logs_and_stops_them()
@@ -36,7 +36,7 @@ public sealed class DockerSwarmManagerTests(EngineFixture fixture)
         var keys = new NodeKeyFile(state, TimeProvider.System);
         var certificates = new NodeCertificateClient(
             state, keys, () => remotes.Select()?.Address, TimeProvider.System, NullLogger<NodeCertificateClient>.Instance);
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(Timeout);
         var source = new NodeIdentitySource(
             await certificates.JoinAsync(JoinToken.Parse(token), NodeSpec.Types.Availability.Active, deadline.Token));
 
@@ -45,7 +45,7 @@ public sealed class DockerSwarmManagerTests(EngineFixture fixture)
         var agent = new NodeAgent(
             new AgentOptions
             {
-                Folder = Path.Combine(state.Root, "worker"),
+                Directory = Path.Combine(state.Root, "worker"),
                 Remotes = remotes,
                 OpenChannel = manager => ManagerChannel.As(source, manager.Address),
                 TlsInfo = () => source.Current.TlsInfo,
@@ -55,7 +55,7 @@ public sealed class DockerSwarmManagerTests(EngineFixture fixture)
             NullLogger<NodeAgent>.Instance);
         using var stopping = new CancellationTokenSource();
         Task running = agent.RunAsync(stopping.Token);
-        await agent.Ready.WaitAsync(Patience);
+        await agent.Ready.WaitAsync(Timeout);
 
         int created = await docker.SendAsync(HttpMethod.Post, "/services/create", new
         {
@@ -101,7 +101,7 @@ public sealed class DockerSwarmManagerTests(EngineFixture fixture)
                 && name.GetString() == "swarmweb"));
 
         await stopping.CancelAsync();
-        await running.WaitAsync(Patience);
+        await running.WaitAsync(Timeout);
         Directory.Delete(state.Root, recursive: true);
     }
 
@@ -111,7 +111,7 @@ public sealed class DockerSwarmManagerTests(EngineFixture fixture)
 
     private static async Task UntilAsync(string what, Func<Task<bool>> holds)
     {
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(Timeout);
         using var look = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         while (!await holds())
         {
@@ -121,7 +121,7 @@ public sealed class DockerSwarmManagerTests(EngineFixture fixture)
             }
             catch (OperationCanceledException)
             {
-                Assert.Fail($"not within {Patience}: {what}");
+                Assert.Fail($"not within {Timeout}: {what}");
             }
         }
     }

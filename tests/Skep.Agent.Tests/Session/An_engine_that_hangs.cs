@@ -12,7 +12,7 @@ public sealed class An_engine_that_hangs
         await using FakeManager manager = await FakeManager.StartAsync();
         manager.Messages.Writer.TryWrite(new() { SessionId = "s1" });
         await using var agent = new RunningAgent(manager);
-        await agent.Agent.Ready.WaitAsync(FakeManager.Patience);
+        await agent.Agent.Ready.WaitAsync(FakeManager.Timeout);
 
         agent.Executor.Responding = new TaskCompletionSource().Task;
         agent.TlsInfo = new();

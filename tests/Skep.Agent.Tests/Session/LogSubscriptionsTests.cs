@@ -10,9 +10,9 @@ namespace Skep.Agent.Tests.Session;
 
 public sealed class LogSubscriptionsTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-logs-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-logs-").FullName;
     private readonly CancellationTokenSource _ending = new();
     private Worker _worker = null!;
     private TaskStore _store = null!;
@@ -20,8 +20,8 @@ public sealed class LogSubscriptionsTests : IAsyncLifetime
 
     public ValueTask InitializeAsync()
     {
-        _store = TaskStore.Open(Path.Combine(_folder, "worker"), NullLogger.Instance);
-        _displays = new TaskDisplays(Path.Combine(_folder, "displays"), TimeProvider.System, NullLogger.Instance);
+        _store = TaskStore.Open(Path.Combine(_directory, "worker"), NullLogger.Instance);
+        _displays = new TaskDisplays(Path.Combine(_directory, "displays"), TimeProvider.System, NullLogger.Instance);
         _worker = new Worker(
             _store, new CompositeExecutor([]), new StatusReports(), _displays, () => null, TimeProvider.System, NullLogger.Instance);
         return ValueTask.CompletedTask;
@@ -33,7 +33,7 @@ public sealed class LogSubscriptionsTests : IAsyncLifetime
         await _store.DisposeAsync();
         _displays.Dispose();
         _ending.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Fact]
@@ -42,13 +42,13 @@ public sealed class LogSubscriptionsTests : IAsyncLifetime
         var broker = new FakeBroker(new SubscriptionMessage { Id = "s", Selector = new LogSelector { ServiceIds = { "web" } } });
         Task running = new LogSubscriptions(broker, "manager", _worker, NullLogger.Instance).RunAsync(_ending.Token);
 
-        await broker.SaidAll.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await broker.SaidAll.Task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Assert.True(Assert.Single(broker.Said) is { Close: true, SubscriptionId: "s" });
 
         // Whatever follows the last word on the agent's side has run by now: the word's completion ran it.
         Assert.False(broker.LetGo.Task.IsCompleted, "the call was let go of before the broker had answered");
         broker.Answer.SetResult(new PublishLogsResponse());
-        await broker.LetGo.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await broker.LetGo.Task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
 
         await _ending.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);

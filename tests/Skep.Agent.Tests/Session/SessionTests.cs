@@ -49,7 +49,7 @@ public sealed class SessionTests : IAsyncLifetime
         Assert.Contains(SkepMark.EngineLabel, description.Engine.Labels.Keys);
         Assert.Equal("root", description.TlsInfo.TrustRoot.ToStringUtf8());
         Welcome();
-        await agent.Agent.Ready.WaitAsync(FakeManager.Patience);
+        await agent.Agent.Ready.WaitAsync(FakeManager.Timeout);
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class SessionTests : IAsyncLifetime
     {
         Welcome();
         await using var agent = new RunningAgent(_manager);
-        await agent.Agent.Ready.WaitAsync(FakeManager.Patience);
+        await agent.Agent.Ready.WaitAsync(FakeManager.Timeout);
         agent.TlsInfo = new NodeTLSInfo { TrustRoot = ByteString.CopyFromUtf8("new root") };
         agent.Agent.RefreshDescription();
         SessionRequest again = await _manager.Sessions.UntilAsync(
@@ -303,7 +303,7 @@ public sealed class SessionTests : IAsyncLifetime
             return Task.CompletedTask;
         };
         await using var agent = new RunningAgent(_manager, executor: executor);
-        Assert.Equal(("top", "box:top"), await read.Task.WaitAsync(FakeManager.Patience));
+        Assert.Equal(("top", "box:top"), await read.Task.WaitAsync(FakeManager.Timeout));
     }
 
     [Fact]
@@ -331,7 +331,7 @@ public sealed class SessionTests : IAsyncLifetime
             () => new SessionMessage { SessionId = Ids.New() },
             () => new AssignmentsMessage { Type = Complete.Complete, ResultsIn = "1", Changes = { FakeManager.Give(task) } });
         await using var agent = new RunningAgent(_manager);
-        await taken.Task.WaitAsync(FakeManager.Patience);
+        await taken.Task.WaitAsync(FakeManager.Timeout);
         Assert.True(_manager.Sessions.All.Count >= 4);
         Assert.Single(agent.Executor.Calls.All, c => c == $"start {task.Id}");
     }
@@ -378,7 +378,7 @@ public sealed class SessionTests : IAsyncLifetime
         await agent.StopAsync();
 
         _manager.OnSession = () => StatusCode.Unavailable;
-        await using var again = new RunningAgent(_manager, folder: agent.Folder);
+        await using var again = new RunningAgent(_manager, directory: agent.Directory);
         await again.Executor.Calls.UntilAsync(c => c == $"wait {task.Id}", "the watch over the running task");
         await again.Executor.Calls.UntilAsync(c => c == "orphans", "the look for leftovers");
         Assert.Equal([task.Id], again.Executor.Known!);
@@ -466,7 +466,7 @@ public sealed class SessionTests : IAsyncLifetime
         await using var agent = new RunningAgent(_manager);
         await _manager.UntilReportedAsync(task.Id, TaskState.Running);
         agent.Agent.Leave();
-        await agent.Ended.WaitAsync(FakeManager.Patience);
+        await agent.Ended.WaitAsync(FakeManager.Timeout);
         Assert.Contains($"remove {task.Id}", agent.Executor.Calls.All);
     }
 
@@ -474,7 +474,7 @@ public sealed class SessionTests : IAsyncLifetime
     private static async Task AdvanceUntilAsync(FakeTimeProvider time, TimeSpan step, Func<bool> done, TimeSpan atLeast = default)
     {
         DateTimeOffset start = time.GetUtcNow();
-        using var deadline = new CancellationTokenSource(FakeManager.Patience);
+        using var deadline = new CancellationTokenSource(FakeManager.Timeout);
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
         while (!done())
         {

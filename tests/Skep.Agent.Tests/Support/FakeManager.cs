@@ -18,7 +18,7 @@ namespace Skep.Agent.Tests.Support;
 /// <summary>A manager whose every answer the test decides.</summary>
 internal sealed class FakeManager : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
     private readonly ConcurrentDictionary<object, SemaphoreSlim> _turns = new();
     private WebApplication? _server;
 
@@ -275,7 +275,7 @@ internal sealed class Watched<T>(string what)
     /// <summary>Waits for the one that fits, those that came before included.</summary>
     public async Task<T> UntilAsync(Func<T, bool> fits, string description)
     {
-        using var deadline = new CancellationTokenSource(FakeManager.Patience);
+        using var deadline = new CancellationTokenSource(FakeManager.Timeout);
         while (true)
         {
             Task next;
@@ -304,7 +304,7 @@ internal sealed class Watched<T>(string what)
     public async Task CountAsync(int count)
     {
         int seen = 0;
-        using var deadline = new CancellationTokenSource(FakeManager.Patience);
+        using var deadline = new CancellationTokenSource(FakeManager.Timeout);
         while (seen < count)
         {
             Task next;

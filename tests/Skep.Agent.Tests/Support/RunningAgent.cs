@@ -10,20 +10,20 @@ namespace Skep.Agent.Tests.Support;
 internal sealed class RunningAgent : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
-    private readonly bool _ownsFolder;
+    private readonly bool _ownsDirectory;
     private readonly Task _running;
 
     public RunningAgent(
-        FakeManager manager, TimeProvider? time = null, string? folder = null, FakeExecutor? executor = null, Remotes? remotes = null)
+        FakeManager manager, TimeProvider? time = null, string? directory = null, FakeExecutor? executor = null, Remotes? remotes = null)
     {
         Executor = executor ?? new FakeExecutor();
-        _ownsFolder = folder is null;
-        Folder = folder ?? Directory.CreateTempSubdirectory("skep-agent-").FullName;
+        _ownsDirectory = directory is null;
+        Directory = directory ?? System.IO.Directory.CreateTempSubdirectory("skep-agent-").FullName;
         Remotes = remotes ?? new Remotes([manager.Known], new Random(1), Saved.Add);
         Agent = new NodeAgent(
             new AgentOptions
             {
-                Folder = Folder,
+                Directory = Directory,
                 Remotes = Remotes,
                 OpenChannel = FakeManager.Open,
                 TlsInfo = () => TlsInfo,
@@ -44,7 +44,7 @@ internal sealed class RunningAgent : IAsyncDisposable
 
     public FakeExecutor Executor { get; }
 
-    public string Folder { get; }
+    public string Directory { get; }
 
     public Remotes Remotes { get; }
 
@@ -63,16 +63,16 @@ internal sealed class RunningAgent : IAsyncDisposable
     public async Task StopAsync()
     {
         await _stopping.CancelAsync();
-        await _running.WaitAsync(FakeManager.Patience);
+        await _running.WaitAsync(FakeManager.Timeout);
     }
 
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
         _stopping.Dispose();
-        if (_ownsFolder)
+        if (_ownsDirectory)
         {
-            Directory.Delete(Folder, recursive: true);
+            System.IO.Directory.Delete(Directory, recursive: true);
         }
     }
 }

@@ -6,13 +6,13 @@ namespace Skep.Agent.Tests.Tasks;
 
 public sealed class TaskStoreTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-agent-store-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-agent-store-").FullName;
 
-    private string Path => System.IO.Path.Combine(_folder, "tasks");
+    private string Path => System.IO.Path.Combine(_directory, "tasks");
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    private TaskStore Open() => TaskStore.Open(_folder, NullLogger.Instance);
+    private TaskStore Open() => TaskStore.Open(_directory, NullLogger.Instance);
 
     private static SwarmTask Task(string id, TaskState state = TaskState.Assigned) =>
         new() { Id = id, ServiceId = "s", Status = new TaskStatus { State = state } };
@@ -57,7 +57,7 @@ public sealed class TaskStoreTests : IDisposable
     {
         await using TaskStore store = Open();
         await store.PutAsync([Task("a")], [], CancellationToken.None);
-        string inTheWay = System.IO.Path.Combine(_folder, ".tasks.new");
+        string inTheWay = System.IO.Path.Combine(_directory, ".tasks.new");
         Directory.CreateDirectory(inTheWay);
         await Assert.ThrowsAsync<IOException>(async () =>
         {

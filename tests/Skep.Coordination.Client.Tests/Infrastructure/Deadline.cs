@@ -3,7 +3,7 @@ namespace Skep.Coordination.Client.Tests.Infrastructure;
 /// <summary>Waits that end, and say what they waited for.</summary>
 internal static class Deadline
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     public static async Task<T> Within<T>(this Task<T> task, string phase)
     {
@@ -15,7 +15,7 @@ internal static class Deadline
     {
         try
         {
-            await task.WaitAsync(Patience);
+            await task.WaitAsync(Timeout);
         }
         catch (TimeoutException e) when (!task.IsCompleted)
         {

@@ -172,20 +172,20 @@ public sealed class Locks(ServerFixture fixture) : ServerTest(fixture)
         CoordinationClient client = await ConnectAsync();
         var semaphore = new DistributedSemaphore(client, "/semaphore", 3);
         int holders = 0;
-        int most = 0;
+        int max = 0;
         await Task.WhenAll(Enumerable.Range(0, 20).Select(async _ =>
         {
             await using LockHandle lease = await semaphore.AcquireAsync();
             int now = Interlocked.Increment(ref holders);
             lock (semaphore)
             {
-                most = Math.Max(most, now);
+                max = Math.Max(max, now);
             }
             await client.SyncAsync("/");
             await client.SyncAsync("/");
             Interlocked.Decrement(ref holders);
         })).Within("20 turns");
-        Assert.InRange(most, 1, 3);
+        Assert.InRange(max, 1, 3);
         LockHandle[] all =
         [
             await semaphore.AcquireAsync(),

@@ -9,8 +9,8 @@ namespace Skep.Coordination.Client.Tests.Recipes;
 public sealed class Storms(ServerFixture fixture) : ServerTest(fixture)
 {
     private const int Items = 60;
-    private const int MostCuts = 30;
-    private const int MostStepsBetweenCuts = 16;
+    private const int MaxCuts = 30;
+    private const int MaxStepsBetweenCuts = 16;
 
     [Fact]
     public async Task Every_item_comes_out_once_and_one_holds_the_lock_at_a_time()
@@ -30,10 +30,10 @@ public sealed class Storms(ServerFixture fixture) : ServerTest(fixture)
 
         var random = new Random(1);
         int cuts = 0;
-        while (!work.IsCompleted && cuts < MostCuts)
+        while (!work.IsCompleted && cuts < MaxCuts)
         {
             // The next cut comes amid the work, some steps further on.
-            for (int left = random.Next(1, MostStepsBetweenCuts + 1); left > 0 && !work.IsCompleted; left--)
+            for (int left = random.Next(1, MaxStepsBetweenCuts + 1); left > 0 && !work.IsCompleted; left--)
             {
                 await Task.WhenAny(work, steps.WaitAsync()).Within($"the work goes on after {cuts} cuts");
             }

@@ -5,13 +5,13 @@ namespace Skep.Coordination.Tests.Auditing;
 
 public sealed class The_file_of_the_audit_log : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-audit-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-audit-").FullName;
     private readonly KeptLog _log = new();
     private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 11, 30, 10, 0, 0, 5, TimeSpan.Zero));
 
-    private string Path => System.IO.Path.Combine(_folder, "audit.log");
+    private string Path => System.IO.Path.Combine(_directory, "audit.log");
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public async Task Lines_come_behind_those_that_are_there_with_their_time()
@@ -60,17 +60,17 @@ public sealed class The_file_of_the_audit_log : IDisposable
     [Fact]
     public void A_file_that_cannot_be_written_to_is_said_at_once()
     {
-        Assert.Throws<DirectoryNotFoundException>(() => new AuditFile(System.IO.Path.Combine(_folder, "no", "audit.log"), _time, _log));
-        Assert.Throws<UnauthorizedAccessException>(() => new AuditFile(_folder, _time, _log));
+        Assert.Throws<DirectoryNotFoundException>(() => new AuditFile(System.IO.Path.Combine(_directory, "no", "audit.log"), _time, _log));
+        Assert.Throws<UnauthorizedAccessException>(() => new AuditFile(_directory, _time, _log));
     }
 
     private static async Task Until(Func<bool> isSo)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
         while (!isSo())
         {
-            await timer.WaitForNextTickAsync(patience.Token);
+            await timer.WaitForNextTickAsync(timeout.Token);
         }
     }
 

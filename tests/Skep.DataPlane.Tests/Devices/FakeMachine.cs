@@ -50,18 +50,19 @@ internal sealed class FakeMachine : IDisposable
         string? net = null,
         bool iommu = true)
     {
-        string folder = $"sys/bus/pci/devices/{address}", vendor = id[..4], device = id[5..];
-        Put($"{folder}/vendor", $"0x{vendor}\n");
-        Put($"{folder}/device", $"0x{device}\n");
-        Put($"{folder}/subsystem_vendor", "0x8086\n");
-        Put($"{folder}/subsystem_device", "0x0001\n");
-        Put($"{folder}/class", classNumber + "\n");
-        Put($"{folder}/numa_node", "1\n");
-        Put($"{folder}/driver_override", "(null)\n");
-        Put($"{folder}/modalias", $"pci:v0000{vendor.ToUpperInvariant()}d0000{device.ToUpperInvariant()}sv00008086sd00000001bc02sc00i00\n");
+        string directory = $"sys/bus/pci/devices/{address}", vendor = id[..4], device = id[5..];
+        Put($"{directory}/vendor", $"0x{vendor}\n");
+        Put($"{directory}/device", $"0x{device}\n");
+        Put($"{directory}/subsystem_vendor", "0x8086\n");
+        Put($"{directory}/subsystem_device", "0x0001\n");
+        Put($"{directory}/class", classNumber + "\n");
+        Put($"{directory}/numa_node", "1\n");
+        Put($"{directory}/driver_override", "(null)\n");
+        Put($"{directory}/modalias",
+            $"pci:v0000{vendor.ToUpperInvariant()}d0000{device.ToUpperInvariant()}sv00008086sd00000001bc02sc00i00\n");
         if (iommu)
         {
-            File.CreateSymbolicLink(At($"{folder}/iommu_group"), "../../../../kernel/iommu_groups/12");
+            File.CreateSymbolicLink(At($"{directory}/iommu_group"), "../../../../kernel/iommu_groups/12");
         }
         if (driver is not null)
         {
@@ -117,22 +118,22 @@ internal sealed class FakeMachine : IDisposable
 
     private void Attach(string address, string driver)
     {
-        string folder = $"sys/bus/pci/devices/{address}";
-        File.CreateSymbolicLink(At($"{folder}/driver"), $"../../../../bus/pci/drivers/{driver}");
+        string directory = $"sys/bus/pci/devices/{address}";
+        File.CreateSymbolicLink(At($"{directory}/driver"), $"../../../../bus/pci/drivers/{driver}");
         if (_homes.TryGetValue(address, out (string Driver, string? Interface) home) && home.Driver == driver && home.Interface is { } net)
         {
-            Directory.CreateDirectory(At($"{folder}/net/{net}"));
+            Directory.CreateDirectory(At($"{directory}/net/{net}"));
         }
     }
 
     private void Detach(string address, string driver)
     {
-        string folder = At($"sys/bus/pci/devices/{address}");
-        Assert.Equal(driver, DeviceTree.LinkName(folder, "driver"));
-        File.Delete(Path.Combine(folder, "driver"));
-        if (Directory.Exists(Path.Combine(folder, "net")))
+        string directory = At($"sys/bus/pci/devices/{address}");
+        Assert.Equal(driver, DeviceTree.LinkName(directory, "driver"));
+        File.Delete(Path.Combine(directory, "driver"));
+        if (Directory.Exists(Path.Combine(directory, "net")))
         {
-            Directory.Delete(Path.Combine(folder, "net"), recursive: true);
+            Directory.Delete(Path.Combine(directory, "net"), recursive: true);
         }
     }
 

@@ -77,15 +77,16 @@ public sealed partial class Showing
     {
         using FakeMachine machine = new FakeMachine().With(Nic).With("0000:04:00.0", "1234:0001", "0x120000", null).With(
             "0000:05:00.0", "1234:0002", "0x120000", null);
-        const string folder = "usr/lib/x86_64-linux-gnu/dpdk/pmds-24.1";
+        const string directory = "usr/lib/x86_64-linux-gnu/dpdk/pmds-24.1";
         machine.Put(
-            $"{folder}/librte_net_x.so.24.1",
+            $"{directory}/librte_net_x.so.24.1",
             "\u007fELF\0\0PMD_INFO_STRING= {\"name\": \"net_x\", \"pci_ids\": [[32902, 5490, 65535, 65535]]}\0junk"
                 + "PMD_INFO_STRING= {\"name\": \"net_x_vf\", \"pci_ids\": [[32902, 5490, 1, 1]]}\0PMD_INFO_STRING= "
                 + "{broken\0PMD_INFO_STRING= {\"pci_ids\": 5, \"name\": 3}\0PMD_INFO_STRING= ");
         machine.Put(
-            $"{folder}/librte_baseband_y.so.24.1", "PMD_INFO_STRING= {\"name\": \"baseband_y\", \"pci_ids\": [[4660, 1, 65535, 65535]]}\0");
-        File.CreateSymbolicLink(machine.At($"{folder}/librte_net_x.so"), "librte_net_x.so.24.1");
+            $"{directory}/librte_baseband_y.so.24.1",
+            "PMD_INFO_STRING= {\"name\": \"baseband_y\", \"pci_ids\": [[4660, 1, 65535, 65535]]}\0");
+        File.CreateSymbolicLink(machine.At($"{directory}/librte_net_x.so"), "librte_net_x.so.24.1");
         // What is no network controller is shown where a driver of DPDK supports it, and else not.
         Assert.Equal(
             [(Nic, "net_x"), ("0000:04:00.0", "baseband_y")],

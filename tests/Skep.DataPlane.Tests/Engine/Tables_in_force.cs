@@ -72,10 +72,10 @@ public sealed class Tables_in_force : IAsyncDisposable
         var check = new HealthCheckConfig(HealthCheckKind.Tcp, 1, "/", TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(1), 1, 1);
         BackendState State() => keeper.Tables.Current.Config.Services[0].Backends[0].State;
         keeper.Apply(new WantedTable(1, [(service, check)], [], 0));
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (State() != BackendState.Down)
         {
-            Assert.False(patience.IsCancellationRequested, "nobody listens on port 1, and it was not found to be down within 30 s");
+            Assert.False(timeout.IsCancellationRequested, "nobody listens on port 1, and it was not found to be down within 30 s");
             await Task.Yield();
         }
         keeper.Apply(new WantedTable(2, [(service, check with { Fall = 2 })], [], 0));

@@ -12,7 +12,7 @@ namespace Skep.DataPlane.Tests.Health;
 /// <summary>Real servers on the loopback.</summary>
 public sealed class Looks_at_backends
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_server_that_stops_is_down_after_some_looks_and_up_again_when_it_is_back()
@@ -27,7 +27,7 @@ public sealed class Looks_at_backends
         checker.Watch(
             new Dictionary<BackendKey, HealthCheckConfig>
             {
-                [key] = new(HealthCheckKind.Tcp, 0, "/", TimeSpan.FromMilliseconds(20), Patience, 2, 2),
+                [key] = new(HealthCheckKind.Tcp, 0, "/", TimeSpan.FromMilliseconds(20), Timeout, 2, 2),
             });
 
         (await listener.AcceptSocketAsync(TestContext.Current.CancellationToken)).Dispose();
@@ -55,7 +55,7 @@ public sealed class Looks_at_backends
         listener.Start();
         using var probe = new HealthProbe();
         var check = new HealthCheckConfig(
-            HealthCheckKind.Http, 0, "/health", TimeSpan.FromSeconds(1), Patience, 1, 1, Host: "shop.example.com");
+            HealthCheckKind.Http, 0, "/health", TimeSpan.FromSeconds(1), Timeout, 1, 1, Host: "shop.example.com");
         Task<string?> looking = probe.LookAsync(
             check,
             IPAddress.Loopback,
@@ -88,21 +88,21 @@ public sealed class Looks_at_backends
         using Socket asked = await listener.AcceptSocketAsync(TestContext.Current.CancellationToken);
         time.Advance(TimeSpan.FromSeconds(3));
         Assert.Contains(
-            "within 2000 ms", await looking.WaitAsync(Patience, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+            "within 2000 ms", await looking.WaitAsync(Timeout, TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 
     private static BackendKey Key(ushort port) => new(IpAddr.Parse("198.51.100.1"), 80, IpProtocol.Tcp, IpAddr.Parse("127.0.0.1"), port);
 
     private static async Task<bool> NextAsync(Channel<bool> changes, string phase)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         try
         {
-            return await changes.Reader.ReadAsync(patience.Token);
+            return await changes.Reader.ReadAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"timed out after {Patience.TotalSeconds} s: {phase}");
+            throw new TimeoutException($"timed out after {Timeout.TotalSeconds} s: {phase}");
         }
     }
 }

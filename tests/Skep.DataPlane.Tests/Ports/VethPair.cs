@@ -8,7 +8,7 @@ namespace Skep.DataPlane.Tests.Ports;
 /// <summary>A cable between two network namespaces: "here" at our end, "there" at the other. Both are up, without addresses.</summary>
 internal sealed class VethPair : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly Netns _net = new();
 
     public VethPair(string options = "")
@@ -52,7 +52,7 @@ internal sealed class VethPair : IDisposable
         long start = Stopwatch.GetTimestamp();
         while (!isSo())
         {
-            Assert.True(Stopwatch.GetElapsedTime(start) < Patience, $"within {Patience}: {phase}");
+            Assert.True(Stopwatch.GetElapsedTime(start) < Timeout, $"within {Timeout}: {phase}");
             Thread.Yield();
         }
     }

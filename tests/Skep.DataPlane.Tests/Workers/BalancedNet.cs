@@ -19,7 +19,7 @@ namespace Skep.DataPlane.Tests.Workers;
 internal sealed class BalancedNet : IDisposable
 {
     private const int Port = 80, BackendPort = 8080;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private readonly Netns _net = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly string[] _backends = [];
@@ -56,7 +56,7 @@ internal sealed class BalancedNet : IDisposable
                     "the kernel cannot drop what comes in by a device (nftables, hook ingress)");
             }
             _worker = Netns.Start(Balancer, () => Work(tap, xdp, workers));
-            Assert.True(_ready.Wait(Patience), "the worker did not open its ports");
+            Assert.True(_ready.Wait(Timeout), "the worker did not open its ports");
             Assert.True(_failure is null, _failure?.ToString());
             if (tap)
             {
@@ -194,8 +194,8 @@ internal sealed class BalancedNet : IDisposable
     {
         var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp)
         {
-            ReceiveTimeout = (int)Patience.TotalMilliseconds,
-            SendTimeout = (int)Patience.TotalMilliseconds,
+            ReceiveTimeout = (int)Timeout.TotalMilliseconds,
+            SendTimeout = (int)Timeout.TotalMilliseconds,
         };
         socket.Connect(to);
         return socket;
@@ -204,7 +204,7 @@ internal sealed class BalancedNet : IDisposable
     public void StopWorker()
     {
         _stop.Cancel();
-        Assert.True(_worker!.Join(Patience), "the workers did not stop");
+        Assert.True(_worker!.Join(Timeout), "the workers did not stop");
         Assert.True(_failure is null, _failure?.ToString());
     }
 
@@ -234,7 +234,7 @@ internal sealed class BalancedNet : IDisposable
                 WorkerPeers.Connect(workers, pools[0].BufferBytes, TimeProvider.System);
             }
             // The links answer at once; a first packet must not be the one that waits for them.
-            DateTime until = DateTime.UtcNow + Patience;
+            DateTime until = DateTime.UtcNow + Timeout;
             while (tables.Current.KnownNeighbors.Any(n => n.Mac.Value == 0) && DateTime.UtcNow < until)
             {
                 workers.ForEach(static w => w.RunOnce());
@@ -287,7 +287,7 @@ internal sealed class BalancedNet : IDisposable
     public void Dispose()
     {
         _stop.Cancel();
-        _worker?.Join(Patience);
+        _worker?.Join(Timeout);
         _listeners.ForEach(l => l.Dispose());
         _net.Dispose();
         _stop.Dispose();

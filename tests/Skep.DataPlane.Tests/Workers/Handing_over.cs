@@ -7,7 +7,7 @@ namespace Skep.DataPlane.Tests.Workers;
 /// <summary>Frames between threads that sleep.</summary>
 public sealed class Handing_over
 {
-    private const int PatienceMs = 60_000;
+    private const int TimeoutMs = 60_000;
     private const int End = -1;
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class Handing_over
             thread.Start();
         }
         Assert.All(
-            threads, t => Assert.True(t.Join(PatienceMs), $"within {PatienceMs} ms: a thread that a frame was handed to was not woken"));
+            threads, t => Assert.True(t.Join(TimeoutMs), $"within {TimeoutMs} ms: a thread that a frame was handed to was not woken"));
         // Not before: a thread that was not woken may still be.
         one.Dispose();
         other.Dispose();
@@ -54,7 +54,7 @@ public sealed class Handing_over
                 }
                 else if (ended < underWay)
                 {
-                    own.Sleep(bell, PatienceMs);
+                    own.Sleep(bell, TimeoutMs);
                 }
             }
         }
@@ -74,13 +74,13 @@ public sealed class Handing_over
                 Rig.Headers(crew.ToBack(port % 2, Frames.Frame(Frames.Tcp(Rig.Client4, port, Rig.Vip4, 80, TcpFlags.Syn)))!).Destination;
             Assert.NotNull(crew.ToBack(port % 2, Frames.Frame(Frames.Tcp(Rig.Client4, port, Rig.Vip4, 80, TcpFlags.Ack))));
         }
-        using var stop = new CancellationTokenSource(PatienceMs);
+        using var stop = new CancellationTokenSource(TimeoutMs);
         Thread[] threads = [.. crew.Workers.Select(w => new Thread(() => w.Run(stop.Token)))];
         Array.ForEach(threads, static t => t.Start());
         int sent = 0, got = 0;
         while (got < packets)
         {
-            Assert.False(stop.IsCancellationRequested, $"of {sent} packets sent {got} came within {PatienceMs} ms");
+            Assert.False(stop.IsCancellationRequested, $"of {sent} packets sent {got} came within {TimeoutMs} ms");
             // No more under way than the rings hold, so that only the workers could lose any.
             for (; sent < packets && sent - got < 100; sent++)
             {
@@ -118,7 +118,7 @@ public sealed class Handing_over
             }
         }
         stop.Cancel();
-        Assert.All(threads, t => Assert.True(t.Join(PatienceMs), "a worker did not stop"));
+        Assert.All(threads, t => Assert.True(t.Join(TimeoutMs), "a worker did not stop"));
         Assert.All(crew.Workers, w => Assert.InRange(w.Counters.HandedOver, packets / 8, packets));
     }
 }

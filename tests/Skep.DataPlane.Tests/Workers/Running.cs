@@ -9,7 +9,7 @@ namespace Skep.DataPlane.Tests.Workers;
 
 public sealed class Running
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public void A_busy_worker_loses_nothing_while_configurations_are_exchanged_under_it() => LoseNothing<BusyWait>();
@@ -43,14 +43,14 @@ public sealed class Running
         using var rig = new Rig(Rig.Config(service));
         using var worker = new BalancerWorker<TWait>([new WorkerPort(rig.Front), new WorkerPort(rig.Back)], rig.Tables, rig.Pool,
             new FlowLimits { Capacity = 4096 }, TimeProvider.System);
-        using var stop = new CancellationTokenSource(Patience);
+        using var stop = new CancellationTokenSource(Timeout);
         var running = new Thread(() => worker.Run(stop.Token));
         running.Start();
         byte[] frame = Frames.Frame(Frames.Tcp(Rig.Client4, 1, Rig.Vip4, 80, TcpFlags.Syn));
         int sent = 0, got = 0;
         while (got < packets)
         {
-            Assert.False(stop.IsCancellationRequested, $"of {sent} packets sent {got} came within {Patience}");
+            Assert.False(stop.IsCancellationRequested, $"of {sent} packets sent {got} came within {Timeout}");
             // No more under way than the rings hold, so that only the worker could lose any.
             while (sent < packets && sent - got < 100)
             {
@@ -66,7 +66,7 @@ public sealed class Running
             }
         }
         stop.Cancel();
-        Assert.True(running.Join(Patience), "the worker did not stop");
+        Assert.True(running.Join(Timeout), "the worker did not stop");
         Assert.Equal(packets, worker.Counters.Forwarded);
     }
 }

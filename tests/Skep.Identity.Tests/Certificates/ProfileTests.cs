@@ -60,9 +60,9 @@ public sealed class ProfileTests
     [Fact]
     public void Openssl_follows_a_node_certificate_to_the_root()
     {
-        using var folder = new TemporaryFolder();
+        using var directory = new TemporaryDirectory();
         var root = RootCa.Create(TimeProvider.System);
-        string ca = Path.Combine(folder.Root, "ca.crt");
+        string ca = Path.Combine(directory.Root, "ca.crt");
         File.WriteAllBytes(ca, root.BundlePem);
         byte[] pem = root.Sign(
             TestCluster.NewRequest().Csr, NodeId, NodeRole.Manager, ClusterId, TimeSpan.FromHours(1), TimeProvider.System.GetUtcNow());

@@ -11,13 +11,13 @@ namespace Skep.Identity.Tests.Keys;
 
 public sealed class NodeKeyFileTests : IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryDirectory _directory = new();
     private readonly StateDirectory _state;
     private readonly TestCluster _cluster = new();
 
-    public NodeKeyFileTests() => _state = new StateDirectory(_folder.Root);
+    public NodeKeyFileTests() => _state = new StateDirectory(_directory.Root);
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
     public void A_key_is_PKCS8_for_its_owner_alone_with_the_version_of_its_lock()
@@ -76,7 +76,7 @@ public sealed class NodeKeyFileTests : IDisposable
         (byte[] certificate, string _) = WriteNew(Open());
 
         // As it is when the machine stops after the key and before the last rename.
-        File.Move(_state.NodeCertificate, Path.Combine(_state.CertificatesFolder, ".swarm-node.crt"));
+        File.Move(_state.NodeCertificate, Path.Combine(_state.CertificatesDirectory, ".swarm-node.crt"));
         File.WriteAllBytes(_state.NodeCertificate, oldCertificate);
 
         Assert.Equal(certificate, Open().ReadCertificate());
@@ -87,7 +87,7 @@ public sealed class NodeKeyFileTests : IDisposable
     public void Stopped_before_the_key_the_old_pair_is_found()
     {
         (byte[] certificate, string _) = WriteNew(Open());
-        File.WriteAllBytes(Path.Combine(_state.CertificatesFolder, ".swarm-node.crt"), _cluster.Issue(NodeRole.Worker).CertificatePem);
+        File.WriteAllBytes(Path.Combine(_state.CertificatesDirectory, ".swarm-node.crt"), _cluster.Issue(NodeRole.Worker).CertificatePem);
 
         Assert.Equal(certificate, Open().ReadCertificate());
     }

@@ -9,7 +9,7 @@ namespace Skep.Identity.Tests.Renewal;
 
 public sealed class RenewalTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class RenewalTests
         {
             while (Calls < times)
             {
-                Assert.True(await _called.WaitAsync(Patience), $"renewal {times} was never asked for");
+                Assert.True(await _called.WaitAsync(Timeout), $"renewal {times} was never asked for");
             }
         }
 
@@ -158,7 +158,7 @@ public sealed class RenewalTests
         public async Task StopAsync()
         {
             await _stop.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _task.WaitAsync(Patience));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _task.WaitAsync(Timeout));
         }
 
         public void Dispose()

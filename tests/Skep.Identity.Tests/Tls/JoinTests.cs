@@ -16,8 +16,8 @@ namespace Skep.Identity.Tests.Tls;
 /// <summary>How a node gets its certificates, against a server on the loopback.</summary>
 public sealed class JoinTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private readonly TemporaryFolder _folder = new();
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private readonly TemporaryDirectory _directory = new();
     private readonly TestCluster _cluster = new();
     private readonly ScriptedAuthority _authority;
     private readonly StateDirectory _state;
@@ -32,7 +32,7 @@ public sealed class JoinTests : IAsyncDisposable
         _authority = new ScriptedAuthority(_cluster);
         _token = JoinToken.Generate(_cluster.Root);
         _authority.Token = _token.ToString();
-        _state = new StateDirectory(_folder.Root);
+        _state = new StateDirectory(_directory.Root);
         _keys = new NodeKeyFile(_state, TimeProvider.System);
     }
 
@@ -43,7 +43,7 @@ public sealed class JoinTests : IAsyncDisposable
             await _server.DisposeAsync();
         }
 
-        _folder.Dispose();
+        _directory.Dispose();
     }
 
     [Fact]
@@ -270,7 +270,7 @@ public sealed class JoinTests : IAsyncDisposable
         Assert.Equal(1, _authority.Issued);
     }
 
-    private static CancellationToken Stop() => new CancellationTokenSource(Patience).Token;
+    private static CancellationToken Stop() => new CancellationTokenSource(Timeout).Token;
 
     private NodeCertificateClient Client(Func<string?> pick) =>
         new(_state, _keys, pick, _time, _log);
@@ -292,10 +292,10 @@ public sealed class JoinTests : IAsyncDisposable
     // The client arms its timers on other threads, so time goes on until it is done.
     private async Task AdvanceUntilDoneAsync(Task task, TimeSpan step)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (!task.IsCompleted)
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             _time.Advance(step);
             await Task.WhenAny(task, Waiting(TimeSpan.FromMilliseconds(20)));
         }

@@ -15,7 +15,7 @@ namespace Skep.Identity.Tests.Tls;
 
 public sealed class TlsTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
     private readonly TestCluster _cluster = new();
     private readonly ScriptedAuthority _authority;
 
@@ -223,7 +223,7 @@ public sealed class TlsTests
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(ManagerChannel.ParseAddress(server.Address));
         var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
-        await stream.AuthenticateAsClientAsync(options).WaitAsync(Patience);
+        await stream.AuthenticateAsClientAsync(options).WaitAsync(Timeout);
         return stream;
     }
 
@@ -234,7 +234,7 @@ public sealed class TlsTests
         {
             using SslStream stream = await HandshakeAsync(server, options);
             await stream.WriteAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\u0004\0\0\0\0\0"u8.ToArray());
-            return await stream.ReadAsync(new byte[9]).AsTask().WaitAsync(Patience);
+            return await stream.ReadAsync(new byte[9]).AsTask().WaitAsync(Timeout);
         }
         catch (Exception e) when (e is IOException or AuthenticationException)
         {
@@ -254,7 +254,7 @@ public sealed class TlsTests
             Csr = Google.Protobuf.ByteString.CopyFrom(TestCluster.NewRequest().Csr),
             Token = _authority.Token,
         },
-        deadline: DateTime.UtcNow + Patience);
+        deadline: DateTime.UtcNow + Timeout);
 
     private Task<TestServer> StartAsync(NodeIdentity identity) => StartAsync(new NodeIdentitySource(identity));
 

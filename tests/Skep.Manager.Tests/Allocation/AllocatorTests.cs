@@ -26,10 +26,10 @@ public sealed class AllocatorTests
 
     private static async Task PendingAsync(StoreSubscription watch, string taskId)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         try
         {
-            await foreach (StoreCommit commit in watch.Commits.ReadAllAsync(patience.Token))
+            await foreach (StoreCommit commit in watch.Commits.ReadAllAsync(timeout.Token))
             {
                 if (commit.Changes.Any(c => c.Object is SwarmTask t && t.Id == taskId && t.Status.State == TaskState.Pending))
                 {

@@ -15,7 +15,7 @@ namespace Skep.Manager.Tests.Backups;
 /// <summary>A backup is the whole store, encrypted to what was asked for, and made as fast as it is taken.</summary>
 public sealed class BackupTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly ControlCluster _cluster = new();
     private readonly ManagersService _service;
@@ -100,7 +100,7 @@ public sealed class BackupTests : IDisposable
         using var gone = new CancellationTokenSource();
         var slow = new Pieces { Hold = new(TaskCreationOptions.RunContinuationsAsynchronously) };
         Task held = _service.Backup(new() { Passphrase = "correct horse" }, slow, new Call(gone.Token));
-        await slow.First.Task.WaitAsync(Patience);
+        await slow.First.Task.WaitAsync(Timeout);
 
         await ControlCluster.RefusedAbout(
             StatusCode.Unavailable, "another backup is being taken", () => BackupAsync(new() { Passphrase = "correct horse" }));
@@ -108,7 +108,7 @@ public sealed class BackupTests : IDisposable
 
         await gone.CancelAsync();
         slow.Hold.SetCanceled();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => held).WaitAsync(Patience);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => held).WaitAsync(Timeout);
         Assert.True((await BackupAsync(new() { Passphrase = "correct horse" })).Length > 2_000_000);
     }
 
@@ -117,7 +117,7 @@ public sealed class BackupTests : IDisposable
     private async Task<byte[]> BackupAsync(BackupRequest request)
     {
         var pieces = new Pieces();
-        await _service.Backup(request, pieces, new Call(CancellationToken.None)).WaitAsync(Patience);
+        await _service.Backup(request, pieces, new Call(CancellationToken.None)).WaitAsync(Timeout);
         return pieces.File.ToArray();
     }
 

@@ -16,9 +16,9 @@ namespace Skep.Manager.Tests.Certificates;
 /// <summary>A cluster in memory with its certificate services.</summary>
 internal sealed class CertificateCluster : IManagerMembers, IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    public CertificateCluster(FoundingSettings? settings = null)
+    public CertificateCluster(BootstrapSettings? settings = null)
     {
         Time = new FakeTimeProvider(TimeProvider.System.GetUtcNow());
         Root = RootCa.Create(Time);
@@ -85,7 +85,7 @@ internal sealed class CertificateCluster : IManagerMembers, IAsyncDisposable
 
     public async Task<NodeCertificateStatusResponse> StatusAsync(string nodeId) => await Service
         .NodeCertificateStatus(new NodeCertificateStatusRequest { NodeId = nodeId }, new FakeCall(CallerIdentity.Anonymous))
-        .WaitAsync(Patience);
+        .WaitAsync(Timeout);
 
     public async ValueTask DisposeAsync()
     {

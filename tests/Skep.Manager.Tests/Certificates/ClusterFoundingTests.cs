@@ -17,23 +17,23 @@ namespace Skep.Manager.Tests.Certificates;
 
 public sealed class ClusterFoundingTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-founding-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-founding-").FullName;
     private readonly ClusterStore _store = new(TimeProvider.System);
     private readonly StateDirectory _state;
     private readonly NodeKeyFile _keys;
 
     public ClusterFoundingTests()
     {
-        _state = new StateDirectory(_folder);
+        _state = new StateDirectory(_directory);
         _keys = new NodeKeyFile(_state, TimeProvider.System);
     }
 
-    private string RootKey => Path.Combine(_state.CertificatesFolder, "swarm-root-ca.key");
+    private string RootKey => Path.Combine(_state.CertificatesDirectory, "swarm-root-ca.key");
 
     public void Dispose()
     {
         _store.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Fact]
@@ -197,14 +197,14 @@ public sealed class ClusterFoundingTests : IDisposable
         File.Delete(RootKey);
 
         CertificateException refusal = await Assert.ThrowsAsync<CertificateException>(() => CompleteAsync(founder));
-        Assert.Contains(_state.CertificatesFolder, refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(_state.CertificatesDirectory, refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_unlock_key_is_shown_only_while_autolock_is_on()
     {
         byte[] unlockKey = UnlockKey.Generate();
-        await CompleteAsync(Found(), new FoundingSettings { UnlockKey = unlockKey });
+        await CompleteAsync(Found(), new BootstrapSettings { UnlockKey = unlockKey });
         var service = new CertificateAuthorityService(_store, () => throw new InvalidOperationException());
 
         GetUnlockKeyResponse locked = await service.GetUnlockKey(new GetUnlockKeyRequest(), new FakeCall(CallerIdentity.Anonymous));
@@ -266,10 +266,10 @@ public sealed class ClusterFoundingTests : IDisposable
         Assert.True(condition(), otherwise);
     }
 
-    private NodeIdentity Found() => ClusterFounding.Found(_state, _keys, TimeProvider.System);
+    private NodeIdentity Found() => ClusterBootstrap.Found(_state, _keys, TimeProvider.System);
 
-    private Task CompleteAsync(NodeIdentity founder, FoundingSettings? settings = null) =>
-        ClusterFounding.CompleteAsync(_store, _state, founder, settings ?? new(), CancellationToken.None);
+    private Task CompleteAsync(NodeIdentity founder, BootstrapSettings? settings = null) =>
+        ClusterBootstrap.CompleteAsync(_store, _state, founder, settings ?? new(), CancellationToken.None);
 
     private async Task ChangeAsync(Action<Cluster> change) => await _store.UpdateAsync(tx =>
     {

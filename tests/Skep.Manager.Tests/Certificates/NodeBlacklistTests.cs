@@ -83,7 +83,7 @@ public sealed class NodeBlacklistTests : IAsyncDisposable
 
         await RemoveAsync(id);
 
-        await closed.Task.WaitAsync(CertificateCluster.Patience);
+        await closed.Task.WaitAsync(CertificateCluster.Timeout);
         Assert.False(stays.Removed.IsCancellationRequested);
     }
 
@@ -124,7 +124,7 @@ public sealed class NodeBlacklistTests : IAsyncDisposable
             await pause.WaitAsync(TimeSpan.FromMilliseconds(5));
         }
 
-        await changed.WaitAsync(CertificateCluster.Patience);
+        await changed.WaitAsync(CertificateCluster.Timeout);
         Assert.Equal(before + 2, _cluster.Object.EncryptionKeyLamportClock);
     }
 

@@ -211,7 +211,7 @@ public sealed class NodeCertificateServiceTests : IAsyncDisposable
 
         await hangUp.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(CertificateCluster.Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(CertificateCluster.Timeout));
         Assert.Equal(0, _cluster.Signer.Waiters.Count);
     }
 

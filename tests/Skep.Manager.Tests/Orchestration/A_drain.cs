@@ -16,7 +16,7 @@ public sealed class A_drain
     [InlineData(Order.StartFirst, 1, 6)]
     [InlineData(Order.StopFirst, 1, 5)]
     [InlineData(Order.StopFirst, 2, 4)]
-    public void Moves_tasks_in_the_order_and_with_the_parallelism_of_an_update_whoever_leads(Order order, int parallelism, int least)
+    public void Moves_tasks_in_the_order_and_with_the_parallelism_of_an_update_whoever_leads(Order order, int parallelism, int min)
     {
         StartOnN1(6, s => s.Update = new() { Order = order, Parallelism = (ulong)parallelism });
         int fewest = int.MaxValue;
@@ -29,7 +29,7 @@ public sealed class A_drain
             _manager.StartManager();
         }
 
-        Assert.Equal((least, 6), (fewest, RunningOn("n2")));
+        Assert.Equal((min, 6), (fewest, RunningOn("n2")));
     }
 
     [Fact]

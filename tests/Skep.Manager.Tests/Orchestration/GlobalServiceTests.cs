@@ -133,12 +133,12 @@ public sealed class GlobalServiceTests
     public void An_update_goes_from_node_to_node()
     {
         Create();
-        int most = 0;
-        _manager.OnQuiet = () => most = Math.Max(most, 3 - _manager.Running().Count);
+        int max = 0;
+        _manager.OnQuiet = () => max = Math.Max(max, 3 - _manager.Running().Count);
         _manager.Update(LittleManager.Image("redis:2"));
         _manager.RunUntil(
             () => _manager.Service().UpdateStatus.State == UpdateStatus.Types.UpdateState.Completed, "the update is complete");
-        Assert.Equal(1, most);
+        Assert.Equal(1, max);
         Assert.Equal(["n1", "n2", "n3"], _manager.Running().Where(t => t.Spec.Container.Image == "redis:2").Select(t => t.NodeId));
     }
 

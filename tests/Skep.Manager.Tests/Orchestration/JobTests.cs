@@ -12,12 +12,12 @@ public sealed class JobTests
     public void A_replicated_job_runs_so_many_tasks_at_a_time_until_so_many_are_complete()
     {
         Create(total: 5, concurrent: 2);
-        int most = 0;
-        _manager.OnQuiet = () => most = Math.Max(most, _manager.Tasks().Count(t => t.IsWanted() && !t.HasEnded()));
+        int max = 0;
+        _manager.OnQuiet = () => max = Math.Max(max, _manager.Tasks().Count(t => t.IsWanted() && !t.HasEnded()));
         Assert.All(_manager.Tasks(), t => Assert.Equal(TaskState.Complete, t.DesiredState));
         _manager.RunUntil(() => Complete() == 5, "all are complete");
         _manager.Run(30);
-        Assert.Equal(2, most);
+        Assert.Equal(2, max);
         Assert.Equal([0ul, 1ul, 2ul, 3ul, 4ul], _manager.Tasks().Select(t => t.Slot).Order().ToArray());
     }
 

@@ -57,7 +57,7 @@ public sealed class OrchestrationLoopTests
     private async Task Until(string phase, Func<List<SwarmTask>, bool> so, bool advance = false)
     {
         using StoreSubscription commits = _store.Subscribe();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (!so(_store.Read(static v => v.List<SwarmTask>().ToList())))
         {
             if (advance)
@@ -65,12 +65,12 @@ public sealed class OrchestrationLoopTests
                 // Loops wait on this clock; each turn lets them see some of it pass.
                 _time.Advance(TimeSpan.FromMilliseconds(50));
                 await Task.Yield();
-                Assert.False(patience.IsCancellationRequested, "timed out: " + phase);
+                Assert.False(timeout.IsCancellationRequested, "timed out: " + phase);
                 continue;
             }
             try
             {
-                await commits.Commits.ReadAsync(patience.Token);
+                await commits.Commits.ReadAsync(timeout.Token);
             }
             catch (OperationCanceledException)
             {

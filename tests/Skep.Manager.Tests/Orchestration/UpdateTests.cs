@@ -18,10 +18,10 @@ public sealed class UpdateTests
         Assert.Equal(State.Updating, _manager.Service().UpdateStatus.State);
         Assert.Equal("update in progress", _manager.Service().UpdateStatus.Message);
         Assert.Equal(_manager.Now, _manager.Service().UpdateStatus.StartedAt.ToDateTimeOffset());
-        int most = 0;
-        _manager.OnQuiet = () => most = Math.Max(most, 6 - _manager.Running().Count);
+        int max = 0;
+        _manager.OnQuiet = () => max = Math.Max(max, 6 - _manager.Running().Count);
         RunUntilState(State.Completed);
-        Assert.Equal(1, most);
+        Assert.Equal(1, max);
         Assert.Equal("update completed", _manager.Service().UpdateStatus.Message);
         Assert.Equal(_manager.Now, _manager.Service().UpdateStatus.CompletedAt.ToDateTimeOffset());
         Assert.Equal(6, RunningOf("redis:2"));
@@ -75,10 +75,10 @@ public sealed class UpdateTests
         Create(2, u => u.Order = Order.StartFirst);
         _manager.Update(LittleManager.Image("redis:2"));
         Assert.Equal(3, _manager.Wanted().Count);
-        int least = int.MaxValue;
-        _manager.OnQuiet = () => least = Math.Min(least, _manager.Running().Count);
+        int min = int.MaxValue;
+        _manager.OnQuiet = () => min = Math.Min(min, _manager.Running().Count);
         RunUntilState(State.Completed);
-        Assert.Equal(2, least);
+        Assert.Equal(2, min);
         Assert.Equal(2, RunningOf("redis:2"));
         Assert.Equal(2, _manager.Wanted().Count);
     }
@@ -275,8 +275,8 @@ public sealed class UpdateTests
     {
         Create(6, u => (u.Parallelism, u.Delay) = (2, LittleManager.Seconds(5)));
         _manager.Update(LittleManager.Image("redis:2"));
-        int most = 0;
-        _manager.OnQuiet = () => most = Math.Max(most, 6 - _manager.Running().Count);
+        int max = 0;
+        _manager.OnQuiet = () => max = Math.Max(max, 6 - _manager.Running().Count);
         DateTimeOffset started = _manager.Now;
         while (_manager.Service().UpdateStatus.State == State.Updating)
         {
@@ -287,7 +287,7 @@ public sealed class UpdateTests
         Assert.Equal(State.Completed, _manager.Service().UpdateStatus.State);
         Assert.Equal(6, RunningOf("redis:2"));
         Assert.Equal(6, _manager.Tasks().Count(t => t.Spec.Container.Image == "redis:2"));
-        Assert.Equal(2, most);
+        Assert.Equal(2, max);
         // Three pairs with their delays, and the monitoring: a change of leader is no way around the pace.
         Assert.InRange((_manager.Now - started).TotalSeconds, 15, 40);
     }

@@ -9,7 +9,7 @@ namespace Skep.Manager.Tests.Scheduling;
 
 public sealed class SchedulerTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
     private readonly FakeTimeProvider _time = new();
     private readonly ClusterStore _store;
     private readonly Scheduler _scheduler;
@@ -112,7 +112,7 @@ public sealed class SchedulerTests : IAsyncDisposable
     // Reads what is written, and lets the clock run while nothing is.
     private async Task<SwarmTask> SeenAsync(Func<SwarmTask, bool> wanted, string phase)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (true)
         {
             while (_watch.Commits.TryRead(out StoreCommit? commit))
@@ -125,7 +125,7 @@ public sealed class SchedulerTests : IAsyncDisposable
                     }
                 }
             }
-            Assert.False(patience.IsCancellationRequested, $"timed out while waiting for {phase}");
+            Assert.False(timeout.IsCancellationRequested, $"timed out while waiting for {phase}");
             _time.Advance(TimeSpan.FromMilliseconds(10));
             await Task.Yield();
         }

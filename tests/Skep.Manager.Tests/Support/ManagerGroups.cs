@@ -18,9 +18,9 @@ namespace Skep.Manager.Tests.Support;
 /// </summary>
 internal sealed class ManagerGroups : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-manager-groups-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-manager-groups-").FullName;
     private readonly List<One> _all = [];
     private readonly CancellationTokenSource _stopping = new();
     private readonly StoppableTime _followersTime = new();
@@ -70,7 +70,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
         while (!twice.Task.IsCompleted)
         {
             await TransferAsync(static m => m.Managers, _all.Find(m => m != asked)!);
-            await Task.WhenAny(twice.Task, asked.Managers.WaitForAsync(static v => v.IsLeading, _stopping.Token)).WaitAsync(Patience);
+            await Task.WhenAny(twice.Task, asked.Managers.WaitForAsync(static v => v.IsLeading, _stopping.Token)).WaitAsync(Timeout);
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
 
     public Task GoOnAsync() => AskLeaderAsync(
         "the coordination group takes a command",
-        leader => leader.Group.ProposeAsync("a command"u8.ToArray()).WaitAsync(Patience),
+        leader => leader.Group.ProposeAsync("a command"u8.ToArray()).WaitAsync(Timeout),
         static m => m.Coordination);
 
     public Task UntilAsync(string what, Func<bool> holds) => UntilAsync(what, () => Task.FromResult(holds()));
@@ -119,25 +119,25 @@ internal sealed class ManagerGroups : IAsyncDisposable
             await manager.DisposeAsync();
         }
         _stopping.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     // Looks whenever a group of any of them has changed.
     private async Task UntilAsync(string what, Func<Task<bool>> holds)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        timeout.CancelAfter(Timeout);
         while (true)
         {
-            Task change = ChangeAsync(patience.Token);
+            Task change = ChangeAsync(timeout.Token);
             if (await holds())
             {
                 return;
             }
             await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (patience.IsCancellationRequested)
+            if (timeout.IsCancellationRequested)
             {
-                Assert.Fail($"not within {Patience.TotalSeconds} s: {what}; {string.Join("; ", _all.Select(Views))}");
+                Assert.Fail($"not within {Timeout.TotalSeconds} s: {what}; {string.Join("; ", _all.Select(Views))}");
             }
         }
 
@@ -201,7 +201,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
         RaftHost log = await RaftHost.OpenAsync(
             new RaftHostOptions
             {
-                Folder = Path.Combine(_folder, nodeId),
+                Directory = Path.Combine(_directory, nodeId),
                 DataKey = new byte[32],
                 Member = new(id, nodeId),
                 SegmentSizeBytes = 256 * 1024,
@@ -272,7 +272,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
 
         /// <summary>Opens a further group, as a build does that knows it.</summary>
         public Task<ServiceGroup> OpenAsync(ulong group) => Services.OpenAsync(
-            new($"group-{group}", new ReplicaGroupOptions { GroupId = group }, new Nothing()), _stopping.Token).WaitAsync(Patience);
+            new($"group-{group}", new ReplicaGroupOptions { GroupId = group }, new Nothing()), _stopping.Token).WaitAsync(Timeout);
 
         public int Votes(GroupMembers group) => group.View.Voters.Count();
 

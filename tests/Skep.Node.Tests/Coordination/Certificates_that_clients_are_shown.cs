@@ -21,7 +21,7 @@ public sealed class Certificates_that_clients_are_shown : IAsyncLifetime
 {
     private static readonly IPAddress Before = IPAddress.Parse("10.0.0.5");
     private static readonly IPAddress After = IPAddress.Parse("fd00::7");
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-shown-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-shown-").FullName;
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
     private readonly ClusterStore _store = new(TimeProvider.System);
     private NodeIdentitySource _identity = null!;
@@ -29,18 +29,18 @@ public sealed class Certificates_that_clients_are_shown : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var state = new StateDirectory(_folder);
-        NodeIdentity founder = ClusterFounding.Found(state, new NodeKeyFile(state, TimeProvider.System), TimeProvider.System);
+        var state = new StateDirectory(_directory);
+        NodeIdentity founder = ClusterBootstrap.Found(state, new NodeKeyFile(state, TimeProvider.System), TimeProvider.System);
         _identity = new NodeIdentitySource(founder);
         _tls = new ClusterTls(_store, _identity, ["node-1", "192.0.2.1"], _time, NullLogger<ClusterTls>.Instance);
         Assert.False(Shown(Before).MatchesHostname("node-1"), "there is no key to sign with before the cluster is there");
-        await ClusterFounding.CompleteAsync(_store, state, founder, new(), TestContext.Current.CancellationToken);
+        await ClusterBootstrap.CompleteAsync(_store, state, founder, new(), TestContext.Current.CancellationToken);
     }
 
     public ValueTask DisposeAsync()
     {
         _store.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
         return ValueTask.CompletedTask;
     }
 
@@ -108,7 +108,7 @@ public sealed class Certificates_that_clients_are_shown : IAsyncLifetime
     {
         var options = new NodeOptions
         {
-            StateDirectory = _folder,
+            StateDirectory = _directory,
             Hostname = "node-1",
             ServiceFlags = NodeServices.Parse("--coordination", coordination),
         };

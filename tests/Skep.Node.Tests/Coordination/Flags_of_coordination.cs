@@ -11,7 +11,7 @@ namespace Skep.Node.Tests.Coordination;
 /// <summary>What swarmd's flags make of the service.</summary>
 public sealed class Flags_of_coordination : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-coordination-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-coordination-").FullName;
 
     [Fact]
     public void Without_an_address_no_clients_are_served()
@@ -81,7 +81,7 @@ public sealed class Flags_of_coordination : IDisposable
 
     private string Users(string lines)
     {
-        string file = Path.Combine(_folder, "users");
+        string file = Path.Combine(_directory, "users");
         File.WriteAllText(file, lines);
         File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         return file;
@@ -143,7 +143,7 @@ public sealed class Flags_of_coordination : IDisposable
             StringComparison.Ordinal);
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     private static CoordinationOptions Read(params string[] flags) => CoordinationFlags.Read(NodeServices.Parse(flags));
 
@@ -152,7 +152,7 @@ public sealed class Flags_of_coordination : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using X509Certificate2 certificate = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256).CreateSelfSigned(
             DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        (string, string) files = (Path.Combine(_folder, name + ".crt"), Path.Combine(_folder, name + ".key"));
+        (string, string) files = (Path.Combine(_directory, name + ".crt"), Path.Combine(_directory, name + ".key"));
         File.WriteAllText(files.Item1, certificate.ExportCertificatePem());
         File.WriteAllText(files.Item2, key.ExportPkcs8PrivateKeyPem());
         return files;

@@ -17,7 +17,7 @@ namespace Skep.Node.Tests.Gossip;
 /// </summary>
 public sealed class Engines_find_each_other : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
     private static readonly IPAddress Manager = IPAddress.Parse("127.0.0.1");
     private static readonly IPAddress One = IPAddress.Parse("127.0.0.2");
     private static readonly IPAddress Two = IPAddress.Parse("127.0.0.3");
@@ -53,7 +53,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
             using Socket caller = await CallAsync(One);
             await caller.SendAsync("who is there"u8.ToArray());
             caller.Shutdown(SocketShutdown.Send);
-            using Socket called = await otherEar.AcceptAsync().WaitAsync(Patience);
+            using Socket called = await otherEar.AcceptAsync().WaitAsync(Timeout);
             Assert.Equal("who is there", await ReadAsync(called));
             await called.SendAsync("two"u8.ToArray());
             called.Shutdown(SocketShutdown.Send);
@@ -148,7 +148,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
         int length = 0;
         try
         {
-            while (await socket.ReceiveAsync(buffer.AsMemory(length)).AsTask().WaitAsync(Patience) is var read and > 0)
+            while (await socket.ReceiveAsync(buffer.AsMemory(length)).AsTask().WaitAsync(Timeout) is var read and > 0)
             {
                 length += read;
             }
@@ -174,7 +174,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         socket.Bind(new IPEndPoint(from, 0));
-        await socket.ConnectAsync(Manager, _port).WaitAsync(Patience);
+        await socket.ConnectAsync(Manager, _port).WaitAsync(Timeout);
         return socket;
     }
 
@@ -185,7 +185,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
         public bool Any => _lines.Reader.TryPeek(out _);
 
         public async Task NextAsync(string part) =>
-            Assert.Contains(part, await _lines.Reader.ReadAsync().AsTask().WaitAsync(Patience), StringComparison.Ordinal);
+            Assert.Contains(part, await _lines.Reader.ReadAsync().AsTask().WaitAsync(Timeout), StringComparison.Ordinal);
 
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;

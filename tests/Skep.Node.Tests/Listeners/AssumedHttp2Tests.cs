@@ -21,15 +21,15 @@ namespace Skep.Node.Tests.Listeners;
 
 public sealed class AssumedHttp2Tests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-alpn-").FullName;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-alpn-").FullName;
     private readonly NodeIdentity _manager;
     private WebApplication? _app;
 
     public AssumedHttp2Tests()
     {
-        var state = new StateDirectory(_folder);
-        _manager = ClusterFounding.Found(state, new NodeKeyFile(state, TimeProvider.System), TimeProvider.System);
+        var state = new StateDirectory(_directory);
+        _manager = ClusterBootstrap.Found(state, new NodeKeyFile(state, TimeProvider.System), TimeProvider.System);
     }
 
     public async ValueTask DisposeAsync()
@@ -39,7 +39,7 @@ public sealed class AssumedHttp2Tests : IAsyncDisposable
             await _app.DisposeAsync();
         }
 
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Theory]
@@ -53,11 +53,11 @@ public sealed class AssumedHttp2Tests : IAsyncDisposable
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPAddress.Loopback, await StartAsync());
         using var stream = new SslStream(new NetworkStream(socket));
-        await stream.AuthenticateAsClientAsync(options).WaitAsync(Patience);
+        await stream.AuthenticateAsClientAsync(options).WaitAsync(Timeout);
 
         await stream.WriteAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\u0004\0\0\0\0\0"u8.ToArray());
         byte[] frame = new byte[9];
-        await stream.ReadExactlyAsync(frame).AsTask().WaitAsync(Patience);
+        await stream.ReadExactlyAsync(frame).AsTask().WaitAsync(Timeout);
 
         const int settings = 4;
         Assert.Equal(settings, frame[3]);

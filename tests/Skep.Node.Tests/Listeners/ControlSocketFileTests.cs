@@ -7,11 +7,11 @@ public sealed class ControlSocketFileTests : IDisposable
 {
     private const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-socket-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-socket-").FullName;
 
-    private string Socket => Path.Combine(_folder, "s");
+    private string Socket => Path.Combine(_directory, "s");
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public void A_socket_is_nobody_elses_from_the_moment_it_is_there()
@@ -22,7 +22,7 @@ public sealed class ControlSocketFileTests : IDisposable
             socket.Bind(new UnixDomainSocketEndPoint(Socket));
         }
         Assert.Equal((UnixFileMode)0, File.GetUnixFileMode(Socket) & ~Owner);
-        string after = Path.Combine(_folder, "after");
+        string after = Path.Combine(_directory, "after");
         File.WriteAllText(after, "");
         Assert.True(File.GetUnixFileMode(after).HasFlag(UnixFileMode.GroupRead), "the mask did not come back");
     }
@@ -32,7 +32,7 @@ public sealed class ControlSocketFileTests : IDisposable
     [InlineData(UnixFileMode.OtherWrite)]
     public void A_folder_that_others_may_write_to_is_refused(UnixFileMode others)
     {
-        File.SetUnixFileMode(_folder, Owner | others);
+        File.SetUnixFileMode(_directory, Owner | others);
         Assert.Contains(
             "chmod go-w", Assert.Throws<NodeStartException>(() => ControlSocketFile.Prepare(Socket)).Message, StringComparison.Ordinal);
     }
@@ -40,8 +40,8 @@ public sealed class ControlSocketFileTests : IDisposable
     [Fact]
     public void Of_a_link_what_it_leads_to_counts()
     {
-        string target = Directory.CreateDirectory(Path.Combine(_folder, "run")).FullName;
-        string link = Directory.CreateSymbolicLink(Path.Combine(_folder, "var-run"), target).FullName;
+        string target = Directory.CreateDirectory(Path.Combine(_directory, "run")).FullName;
+        string link = Directory.CreateSymbolicLink(Path.Combine(_directory, "var-run"), target).FullName;
         ControlSocketFile.Prepare(Path.Combine(link, "s"));
         File.SetUnixFileMode(target, Owner | UnixFileMode.OtherWrite);
         Assert.Contains(
@@ -53,7 +53,7 @@ public sealed class ControlSocketFileTests : IDisposable
     [Fact]
     public void A_shared_folder_where_nobody_may_touch_what_is_anothers_is_taken()
     {
-        File.SetUnixFileMode(_folder, Owner | UnixFileMode.OtherWrite | UnixFileMode.StickyBit);
+        File.SetUnixFileMode(_directory, Owner | UnixFileMode.OtherWrite | UnixFileMode.StickyBit);
         ControlSocketFile.Prepare(Socket);
     }
 }

@@ -12,9 +12,9 @@ namespace Skep.Node.Tests.Locking;
 /// <summary>What the key file holds at each point of a change of the log's data key.</summary>
 public sealed class Changing_the_data_key : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-datakey-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-datakey-").FullName;
     private readonly byte[] _key = UnlockKey.Generate();
     private readonly byte[] _first;
     private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
@@ -26,9 +26,9 @@ public sealed class Changing_the_data_key : IDisposable
 
     public Changing_the_data_key()
     {
-        _state = new(_folder);
+        _state = new(_directory);
         _keys = new NodeKeyFile(_state, _clock);
-        ClusterFounding.Found(_state, _keys, _clock);
+        ClusterBootstrap.Found(_state, _keys, _clock);
         _keys.WriteDataKeys(DataKeys.Generate());
         _first = _keys.Read().DataKeys.Current!;
     }
@@ -101,7 +101,7 @@ public sealed class Changing_the_data_key : IDisposable
     {
         _stop.Cancel();
         _stop.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private void Start()
@@ -119,13 +119,13 @@ public sealed class Changing_the_data_key : IDisposable
         _running = Task.Run(() => change.RunAsync(_stop.Token));
     }
 
-    private Task<(byte[] Key, TaskCompletionSource Done)> NextAsync() => _asked.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+    private Task<(byte[] Key, TaskCompletionSource Done)> NextAsync() => _asked.Reader.ReadAsync().AsTask().WaitAsync(Timeout);
 
     private async Task StoppedAfterAsync(Func<DataKeys, bool> done)
     {
         await UntilAsync(() => done(OnDisk()));
         await _stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _running.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _running.WaitAsync(Timeout));
     }
 
     private static async Task UntilAsync(Func<bool> condition)

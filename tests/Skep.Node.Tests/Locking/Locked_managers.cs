@@ -17,23 +17,23 @@ namespace Skep.Node.Tests.Locking;
 /// <summary>What a locked manager answers while it waits.</summary>
 public sealed class Locked_managers : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-locked-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-locked-").FullName;
     private readonly byte[] _key = UnlockKey.Generate();
     private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
     private readonly StateDirectory _state;
 
     public Locked_managers()
     {
-        _state = new(_folder);
+        _state = new(_directory);
         var keys = new NodeKeyFile(_state, _clock);
-        ClusterFounding.Found(_state, keys, _clock);
+        ClusterBootstrap.Found(_state, keys, _clock);
         keys.WriteDataKeys(DataKeys.Generate());
         keys.Rewrap(new KeyEncryptionKey(_key, 7));
     }
 
-    private string Socket => Path.Combine(_folder, "swarm.sock");
+    private string Socket => Path.Combine(_directory, "swarm.sock");
 
     private string RightKey => UnlockKey.Format(_key);
 
@@ -88,7 +88,7 @@ public sealed class Locked_managers : IDisposable
         _clock.Advance(TimeSpan.FromSeconds(1));
         await unlocking.UnlockAsync(new() { Key = RightKey }, Call());
 
-        NodeKeyFile open = await waiting.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        NodeKeyFile open = await waiting.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Assert.NotNull(open.Read().DataKeys.Current);
     }
 
@@ -101,13 +101,13 @@ public sealed class Locked_managers : IDisposable
         await Assert.ThrowsAsync<RpcException>(() => new Control.ControlClient(channel).ListNodesAsync(new(), Call()).ResponseAsync);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Socket));
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience, TestContext.Current.CancellationToken));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Timeout, TestContext.Current.CancellationToken));
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     private static CallOptions Call() =>
-        new(deadline: DateTime.UtcNow + Patience, cancellationToken: TestContext.Current.CancellationToken);
+        new(deadline: DateTime.UtcNow + Timeout, cancellationToken: TestContext.Current.CancellationToken);
 
     private NodeKeyFile Open(byte[] with) => new(_state, _clock, with);
 

@@ -14,13 +14,13 @@ public sealed class Packages_of_a_node : IDisposable
     // What the start of a program for x86-64 looks like (elf.h).
     private static readonly byte[] Program = [0x7f, .. "ELF"u8, .. new byte[14], 62, 0, .. "the rest"u8];
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-packages-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-packages-").FullName;
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    private string Kept => Path.Combine(_folder, "packages");
+    private string Kept => Path.Combine(_directory, "packages");
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public async Task The_same_programs_give_the_same_package_on_every_machine()
@@ -40,7 +40,7 @@ public sealed class Packages_of_a_node : IDisposable
     public async Task A_package_unpacks_to_one_folder_with_the_programs()
     {
         KeptPackage own = await StoreOf(Programs("one", DateTime.UnixEpoch)).OwnAsync(Cancelled);
-        string to = Directory.CreateDirectory(Path.Combine(_folder, "to")).FullName;
+        string to = Directory.CreateDirectory(Path.Combine(_directory, "to")).FullName;
         await using var plain = new GZipStream(File.OpenRead(own.Path), CompressionMode.Decompress);
         await TarFile.ExtractToDirectoryAsync(plain, to, overwriteFiles: false, Cancelled);
 
@@ -143,15 +143,15 @@ public sealed class Packages_of_a_node : IDisposable
 
     private string Programs(string name, DateTime changed)
     {
-        string folder = Directory.CreateDirectory(Path.Combine(_folder, name)).FullName;
-        foreach (string program in OwnPrograms.Names)
+        string directory = Directory.CreateDirectory(Path.Combine(_directory, name)).FullName;
+        foreach (string program in OwnBinaries.Names)
         {
-            string path = Path.Combine(folder, program);
+            string path = Path.Combine(directory, program);
             File.WriteAllBytes(path, Program);
             File.SetLastWriteTimeUtc(path, changed);
         }
 
-        return folder;
+        return directory;
     }
 
     private static byte[] Archive(string text, params string[] programs)
@@ -160,7 +160,7 @@ public sealed class Packages_of_a_node : IDisposable
         using (var packed = new GZipStream(file, CompressionMode.Compress, leaveOpen: true))
         using (var archive = new TarWriter(packed))
         {
-            foreach (string program in programs.Length > 0 ? programs : OwnPrograms.Names)
+            foreach (string program in programs.Length > 0 ? programs : OwnBinaries.Names)
             {
                 archive.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, $"skep-{text}/bin/{program}")
                 {

@@ -7,17 +7,17 @@ namespace Skep.Node.Tests.Preflight;
 
 public sealed class A_run_of_all_checks : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-preflight-");
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("skep-preflight-");
 
     private NodeOptions Options => new()
     {
-        StateDirectory = _folder.FullName,
-        ControlSocket = Path.Combine(_folder.FullName, "swarm.sock"),
-        EngineAddress = "unix://" + Path.Combine(_folder.FullName, "no-engine.sock"),
+        StateDirectory = _directory.FullName,
+        ControlSocket = Path.Combine(_directory.FullName, "swarm.sock"),
+        EngineAddress = "unix://" + Path.Combine(_directory.FullName, "no-engine.sock"),
         RemoteApi = "127.0.0.1:4242",
     };
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
     public async Task Tells_every_result_in_the_same_order_and_leaves_nothing_behind()
@@ -25,7 +25,7 @@ public sealed class A_run_of_all_checks : IDisposable
         IReadOnlyList<CheckResult> results = await PreflightRun.RunAsync(Options, [], TestContext.Current.CancellationToken);
 
         Assert.Equal(PreflightRun.Names, results.Select(static result => result.Name));
-        Assert.Empty(_folder.EnumerateFileSystemInfos());
+        Assert.Empty(_directory.EnumerateFileSystemInfos());
     }
 
     [Fact]

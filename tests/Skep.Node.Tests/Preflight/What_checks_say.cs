@@ -177,13 +177,14 @@ public sealed class What_checks_say
     {
         Says(
             "ERROR rights: /var/lib/swarmd cannot be written by user ann. Run with sudo, or choose --state-dir ~/.local/share/swarmd",
-            RightsCheck.Decide(("/var/lib/swarmd", false), ("/run/user/1/s.sock", true), "ann", NodePart.Manager));
+            PermissionsCheck.Decide(("/var/lib/swarmd", false), ("/run/user/1/s.sock", true), "ann", NodePart.Manager));
         Says(
             "ERROR rights: /var/lib/swarmd and /var/run/swarmd.sock cannot be written by user ann. Run with sudo, or choose --state-dir "
             + "~/.local/share/swarmd --listen-control-api ~/.local/share/swarmd/swarm.sock",
-            RightsCheck.Decide(("/var/lib/swarmd", false), ("/var/run/swarmd.sock", false), "ann", NodePart.Either));
+            PermissionsCheck.Decide(("/var/lib/swarmd", false), ("/var/run/swarmd.sock", false), "ann", NodePart.Either));
         Assert.Equal(
-            CheckLevel.Warning, RightsCheck.Decide(("/home/ann", true), ("/var/run/swarmd.sock", false), "ann", NodePart.Either).Level);
+            CheckLevel.Warning,
+            PermissionsCheck.Decide(("/home/ann", true), ("/var/run/swarmd.sock", false), "ann", NodePart.Either).Level);
     }
 
     [Theory]
@@ -204,30 +205,30 @@ public sealed class What_checks_say
     {
         Says(
             "ok    resources: 1.5 of 2 processors and 21 GiB of 24 GiB of memory are free",
-            RoomChecks.Resources(2, 0.5, 21L << 30, 24L << 30));
+            CapacityChecks.Resources(2, 0.5, 21L << 30, 24L << 30));
         Says(
             "warn  resources: 100 MiB of 1.0 GiB of memory are free, and swarmd itself takes some 100 MiB. Tasks will not fit: end other "
             + "programs, or add memory",
-            RoomChecks.Resources(2, 0.5, 100L << 20, 1L << 30));
+            CapacityChecks.Resources(2, 0.5, 100L << 20, 1L << 30));
         Says(
             "warn  resources: no processor is free: 9 programs want 2. Tasks will be slow; top shows who is busy",
-            RoomChecks.Resources(2, 9.1, 21L << 30, 24L << 30));
+            CapacityChecks.Resources(2, 9.1, 21L << 30, 24L << 30));
     }
 
     [Fact]
     public void Of_a_disk()
     {
-        Says("ok    space: 71 GiB are free under /data", RoomChecks.Space("/data", 71L << 30));
+        Says("ok    space: 71 GiB are free under /data", CapacityChecks.Space("/data", 71L << 30));
         Says(
             "warn  space: 1.0 GiB are free under /data, and a node stops when its disk is full. Free 2.0 GiB, or choose another disk: "
             + "--state-dir FOLDER",
-            RoomChecks.Space("/data", 1L << 30));
-        Assert.Equal(CheckLevel.Error, RoomChecks.Space("/data", 1L << 20).Level);
+            CapacityChecks.Space("/data", 1L << 30));
+        Assert.Equal(CheckLevel.Error, CapacityChecks.Space("/data", 1L << 20).Level);
         Says(
             "warn  disk: a write to /data is on the disk after 85 ms, and managers wait for each. Choose a disk that takes less than "
             + "50 ms: --state-dir FOLDER",
-            RoomChecks.Disk("/data", TimeSpan.FromMilliseconds(85), ""));
-        Says("ok    disk: cannot tell: /data is not there yet", RoomChecks.Disk("/data", null, "/data is not there yet"));
+            CapacityChecks.Disk("/data", TimeSpan.FromMilliseconds(85), ""));
+        Says("ok    disk: cannot tell: /data is not there yet", CapacityChecks.Disk("/data", null, "/data is not there yet"));
     }
 
     [Fact]

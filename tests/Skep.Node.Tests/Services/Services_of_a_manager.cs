@@ -15,9 +15,9 @@ namespace Skep.Node.Tests.Services;
 /// <summary>How a manager runs its services. These are made up.</summary>
 public sealed class Services_of_a_manager : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-services-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-services-").FullName;
     private RaftHost _log = null!;
     private ServiceContext _node = null!;
     private ServiceGroups _groups = null!;
@@ -26,12 +26,12 @@ public sealed class Services_of_a_manager : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var state = new StateDirectory(_folder);
-        NodeIdentity founder = ClusterFounding.Found(state, new NodeKeyFile(state, TimeProvider.System), TimeProvider.System);
+        var state = new StateDirectory(_directory);
+        NodeIdentity founder = ClusterBootstrap.Found(state, new NodeKeyFile(state, TimeProvider.System), TimeProvider.System);
         _log = await RaftHost.OpenAsync(
             new RaftHostOptions
             {
-                Folder = MemberFile.LogFolderIn(state),
+                Directory = MemberFile.LogDirectoryIn(state),
                 DataKey = new byte[32],
                 Member = new(1, ""),
                 Dial = static (_, _) => throw new IOException("nobody is there"),
@@ -40,7 +40,7 @@ public sealed class Services_of_a_manager : IAsyncLifetime
         DurableStore store = await DurableStore.OpenAsync(_log, new DurableStoreOptions { Founds = true }, Cancelled);
         _groups = new ServiceGroups(_log, store, TimeProvider.System);
         _node = new ServiceContext(
-            new NodeOptions { StateDirectory = _folder },
+            new NodeOptions { StateDirectory = _directory },
             new NodeIdentitySource(founder),
             store,
             TimeProvider.System,
@@ -50,7 +50,7 @@ public sealed class Services_of_a_manager : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await _log.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class Services_of_a_manager : IAsyncLifetime
         await services.StartAsync(Cancelled);
 
         Assert.True(old.Started.IsCompleted);
-        Assert.Equal(["group-3", "group-4"], (await later.Started.WaitAsync(Patience, Cancelled)).Select(static g => g.Name));
+        Assert.Equal(["group-3", "group-4"], (await later.Started.WaitAsync(Timeout, Cancelled)).Select(static g => g.Name));
     }
 
     [Theory]
@@ -84,17 +84,17 @@ public sealed class Services_of_a_manager : IAsyncLifetime
         var failing = new MadeUp(group);
         await using ManagerServices services = await OpenAsync(failing);
         await services.StartAsync(Cancelled);
-        await failing.Started.WaitAsync(Patience, Cancelled);
+        await failing.Started.WaitAsync(Timeout, Cancelled);
 
         failing.Fail(new IOException("its disk is gone"));
 
-        await Assert.ThrowsAsync<IOException>(() => Assert.Single(services.Failures).WaitAsync(Patience, Cancelled));
+        await Assert.ThrowsAsync<IOException>(() => Assert.Single(services.Failures).WaitAsync(Timeout, Cancelled));
     }
 
-    private Task<ManagerServices> OpenAsync(params INodeService[] services) =>
+    private Task<ManagerServices> OpenAsync(params IManagerService[] services) =>
         ManagerServices.OpenAsync(_node, _groups, services, Cancelled);
 
-    private sealed class MadeUp(params ulong[] groups) : INodeService
+    private sealed class MadeUp(params ulong[] groups) : IManagerService
     {
         private readonly TaskCompletionSource<IReadOnlyList<ServiceGroup>> _started = new();
         private readonly TaskCompletionSource _failure = new();

@@ -13,19 +13,19 @@ namespace Skep.Node.Tests.Starting;
 /// <summary><c>--force-new-cluster</c> where there is nothing that could be forced.</summary>
 public sealed class Forcing_a_new_cluster : IDisposable
 {
-    private readonly string _folder = Path.Combine(Path.GetTempPath(), "skep-force-" + Path.GetRandomFileName());
+    private readonly string _directory = Path.Combine(Path.GetTempPath(), "skep-force-" + Path.GetRandomFileName());
 
     [Fact]
     public async Task Without_a_state_directory_none_is_made()
     {
-        Assert.StartsWith($"--force-new-cluster: there is no manager in {_folder};", await RefusalAsync(), StringComparison.Ordinal);
-        Assert.False(Directory.Exists(_folder));
+        Assert.StartsWith($"--force-new-cluster: there is no manager in {_directory};", await RefusalAsync(), StringComparison.Ordinal);
+        Assert.False(Directory.Exists(_directory));
     }
 
     [Fact]
     public async Task A_workers_directory_is_refused()
     {
-        var state = new StateDirectory(_folder);
+        var state = new StateDirectory(_directory);
         var root = RootCa.Create(TimeProvider.System);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         byte[] keyPem = Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem());
@@ -40,25 +40,25 @@ public sealed class Forcing_a_new_cluster : IDisposable
                 TimeProvider.System.GetUtcNow()), keyPem);
 
         Assert.StartsWith(
-            $"--force-new-cluster: {_folder} is a worker's, which holds nothing", await RefusalAsync(), StringComparison.Ordinal);
+            $"--force-new-cluster: {_directory} is a worker's, which holds nothing", await RefusalAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_manager_without_a_log_is_refused()
     {
-        var state = new StateDirectory(_folder);
-        ClusterFounding.Found(state, new NodeKeyFile(state, TimeProvider.System), TimeProvider.System);
+        var state = new StateDirectory(_directory);
+        ClusterBootstrap.Found(state, new NodeKeyFile(state, TimeProvider.System), TimeProvider.System);
 
         Assert.StartsWith(
-            $"--force-new-cluster: there is no log in {Path.Combine(_folder, "raft")}", await RefusalAsync(), StringComparison.Ordinal);
+            $"--force-new-cluster: there is no log in {Path.Combine(_directory, "raft")}", await RefusalAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_locked_manager_wants_its_key()
     {
-        var state = new StateDirectory(_folder);
+        var state = new StateDirectory(_directory);
         var keys = new NodeKeyFile(state, TimeProvider.System);
-        ClusterFounding.Found(state, keys, TimeProvider.System);
+        ClusterBootstrap.Found(state, keys, TimeProvider.System);
         keys.Rewrap(new KeyEncryptionKey(new byte[32], 1));
 
         Assert.StartsWith("this manager is locked", await RefusalAsync(), StringComparison.Ordinal);
@@ -66,9 +66,9 @@ public sealed class Forcing_a_new_cluster : IDisposable
 
     public void Dispose()
     {
-        if (Directory.Exists(_folder))
+        if (Directory.Exists(_directory))
         {
-            Directory.Delete(_folder, recursive: true);
+            Directory.Delete(_directory, recursive: true);
         }
     }
 
@@ -76,9 +76,9 @@ public sealed class Forcing_a_new_cluster : IDisposable
     {
         var options = new NodeOptions
         {
-            StateDirectory = _folder,
+            StateDirectory = _directory,
             ForceNewCluster = true,
-            ControlSocket = Path.Combine(_folder, "no.sock"),
+            ControlSocket = Path.Combine(_directory, "no.sock"),
             RemoteApi = "127.0.0.1:1",
         };
         var host = new NodeHost(options, NullLoggerFactory.Instance, TimeProvider.System);

@@ -22,9 +22,9 @@ public sealed class Restoring_a_backup : IDisposable
 {
     private const string OldManager = "old000000000000000000000a1";
     private static readonly byte[] Key = [.. Enumerable.Range(0, 32).Select(i => (byte)i)];
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-restore-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-restore-").FullName;
     private readonly RootCa _root = RootCa.Create(TimeProvider.System);
     private readonly ClusterStore _store = new(TimeProvider.System);
 
@@ -45,9 +45,9 @@ public sealed class Restoring_a_backup : IDisposable
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    private string File => Path.Combine(_folder, "backup");
+    private string File => Path.Combine(_directory, "backup");
 
-    private StateDirectory State => new(Path.Combine(_folder, "state"));
+    private StateDirectory State => new(Path.Combine(_directory, "state"));
 
     [Fact]
     public async Task The_cluster_goes_on_with_the_same_objects_under_the_same_versions_and_writes_behind_them()
@@ -66,14 +66,14 @@ public sealed class Restoring_a_backup : IDisposable
         await using RaftHost log = await RaftHost.OpenAsync(
             new RaftHostOptions
             {
-                Folder = MemberFile.LogFolderIn(State),
+                Directory = MemberFile.LogDirectoryIn(State),
                 DataKey = keys.Read().DataKeys.Current!,
                 Member = new(MemberFile.Read(State, identity.NodeId)!.Value, "127.0.0.1:4242"),
                 Dial = static (_, _) => throw new IOException("nobody is there"),
             },
             Cancelled);
         DurableStore store = await DurableStore.OpenAsync(log, new DurableStoreOptions { Founds = true }, Cancelled);
-        await store.UntilLeadingAsync(Cancelled).WaitAsync(Patience, Cancelled);
+        await store.UntilLeadingAsync(Cancelled).WaitAsync(Timeout, Cancelled);
         Assert.Equal(
             _store.Read(v => v.List<Config>().OrderBy(c => c.Id, StringComparer.Ordinal).ToList()),
             store.Store.Read(v => v.List<Config>().OrderBy(c => c.Id, StringComparer.Ordinal).ToList()));
@@ -88,7 +88,7 @@ public sealed class Restoring_a_backup : IDisposable
     {
         State.Create();
         await System.IO.File.WriteAllTextAsync(Path.Combine(State.Root, "restoring"), File, Cancelled);
-        await System.IO.File.WriteAllTextAsync(Path.Combine(State.CertificatesFolder, "swarm-node.key"), "half", Cancelled);
+        await System.IO.File.WriteAllTextAsync(Path.Combine(State.CertificatesDirectory, "swarm-node.key"), "half", Cancelled);
         Directory.CreateDirectory(Path.Combine(State.Root, "raft"));
         await System.IO.File.WriteAllTextAsync(Path.Combine(State.Root, "raft", "half"), "half", Cancelled);
         string ofAService = Path.Combine(State.Root, "streams", "orders");
@@ -134,7 +134,7 @@ public sealed class Restoring_a_backup : IDisposable
 
         Write(File, BackupSecret.Passphrase("correct horse"));
         await RefusedAsync("--restore-passphrase-file", Options());
-        string passphrase = Path.Combine(_folder, "passphrase");
+        string passphrase = Path.Combine(_directory, "passphrase");
         await RefusedAsync("the passphrase file cannot be read", Options() with { RestorePassphraseFile = passphrase });
         await System.IO.File.WriteAllTextAsync(passphrase, "correct house\n", Cancelled);
         await RefusedAsync("this is not the passphrase", Options() with { RestorePassphraseFile = passphrase });
@@ -165,7 +165,7 @@ public sealed class Restoring_a_backup : IDisposable
     public void Dispose()
     {
         _store.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private NodeOptions Options() =>

@@ -6,39 +6,39 @@ namespace Skep.Node.Tests.Starting;
 /// <summary>A start with a wrong flag says which and leaves no cluster behind that the next start would go on with.</summary>
 public sealed class Wrong_options_change_nothing
 {
-    private static readonly string Folder = Path.Combine(Path.GetTempPath(), "skep-wrong-options-" + Path.GetRandomFileName());
+    private static readonly string Directory = Path.Combine(Path.GetTempPath(), "skep-wrong-options-" + Path.GetRandomFileName());
 
     public static readonly TheoryData<string, NodeOptions> Wrong = new()
     {
-        { "--listen-remote-api nowhere: expected host:port", new() { StateDirectory = Folder, RemoteApi = "nowhere" } },
-        { "--engine-addr engine: expected the engine's unix socket", new() { StateDirectory = Folder, EngineAddress = "engine" } },
+        { "--listen-remote-api nowhere: expected host:port", new() { StateDirectory = Directory, RemoteApi = "nowhere" } },
+        { "--engine-addr engine: expected the engine's unix socket", new() { StateDirectory = Directory, EngineAddress = "engine" } },
         { "--generic-node-resources gpu: \"gpu\" is not kind=count or kind=name", new()
         {
-            StateDirectory = Folder,
+            StateDirectory = Directory,
             GenericResources = "gpu",
         } },
         { "--default-addr-pool 10.20.0.0: expected an IPv4 network", new()
         {
-            StateDirectory = Folder,
+            StateDirectory = Directory,
             DefaultAddressPools = ["10.20.0.0"],
         } },
         { "--default-addr-pool fd00::/16: expected an IPv4 network", new()
         {
-            StateDirectory = Folder,
+            StateDirectory = Directory,
             DefaultAddressPools = ["fd00::/16"],
         } },
         { "--default-addr-pool 10.20.1.0/24: it overlaps with 10.20.0.0/16", new()
         {
-            StateDirectory = Folder,
+            StateDirectory = Directory,
             DefaultAddressPools = ["10.20.0.0/16", "10.20.1.0/24"],
         } },
         { "--default-addr-pool 10.20.0.0/26: it has no room for a subnet with a prefix of 24", new()
         {
-            StateDirectory = Folder,
+            StateDirectory = Directory,
             DefaultAddressPools = ["10.20.0.0/26"],
         } },
-        { "--default-addr-pool-mask-length 30: expected 1 to 29", new() { StateDirectory = Folder, DefaultAddressPoolMaskLength = 30 } },
-        { "--join-token needs --join-addr", new() { StateDirectory = Folder, JoinToken = "SWMTKN-1-x" } },
+        { "--default-addr-pool-mask-length 30: expected 1 to 29", new() { StateDirectory = Directory, DefaultAddressPoolMaskLength = 30 } },
+        { "--join-token needs --join-addr", new() { StateDirectory = Directory, JoinToken = "SWMTKN-1-x" } },
         { "--coordination 0.0.0.0:2181: without TLS it is served on the loopback only", With("--coordination", "0.0.0.0:2181") },
         { "--coordination zoo: expected a port or host:port", With("--coordination", "zoo") },
         { "--coordination-reads strong: expected sequential", With("--coordination", "2181", "--coordination-reads", "strong") },
@@ -80,11 +80,11 @@ public sealed class Wrong_options_change_nothing
         { "--offers 0.0.0.0:5050: without TLS it is served on the loopback only", With("--offers", "0.0.0.0:5050") },
         { "--offers-insecure needs --offers", With("--offers-insecure") },
         { "--offers-tls-cert needs --offers-tls-key", With("--offers", "5050", "--offers-tls-cert", "/none") },
-        { "invalid join token; --join-token", new() { StateDirectory = Folder, JoinToken = "x", JoinAddress = "127.0.0.1:4242" } },
+        { "invalid join token; --join-token", new() { StateDirectory = Directory, JoinToken = "x", JoinAddress = "127.0.0.1:4242" } },
     };
 
     private static NodeOptions With(params string[] serviceFlags) =>
-        new() { StateDirectory = Folder, ServiceFlags = NodeServices.Parse(serviceFlags) };
+        new() { StateDirectory = Directory, ServiceFlags = NodeServices.Parse(serviceFlags) };
 
     [Theory]
     [MemberData(nameof(Wrong), DisableDiscoveryEnumeration = true)]
@@ -96,6 +96,6 @@ public sealed class Wrong_options_change_nothing
             () => host.RunAsync(TestContext.Current.CancellationToken));
 
         Assert.StartsWith(message, refused.Message, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(Folder));
+        Assert.False(System.IO.Directory.Exists(Directory));
     }
 }

@@ -15,15 +15,15 @@ public sealed class A_daemon_that_starts_during_the_way_back : IDisposable
     [Fact]
     public async Task Waits_until_the_watcher_has_ended()
     {
-        (UpgradeFolder folder, FakeTimeProvider time) = (new(_state), new());
-        folder.Prepare();
-        folder.Try("abc@1");
+        (UpgradeDirectory directory, FakeTimeProvider time) = (new(_state), new());
+        directory.Prepare();
+        directory.Try("abc@1");
         Task waiting;
-        await using (new FileStream(folder.WatchLock, FileMode.Create, FileAccess.ReadWrite, FileShare.None))
+        await using (new FileStream(directory.WatchLock, FileMode.Create, FileAccess.ReadWrite, FileShare.None))
         {
-            Assert.True(UpgradeWatch.WaitForReturnAsync(folder, time, default).IsCompletedSuccessfully, "a trial must not wait");
-            folder.Explain("its swarmd ended without saying why");
-            waiting = UpgradeWatch.WaitForReturnAsync(folder, time, default);
+            Assert.True(UpgradeWatch.WaitForReturnAsync(directory, time, default).IsCompletedSuccessfully, "a trial must not wait");
+            directory.Explain("its swarmd ended without saying why");
+            waiting = UpgradeWatch.WaitForReturnAsync(directory, time, default);
             Assert.False(waiting.IsCompleted);
         }
 

@@ -14,25 +14,25 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
 
     private static readonly string First = new string('a', 64) + "@1000", Second = new string('b', 64) + "@2000";
 
-    private readonly string _root = Directory.CreateTempSubdirectory("skep-upgrade-").FullName;
+    private readonly string _root = System.IO.Directory.CreateTempSubdirectory("skep-upgrade-").FullName;
     private readonly Events _log = new();
 
     public A_node_with_a_request_for_a_package() => Install(Binaries, "0.2.0");
 
     private string Binaries => Path.Combine(_root, "bin");
 
-    private UpgradeFolder Folder => new(_root);
+    private UpgradeDirectory Directory => new(_root);
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => System.IO.Directory.Delete(_root, recursive: true);
 
     [Fact]
     public async Task Keeps_what_apt_installed_after_an_upgrade_by_the_release()
     {
         // The release's only record of an upgrade.
-        Directory.CreateDirectory(Path.Combine(_root, "upgrade"));
+        System.IO.Directory.CreateDirectory(Path.Combine(_root, "upgrade"));
         await File.WriteAllTextAsync(
             Path.Combine(_root, "upgrade", "installed"),
-            $"{First}\n{new NodePrograms(Binaries).Mark}",
+            $"{First}\n{new NodeBinaries(Binaries).Mark}",
             TestContext.Current.CancellationToken);
         Install(Binaries, "0.3.0");
 
@@ -46,7 +46,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
     [Fact]
     public async Task Goes_back_to_that_package_when_an_operator_asks_again()
     {
-        Folder.Succeed(First, new NodePrograms(Binaries).Mark);
+        Directory.Succeed(First, new NodeBinaries(Binaries).Mark);
         Install(Binaries, "0.3.0");
         await using NodeUpgrade node = Start(First);
         Assert.Equal(Keeps, await _log.NextAsync());
@@ -59,7 +59,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
     [Fact]
     public async Task Carries_out_a_request_that_was_made_while_it_was_down()
     {
-        Folder.NoteServed(new NodePrograms(Binaries).Mark);
+        Directory.NoteServed(new NodeBinaries(Binaries).Mark);
 
         await using NodeUpgrade node = Start(First);
 
@@ -69,7 +69,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
     [Fact]
     public async Task Refuses_that_request_if_other_binaries_were_installed_meanwhile()
     {
-        Folder.NoteServed(new NodePrograms(Binaries).Mark);
+        Directory.NoteServed(new NodeBinaries(Binaries).Mark);
         Install(Binaries, "0.3.0");
 
         await using (Start(First))
@@ -77,7 +77,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
             Assert.Equal(Failed, await _log.NextAsync());
         }
 
-        Assert.Equal(new NodePrograms(Binaries).Mark, Folder.Served);
+        Assert.Equal(new NodeBinaries(Binaries).Mark, Directory.Served);
         await using NodeUpgrade restarted = Start(First);
         Assert.Contains("run swarmctl cluster upgrade again", restarted.Labels[PackageLabels.Failed], StringComparison.Ordinal);
     }
@@ -85,7 +85,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
     [Fact]
     public async Task Refuses_an_earlier_request_that_a_restored_backup_brings_back()
     {
-        Folder.Succeed(Second, new NodePrograms(Binaries).Mark);
+        Directory.Succeed(Second, new NodeBinaries(Binaries).Mark);
 
         await using NodeUpgrade node = Start(First);
 
@@ -97,10 +97,10 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
     [InlineData("from apt", "from apt, half replaced")]
     public async Task Rolls_an_interrupted_upgrade_back_only_over_its_own_binaries(string found, string left)
     {
-        Folder.Prepare();
-        Install(Folder.Before, "0.2.0");
-        Install(Folder.Next, "0.3.0");
-        Folder.Try(First);
+        Directory.Prepare();
+        Install(Directory.Before, "0.2.0");
+        Install(Directory.Next, "0.3.0");
+        Directory.Try(First);
         Install(Binaries, found);
         await File.WriteAllTextAsync(Path.Combine(Binaries, "swarmctl"), found + ", half replaced", TestContext.Current.CancellationToken);
 
@@ -110,7 +110,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
         }
 
         Assert.Equal(left, await File.ReadAllTextAsync(Path.Combine(Binaries, "swarmctl"), TestContext.Current.CancellationToken));
-        Assert.Equal((null, First), (Folder.Trial, Folder.Failed?.Request));
+        Assert.Equal((null, First), (Directory.Trial, Directory.Failed?.Request));
     }
 
     [Fact]
@@ -123,8 +123,8 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
 
     private static void Install(string directory, string build)
     {
-        Directory.CreateDirectory(directory);
-        foreach (string name in OwnPrograms.Names)
+        System.IO.Directory.CreateDirectory(directory);
+        foreach (string name in OwnBinaries.Names)
         {
             File.WriteAllText(Path.Combine(directory, name), build);
         }
@@ -141,7 +141,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
     {
         var node = new NodeUpgrade(
             new NodeOptions { StateDirectory = _root },
-            new NodePrograms(Binaries),
+            new NodeBinaries(Binaries),
             new PackageStore(Path.Combine(_root, "packages"), Binaries),
             static () => throw new InvalidOperationException("there is no manager"),
             new FakeTimeProvider(),

@@ -7,23 +7,23 @@ namespace Skep.Node.Tests.Upgrades;
 
 public sealed class Programs_of_a_package : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-programs-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-programs-").FullName;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
     [InlineData(false, "skep-0.2.0-linux-amd64/bin/")]
     [InlineData(false, "skep/bin/")]
     [InlineData(true, "./usr/bin/")]
-    public async Task Are_found_in_each_kind_of_package(bool isDeb, string folder)
+    public async Task Are_found_in_each_kind_of_package(bool isDeb, string directory)
     {
-        string package = Pack(isDeb, folder + "swarmd", folder + "swarmctl", folder + "swarmd-supervisor", "./usr/share/swarmd");
+        string package = Pack(isDeb, directory + "swarmd", directory + "swarmctl", directory + "swarmd-supervisor", "./usr/share/swarmd");
 
-        await PackagePrograms.UnpackAsync(package, _folder, TestContext.Current.CancellationToken);
+        await PackageBinaries.UnpackAsync(package, _directory, TestContext.Current.CancellationToken);
 
-        Assert.Equal(folder + "swarmd", File.ReadAllText(Path.Combine(_folder, "swarmd")));
-        Assert.True(File.GetUnixFileMode(Path.Combine(_folder, "swarmctl")).HasFlag(UnixFileMode.OtherExecute));
-        Assert.Equal(isDeb, PackagePrograms.IsDeb(package));
+        Assert.Equal(directory + "swarmd", File.ReadAllText(Path.Combine(_directory, "swarmd")));
+        Assert.True(File.GetUnixFileMode(Path.Combine(_directory, "swarmctl")).HasFlag(UnixFileMode.OtherExecute));
+        Assert.Equal(isDeb, PackageBinaries.IsDeb(package));
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class Programs_of_a_package : IDisposable
         string package = Pack(isDeb: true, "./usr/bin/swarmd");
 
         InvalidDataException e = await Assert.ThrowsAsync<InvalidDataException>(
-            () => PackagePrograms.UnpackAsync(package, _folder, TestContext.Current.CancellationToken));
+            () => PackageBinaries.UnpackAsync(package, _directory, TestContext.Current.CancellationToken));
 
         Assert.Equal("the package has no swarmctl and no swarmd-supervisor", e.Message);
     }
@@ -50,7 +50,7 @@ public sealed class Programs_of_a_package : IDisposable
                 archive.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, file) { DataStream = content });
             }
         }
-        string path = Path.Combine(_folder, "package");
+        string path = Path.Combine(_directory, "package");
         using FileStream output = File.Create(path);
         if (isDeb)
         {

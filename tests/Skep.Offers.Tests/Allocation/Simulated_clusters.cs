@@ -78,7 +78,7 @@ public sealed class Simulated_clusters
                     CheckOffers();
                     break;
                 case < 55:
-                    _c.RunScheduler(mostCommits: _random.Next(6));
+                    _c.RunScheduler(maxCommits: _random.Next(6));
                     break;
                 case < 60:
                     string? role = Any((string?[])[null, "a/x", "b"]);

@@ -33,7 +33,7 @@ public sealed class Subscriptions_of_frameworks
     public void Get_more_offers_than_their_stream_holds_as_they_read()
     {
         var c = new LittleCluster(nodes: 1_000) { SettlesByItself = false };
-        string label = new('x', EventStream.MostBytes / 800);
+        string label = new('x', EventStream.MaxBytes / 800);
         Enumerable.Range(1, 1_000).ToList().ForEach(i => c.ChangeNode($"n{i}", n => n.Spec.Annotations.Labels["long"] = label));
         TestFramework f = c.Subscribe();
 

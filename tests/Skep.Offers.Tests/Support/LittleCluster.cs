@@ -130,10 +130,10 @@ internal sealed class LittleCluster
         Master.Tick();
     }
 
-    /// <param name="mostCommits">How many commits it hears of before it decides; it may lag behind the store.</param>
-    public void RunScheduler(int mostCommits = int.MaxValue)
+    /// <param name="maxCommits">How many commits it hears of before it decides; it may lag behind the store.</param>
+    public void RunScheduler(int maxCommits = int.MaxValue)
     {
-        for (; mostCommits > 0 && _forScheduler.Commits.TryRead(out StoreCommit? commit); mostCommits--)
+        for (; maxCommits > 0 && _forScheduler.Commits.TryRead(out StoreCommit? commit); maxCommits--)
         {
             commit.Changes.ToList().ForEach(change => _scheduler.Note(change, Time.GetUtcNow()));
         }

@@ -13,9 +13,9 @@ internal static class AppendingChild
     public const string Argument = "--append-until-killed";
     private const int Callers = 16;
 
-    public static SoloOptions Options(string folder) => new()
+    public static SoloOptions Options(string directory) => new()
     {
-        Folder = folder,
+        Directory = directory,
         DataKey = TestKeys.DataKey,
         Member = new RaftMember(7, ""),
         SegmentSizeBytes = 256 * 1024,
@@ -23,9 +23,9 @@ internal static class AppendingChild
         KeepEntries = 100,
     };
 
-    public static async Task<int> RunAsync(string folder)
+    public static async Task<int> RunAsync(string directory)
     {
-        await using Solo group = await Solo.OpenAsync(Options(folder), new CommandList());
+        await using Solo group = await Solo.OpenAsync(Options(directory), new CommandList());
         using var output = new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true };
         var gate = new Lock();
         string run = Guid.NewGuid().ToString("N");

@@ -7,14 +7,14 @@ public sealed class FullDiskTests
     [Fact]
     public async Task On_a_full_file_system_proposals_are_refused_until_there_is_room()
     {
-        using var folder = new TemporaryFolder();
-        Assert.SkipUnless(Run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", folder.Path), "mounting a tmpfs needs root");
+        using var directory = new TemporaryDirectory();
+        Assert.SkipUnless(Run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", directory.Path), "mounting a tmpfs needs root");
         try
         {
-            string filler = Path.Combine(folder.Path, "filler");
+            string filler = Path.Combine(directory.Path, "filler");
             var list = new CommandList();
             await using Solo group = await Solo.OpenAsync(
-                AppendingChild.Options(folder.Log) with { SegmentSizeBytes = 64 * 1024, SnapshotEveryEntries = 1_000_000 }, list);
+                AppendingChild.Options(directory.Log) with { SegmentSizeBytes = 64 * 1024, SnapshotEveryEntries = 1_000_000 }, list);
             int accepted = 0;
             await File.WriteAllBytesAsync(filler, new byte[600 * 1024]);
 
@@ -27,7 +27,7 @@ public sealed class FullDiskTests
             }
             while (await Task.WhenAny(waits, group.Group.UntilFull) == waits && accepted < 1_000_000);
             LogFullException refused = await group.Group.UntilFull;
-            Assert.Contains(folder.Log, refused.Message, StringComparison.Ordinal);
+            Assert.Contains(directory.Log, refused.Message, StringComparison.Ordinal);
             await Assert.ThrowsAsync<LogFullException>(() => group.ProposeAsync(new byte[1000]));
             Assert.Equal(accepted - 1, list.Commands.Count);
             Assert.False(group.Completion.IsCompleted);
@@ -42,12 +42,12 @@ public sealed class FullDiskTests
             await group.DisposeAsync();
             var again = new CommandList();
             await using Solo reopened = await Solo.OpenAsync(
-                AppendingChild.Options(folder.Log) with { SegmentSizeBytes = 64 * 1024 }, again);
+                AppendingChild.Options(directory.Log) with { SegmentSizeBytes = 64 * 1024 }, again);
             Assert.Equal(accepted, again.Commands.Count);
         }
         finally
         {
-            Run("umount", folder.Path);
+            Run("umount", directory.Path);
         }
     }
 

@@ -9,7 +9,7 @@ namespace Skep.Raft.Tests.Host;
 public sealed class GroupTickerTests : IAsyncDisposable
 {
     private static readonly RaftMember Peer = new(2, "two");
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly FakeTimeProvider _clock = new();
     private readonly Writes _writes = new();
@@ -140,11 +140,11 @@ public sealed class GroupTickerTests : IAsyncDisposable
             try
             {
                 LastSizeBytes = await _sizes.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(
-                    Patience, TestContext.Current.CancellationToken);
+                    Timeout, TestContext.Current.CancellationToken);
             }
             catch (TimeoutException e)
             {
-                throw new TimeoutException($"timed out after {Patience.TotalSeconds} s: {phase} is written", e);
+                throw new TimeoutException($"timed out after {Timeout.TotalSeconds} s: {phase} is written", e);
             }
         }
 

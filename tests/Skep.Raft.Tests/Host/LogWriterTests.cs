@@ -6,21 +6,21 @@ namespace Skep.Raft.Tests.Host;
 
 public sealed class LogWriterTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Whoever_closes_it_while_it_writes_does_not_go_on_on_the_logs_own_thread()
     {
-        using var folder = new TemporaryFolder();
+        using var directory = new TemporaryDirectory();
         var options = new LogEngineOptions(new DataKeys(new byte[32], [])) { SegmentSizeBytes = 1 << 20 };
-        using var log = RaftLog.Open(folder.Path, options, 16, static _ => { });
+        using var log = RaftLog.Open(directory.Path, options, 16, static _ => { });
         ulong stored = 0UL;
         for (ulong n = 1UL; n <= 20; n++)
         {
             var writer = new LogWriter(
                 1, log, TimeProvider.System, NullLogger.Instance, (sequence, _) => stored = sequence, static _ => { });
             writer.Add(new LogWrite(n, null, null, null, [LogRecord.Command(1, n, 1, new byte[8])]));
-            Assert.NotEqual("raft log", await CloseAsync(writer).WaitAsync(Patience));
+            Assert.NotEqual("raft log", await CloseAsync(writer).WaitAsync(Timeout));
             Assert.Equal(n, stored);
         }
     }

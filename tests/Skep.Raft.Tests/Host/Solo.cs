@@ -3,7 +3,7 @@ namespace Skep.Raft.Tests.Host;
 /// <summary>How a group of one is opened.</summary>
 internal sealed record SoloOptions
 {
-    public required string Folder { get; init; }
+    public required string Directory { get; init; }
 
     public required ReadOnlyMemory<byte> DataKey { get; init; }
 
@@ -23,7 +23,7 @@ internal sealed record SoloOptions
 /// <summary>A group of one voter, which leads once it is open.</summary>
 internal sealed class Solo : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly RaftHost _host;
 
@@ -45,7 +45,7 @@ internal sealed class Solo : IAsyncDisposable
         RaftHost host = await RaftHost.OpenAsync(
             new RaftHostOptions
             {
-                Folder = options.Folder,
+                Directory = options.Directory,
                 DataKey = options.DataKey,
                 Member = options.Member,
                 KeepEntries = options.KeepEntries,
@@ -63,9 +63,9 @@ internal sealed class Solo : IAsyncDisposable
                     SnapshotEveryEntries = options.SnapshotEveryEntries,
                     SnapshotEverySizeBytes = options.SnapshotEverySizeBytes,
                 }, machine, ct);
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            patience.CancelAfter(Patience);
-            await group.WaitForAsync(static s => s.IsReady, patience.Token);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            timeout.CancelAfter(Timeout);
+            await group.WaitForAsync(static s => s.IsReady, timeout.Token);
             return new Solo(host, group);
         }
         catch

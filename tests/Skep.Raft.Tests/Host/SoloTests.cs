@@ -8,13 +8,13 @@ namespace Skep.Raft.Tests.Host;
 
 public sealed class SoloTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryDirectory _directory = new();
 
-    private SoloOptions Options => AppendingChild.Options(_folder.Log);
+    private SoloOptions Options => AppendingChild.Options(_directory.Log);
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
     public async Task Commands_come_back_in_order_with_their_indexes()
@@ -54,7 +54,7 @@ public sealed class SoloTests : IDisposable
             Assert.Equal([new RaftMember(7, "")], group.Configuration.Voters);
         }
 
-        using var log = LogEngine.Open(new PosixDisk(_folder.Log), TestKeys.Options());
+        using var log = LogEngine.Open(new PosixDisk(_directory.Log), TestKeys.Options());
         HardState hard = log.Read(1, static g => g.HardState);
         Assert.Equal((4UL, 7UL), (hard.Term, hard.Vote));
         Assert.Equal(
@@ -96,7 +96,7 @@ public sealed class SoloTests : IDisposable
         Assert.True(again.RestoredFrom >= 900);
         Assert.Equal(list.Commands, again.Commands);
         Assert.Equal(last, again.Commands[^1].Index);
-        Assert.Single(Directory.GetFiles(_folder.Log, "*.snap"));
+        Assert.Single(Directory.GetFiles(_directory.Log, "*.snap"));
     }
 
     [Fact]
@@ -162,7 +162,7 @@ public sealed class SoloTests : IDisposable
         ReplicaGroup busy = await group.OpenGroupAsync(
             new ReplicaGroupOptions { GroupId = 2, Founders = [options.Member], SnapshotEverySizeBytes = SnapshotEverySizeBytes },
             new CommandList());
-        await busy.WaitForAsync(static s => s.IsReady).WaitAsync(Patience);
+        await busy.WaitForAsync(static s => s.IsReady).WaitAsync(Timeout);
         for (int i = 0; quiet.SnapshotsCaptured < 1 || group.Metrics.Segments > 12; i++)
         {
             Assert.True(
@@ -181,7 +181,7 @@ public sealed class SoloTests : IDisposable
         await using Solo group = await Solo.OpenAsync(Options with { SnapshotEveryEntries = 5 }, list);
         for (int i = 0; i < 50; i++)
         {
-            await ProposeAsync(group, $"command {i}").WaitAsync(Patience);
+            await ProposeAsync(group, $"command {i}").WaitAsync(Timeout);
         }
 
         Assert.Equal(1, list.SnapshotsCaptured);
@@ -201,9 +201,9 @@ public sealed class SoloTests : IDisposable
     public async Task Files_are_for_their_owner_alone()
     {
         await using Solo group = await Solo.OpenAsync(Options, new CommandList());
-        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(_folder.Log));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(_directory.Log));
         Assert.All(
-            Directory.GetFiles(_folder.Log), f => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(f)));
+            Directory.GetFiles(_directory.Log), f => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(f)));
     }
 
     [Fact]
@@ -218,13 +218,13 @@ public sealed class SoloTests : IDisposable
     public async Task A_state_machine_that_fails_stops_the_group()
     {
         await using Solo group = await Solo.OpenAsync(Options, new FailingMachine());
-        await Assert.ThrowsAsync<ProposalLostException>(() => ProposeAsync(group, "x").WaitAsync(Patience));
-        await Assert.ThrowsAsync<InvalidDataException>(() => group.Completion.WaitAsync(Patience));
+        await Assert.ThrowsAsync<ProposalLostException>(() => ProposeAsync(group, "x").WaitAsync(Timeout));
+        await Assert.ThrowsAsync<InvalidDataException>(() => group.Completion.WaitAsync(Timeout));
         await Assert.ThrowsAsync<InvalidDataException>(
-            () => group.Group.WaitForAsync(static s => !s.IsReady && s.Term == 0).WaitAsync(Patience));
+            () => group.Group.WaitForAsync(static s => !s.IsReady && s.Term == 0).WaitAsync(Timeout));
         Assert.Equal(
             (ReplicaRole.Follower, false, 0UL), (group.Group.Status.Role, group.Group.Status.IsReady, group.Group.Status.LeaderId));
-        await Assert.ThrowsAsync<InvalidDataException>(() => ProposeAsync(group, "y").WaitAsync(Patience));
+        await Assert.ThrowsAsync<InvalidDataException>(() => ProposeAsync(group, "y").WaitAsync(Timeout));
     }
 
     [Fact]
@@ -235,9 +235,9 @@ public sealed class SoloTests : IDisposable
         await Assert.ThrowsAsync<ArgumentException>(() => group.ProposeAsync(new byte[(4 * 1024 * 1024) + 1]));
         Task<ReplicaStatus> waiting = group.Group.WaitForAsync(static s => s.Term == 0);
         await group.DisposeAsync();
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(Patience));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(Timeout));
         await Assert.ThrowsAsync<ObjectDisposedException>(() => ProposeAsync(group, "late"));
-        await group.Completion.WaitAsync(Patience);
+        await group.Completion.WaitAsync(Timeout);
     }
 
     private static Task<ulong> ProposeAsync(Solo group, string text) => group.ProposeAsync(Encoding.ASCII.GetBytes(text));

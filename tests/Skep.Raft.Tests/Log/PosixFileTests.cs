@@ -15,8 +15,8 @@ public sealed class PosixFileTests
         Gen.Select(Gen.Int[1, 9_000], Gen.Bool).Array[1, 40].Sample(
             static appends =>
             {
-                using var folder = new TemporaryFolder();
-                using IDiskFile file = new PosixDisk(folder.Path).Create("a", SizeBytes);
+                using var directory = new TemporaryDirectory();
+                using IDiskFile file = new PosixDisk(directory.Path).Create("a", SizeBytes);
                 byte[] expected = new byte[SizeBytes];
                 int end = 100;
                 byte value = (byte)0;
@@ -49,8 +49,8 @@ public sealed class PosixFileTests
     [Fact]
     public void What_is_too_long_for_one_write_is_appended_all_the_same()
     {
-        using var folder = new TemporaryFolder();
-        using IDiskFile file = new PosixDisk(folder.Path).Create("a", SizeBytes);
+        using var directory = new TemporaryDirectory();
+        using IDiskFile file = new PosixDisk(directory.Path).Create("a", SizeBytes);
         byte[] data = new byte[1024 * 1024];
         Array.Fill(data, (byte)7);
 
@@ -66,9 +66,9 @@ public sealed class PosixFileTests
     [Fact]
     public void A_file_is_filled_in_pieces_with_rests_between_them()
     {
-        using var folder = new TemporaryFolder();
+        using var directory = new TemporaryDirectory();
         int rests = 0;
-        using IDiskFile file = new PosixDisk(folder.Path).Create("a", SizeBytes, () => rests++);
+        using IDiskFile file = new PosixDisk(directory.Path).Create("a", SizeBytes, () => rests++);
 
         Assert.Equal(SizeBytes, file.LengthBytes);
         Assert.True(rests > 8, $"only {rests} rests");
@@ -77,8 +77,8 @@ public sealed class PosixFileTests
     [Fact]
     public void A_cut_file_is_still_read()
     {
-        using var folder = new TemporaryFolder();
-        using IDiskFile file = new PosixDisk(folder.Path).Create("a", SizeBytes);
+        using var directory = new TemporaryDirectory();
+        using IDiskFile file = new PosixDisk(directory.Path).Create("a", SizeBytes);
         file.Append(0, [1, 2, 3]);
 
         file.Truncate(3);

@@ -69,7 +69,7 @@ public sealed class RecoveryTests
             SectorDisk spoiled = disk.Copy();
             spoiled.Spoil(First, Flip(at));
             LogCorruptException refused = Assert.Throws<LogCorruptException>(() => Journal.Open(spoiled));
-            Assert.Equal(Path.Combine(disk.Folder, First), refused.File);
+            Assert.Equal(Path.Combine(disk.Directory, First), refused.File);
             Assert.Equal(at - ((at - LogFormat.HeaderSizeBytes) % size), refused.OffsetBytes);
             Assert.Contains(refused.File, refused.Message, StringComparison.Ordinal);
             Assert.Contains(
@@ -160,7 +160,7 @@ public sealed class RecoveryTests
                 }
                 catch (LogCorruptException e)
                 {
-                    Assert.Equal(Path.Combine(disk.Folder, name), e.File);
+                    Assert.Equal(Path.Combine(disk.Directory, name), e.File);
                 }
             }
         }

@@ -5,7 +5,7 @@ namespace Skep.Raft.Tests.Log;
 
 public sealed class WakeSignalTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task Nothing_that_was_brought_is_slept_over()
@@ -41,7 +41,7 @@ public sealed class WakeSignalTests
                 }
             },
             TestContext.Current.CancellationToken);
-        await done.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await done.Task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Assert.Equal(Things, taken);
     }
 
@@ -62,9 +62,9 @@ public sealed class WakeSignalTests
             TestContext.Current.CancellationToken,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
-        await sleeps.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await sleeps.Task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Volatile.Write(ref rang, true);
         wake.Signal();
-        Assert.True(await sleeper.WaitAsync(Patience, TestContext.Current.CancellationToken));
+        Assert.True(await sleeper.WaitAsync(Timeout, TestContext.Current.CancellationToken));
     }
 }

@@ -19,16 +19,16 @@ public sealed class KeyRotationTests
                 await members.ProposeAsync($"meanwhile {i}");
             }
         });
-        await Task.WhenAll(members.Up.Select(static m => m.Host.RotateDataKeyAsync(KeyOf(m.Id)))).WaitAsync(Members.Patience);
+        await Task.WhenAll(members.Up.Select(static m => m.Host.RotateDataKeyAsync(KeyOf(m.Id)))).WaitAsync(Members.Timeout);
         await enough.CancelAsync();
-        await load.WaitAsync(Members.Patience);
+        await load.WaitAsync(Members.Timeout);
         await members.ProposeAsync("after");
 
         for (ulong id = 1UL; id <= 3; id++)
         {
             await Members.UntilAppliedAsync(members[id], "after");
             await members.StopAsync(id);
-            AssertOnly(KeyOf(id), members.FolderOf(id));
+            AssertOnly(KeyOf(id), members.DirectoryOf(id));
             await members.StartAsync(id, dataKey: KeyOf(id));
             await Members.UntilAppliedAsync(members[id], "after");
             Assert.True(members[id].Has("before"));
@@ -44,14 +44,14 @@ public sealed class KeyRotationTests
         members.Wire.Cut(cutOff.Id);
         ulong last = cutOff.Group.Status.LastIndex;
         Task<ulong> lost = cutOff.Group.ProposeAsync(Encoding.ASCII.GetBytes("lost"));
-        await cutOff.Group.WaitForAsync(s => s.LastIndex > last).WaitAsync(Members.Patience);
+        await cutOff.Group.WaitForAsync(s => s.LastIndex > last).WaitAsync(Members.Timeout);
         Task rotation = cutOff.Host.RotateDataKeyAsync(KeyOf(cutOff.Id));
         await members.ProposeAsync("instead", without: cutOff.Id);
         members.Wire.Heal(cutOff.Id);
-        await rotation.WaitAsync(Members.Patience);
+        await rotation.WaitAsync(Members.Timeout);
         await Members.UntilAppliedAsync(cutOff, "instead");
         await Assert.ThrowsAnyAsync<Exception>(() => lost);
-        AssertOnly(KeyOf(cutOff.Id), members.FolderOf(cutOff.Id));
+        AssertOnly(KeyOf(cutOff.Id), members.DirectoryOf(cutOff.Id));
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class KeyRotationTests
         foreach (Member? member in members.Up.ToList())
         {
             await Members.UntilAppliedAsync(member, "missed");
-            await member.Host.RotateDataKeyAsync(KeyOf(member.Id)).WaitAsync(Members.Patience);
+            await member.Host.RotateDataKeyAsync(KeyOf(member.Id)).WaitAsync(Members.Timeout);
         }
 
         await members.StartAsync(3);
@@ -73,10 +73,10 @@ public sealed class KeyRotationTests
 
     private static byte[] KeyOf(ulong id) => [.. TestKeys.OtherDataKey.Select(b => (byte)(b + id))];
 
-    private static void AssertOnly(byte[] key, string folder)
+    private static void AssertOnly(byte[] key, string directory)
     {
         byte[] id = new DataKeys(key, []).CurrentId;
-        foreach (string file in Directory.GetFiles(folder).Where(
+        foreach (string file in Directory.GetFiles(directory).Where(
             static f => !f.EndsWith(".tmp", StringComparison.Ordinal) && Path.GetFileName(f) != "lock"))
         {
             Assert.Equal(id, File.ReadAllBytes(file)[40..56]);

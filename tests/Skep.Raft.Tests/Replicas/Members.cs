@@ -6,9 +6,9 @@ namespace Skep.Raft.Tests.Replicas;
 /// <summary>Members of one group, each with a log on disk of its own, that can be stopped, started again and cut off.</summary>
 internal sealed class Members : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryDirectory _directory = new();
     private readonly Dictionary<ulong, Member> _members = [];
 
     public Wire Wire { get; } = new();
@@ -24,7 +24,7 @@ internal sealed class Members : IAsyncDisposable
     public Member this[ulong id] => _members[id];
 
     /// <summary>Where a member's log lies.</summary>
-    public string FolderOf(ulong id) => Path.Combine(_folder.Path, $"{id}");
+    public string DirectoryOf(ulong id) => Path.Combine(_directory.Path, $"{id}");
 
     public IEnumerable<Member> Up => _members.Values;
 
@@ -56,7 +56,7 @@ internal sealed class Members : IAsyncDisposable
         RaftMember self = address is null ? Address(id) : new RaftMember(id, address);
         RaftHost host = await RaftHost.OpenAsync(new RaftHostOptions
         {
-            Folder = FolderOf(id),
+            Directory = DirectoryOf(id),
             DataKey = dataKey ?? DataKey,
             Member = self,
             Addresses = known ?? new(),
@@ -94,8 +94,8 @@ internal sealed class Members : IAsyncDisposable
     public async Task<Member> LeaderAsync(params ulong[] without)
     {
         var candidates = Up.Where(m => !without.Contains(m.Id)).ToList();
-        using var patience = new CancellationTokenSource(Patience);
-        var waits = candidates.Select(m => m.Group.WaitForAsync(static s => s.Role == ReplicaRole.Leader, patience.Token)).ToList();
+        using var timeout = new CancellationTokenSource(Timeout);
+        var waits = candidates.Select(m => m.Group.WaitForAsync(static s => s.Role == ReplicaRole.Leader, timeout.Token)).ToList();
         try
         {
             await await Task.WhenAny(waits);
@@ -104,23 +104,23 @@ internal sealed class Members : IAsyncDisposable
         {
             Assert.Fail(
                 $"none of members {string.Join(", ", candidates.Select(static m => m.Id))} led within "
-                + $"{Patience.TotalSeconds} s: {StatusOfAll()}");
+                + $"{Timeout.TotalSeconds} s: {StatusOfAll()}");
         }
 
-        await patience.CancelAsync();
+        await timeout.CancelAsync();
         return candidates.Where(static m => m.Group.Status.Role == ReplicaRole.Leader).MaxBy(static m => m.Group.Status.Term)!;
     }
 
     /// <summary>Proposes until it is taken, as a client does that goes from member to member.</summary>
     public async Task ProposeAsync(string command, params ulong[] without)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (true)
         {
             Member leader = await LeaderAsync(without);
             try
             {
-                await leader.Group.ProposeAsync(Encoding.UTF8.GetBytes(command), patience.Token);
+                await leader.Group.ProposeAsync(Encoding.UTF8.GetBytes(command), timeout.Token);
                 return;
             }
             catch (NotLeaderException)
@@ -136,7 +136,7 @@ internal sealed class Members : IAsyncDisposable
             }
             catch (OperationCanceledException)
             {
-                Assert.Fail($"member {leader.Id} took {command} and did not commit it within {Patience.TotalSeconds} s: {StatusOfAll()}");
+                Assert.Fail($"member {leader.Id} took {command} and did not commit it within {Timeout.TotalSeconds} s: {StatusOfAll()}");
             }
         }
     }
@@ -153,7 +153,7 @@ internal sealed class Members : IAsyncDisposable
             Member leader = await LeaderAsync(without);
             try
             {
-                await leader.Group.ReadIndexAsync().WaitAsync(Patience);
+                await leader.Group.ReadIndexAsync().WaitAsync(Timeout);
                 return leader.Has(command);
             }
             catch (NotLeaderException)
@@ -165,10 +165,10 @@ internal sealed class Members : IAsyncDisposable
 
     public static async Task UntilAppliedAsync(Member member, string command)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         try
         {
-            await member.Group.WaitForAsync(_ => member.Has(command), patience.Token);
+            await member.Group.WaitForAsync(_ => member.Has(command), timeout.Token);
         }
         catch (OperationCanceledException)
         {
@@ -184,7 +184,7 @@ internal sealed class Members : IAsyncDisposable
             await member.Host.DisposeAsync();
         }
 
-        _folder.Dispose();
+        _directory.Dispose();
     }
 }
 

@@ -23,7 +23,7 @@ public sealed class RaftRecoveryTests
             await members.StopAsync(id);
         }
 
-        RaftRecovered found = await RaftRecovery.ForceSingleAsync(Options(members.FolderOf(1)), null, Cancelled);
+        RaftRecovered found = await RaftRecovery.ForceSingleAsync(Options(members.DirectoryOf(1)), null, Cancelled);
 
         Assert.Equal([2UL, 3UL], found.GivenUp.Select(m => m.Id).Order());
         Assert.Equal("member-2", found.GivenUp.First(m => m.Id == 2).Address);
@@ -53,7 +53,7 @@ public sealed class RaftRecoveryTests
         {
             await members.StopAsync(id);
         }
-        await RaftRecovery.ForceSingleAsync(Options(members.FolderOf(2), 2), null, Cancelled);
+        await RaftRecovery.ForceSingleAsync(Options(members.DirectoryOf(2), 2), null, Cancelled);
         Member left = await members.StartAsync(2);
         await members.LeaderAsync();
 
@@ -70,9 +70,9 @@ public sealed class RaftRecoveryTests
     [InlineData(2)]
     public async Task Cut_short_behind_any_record_it_is_done_again(int records)
     {
-        using var folder = new TemporaryFolder();
+        using var directory = new TemporaryDirectory();
         RaftMember[] three = [Members.Address(1), Members.Address(2), Members.Address(3)];
-        using (RaftLog log = Open(folder.Log))
+        using (RaftLog log = Open(directory.Log))
         {
             await log.AppendAsync(
                 [
@@ -92,15 +92,15 @@ public sealed class RaftRecoveryTests
         }
 
         var noted = new List<RaftRecovered>();
-        RaftRecovered found = await RaftRecovery.ForceSingleAsync(Options(folder.Log), noted.Add, Cancelled);
+        RaftRecovered found = await RaftRecovery.ForceSingleAsync(Options(directory.Log), noted.Add, Cancelled);
         Assert.Equal(records == 1 ? 2 : 0, found.GivenUp.Count);
         Assert.Single(noted);
 
         // And once it is done it is not done again.
-        RaftRecovered again = await RaftRecovery.ForceSingleAsync(Options(folder.Log), noted.Add, Cancelled);
+        RaftRecovered again = await RaftRecovery.ForceSingleAsync(Options(directory.Log), noted.Add, Cancelled);
         Assert.Single(noted);
         Assert.Empty(again.GivenUp);
-        using RaftLog after = Open(folder.Log);
+        using RaftLog after = Open(directory.Log);
         (ulong last, HardState hard) = after.Engine.Read(Group, static g => (g.LastIndex, g.HardState));
         Assert.Equal((3UL, 3UL), (last, hard.Commit));
         Assert.Equal(records == 1 ? 6UL : 5UL, hard.Term);
@@ -114,10 +114,10 @@ public sealed class RaftRecoveryTests
     public async Task Other_groups_of_the_log_go_on_alone_with_the_first_also_where_an_earlier_attempt_was_cut_short(
         int records, int givenUp, int changed, string kept)
     {
-        using var folder = new TemporaryFolder();
+        using var directory = new TemporaryDirectory();
         RaftMember[] three = [Members.Address(1), Members.Address(2), Members.Address(3)];
         byte[] all = new RaftConfiguration(three, [], []).Encode(), alone = RaftConfiguration.Single(three[0]).Encode();
-        using (RaftLog log = Open(folder.Log))
+        using (RaftLog log = Open(directory.Log))
         {
             await log.AppendAsync(
                 [
@@ -137,11 +137,11 @@ public sealed class RaftRecoveryTests
             await log.AppendAsync(own[..records], Cancelled);
         }
 
-        RaftRecovered found = await RaftRecovery.ForceSingleAsync(Options(folder.Log), null, Cancelled);
+        RaftRecovered found = await RaftRecovery.ForceSingleAsync(Options(directory.Log), null, Cancelled);
 
         Assert.Equal((givenUp, changed), (found.GivenUp.Count, found.ChangedGroupIds.Count));
-        Assert.Empty((await RaftRecovery.ForceSingleAsync(Options(folder.Log), null, Cancelled)).ChangedGroupIds);
-        using RaftLog after = Open(folder.Log);
+        Assert.Empty((await RaftRecovery.ForceSingleAsync(Options(directory.Log), null, Cancelled)).ChangedGroupIds);
+        using RaftLog after = Open(directory.Log);
         (ulong last, HardState hard) = after.Engine.Read(Following, static g => (g.LastIndex, g.HardState));
         Assert.Equal((3UL, 3UL, 7UL), (last, hard.Commit, hard.Term));
         Assert.Equal(kept, Encoding.ASCII.GetString(after.Engine.ReadEntries(Following, 2, 0)[0].Payload.Span));
@@ -152,8 +152,8 @@ public sealed class RaftRecoveryTests
     [InlineData(true)]
     public async Task Another_group_of_the_log_goes_on_also_where_the_member_has_left_it_or_has_none_of_its_entries(bool hasLeft)
     {
-        using var folder = new TemporaryFolder();
-        using (RaftLog log = Open(folder.Log))
+        using var directory = new TemporaryDirectory();
+        using (RaftLog log = Open(directory.Log))
         {
             await log.AppendAsync(
                 [LogRecord.Configuration(Group, 1, 1, new RaftConfiguration([Members.Address(1), Members.Address(2)], [], []).Encode())],
@@ -163,26 +163,26 @@ public sealed class RaftRecoveryTests
                     ? [LogRecord.Configuration(Following, 1, 1, RaftConfiguration.Single(Members.Address(2)).Encode())]
                     : [new HardState(9, 0, 0).ToRecord(Following)], Cancelled);
         }
-        await RaftRecovery.ForceSingleAsync(Options(folder.Log), null, Cancelled);
+        await RaftRecovery.ForceSingleAsync(Options(directory.Log), null, Cancelled);
 
         await using RaftHost host = await RaftHost.OpenAsync(
             new RaftHostOptions
             {
-                Folder = folder.Log,
+                Directory = directory.Log,
                 DataKey = new byte[32],
                 Member = Members.Address(1),
                 Dial = static (_, _) => throw new IOException("nobody is there"),
             }, Cancelled);
         ReplicaGroup group = await host.OpenGroupAsync(new ReplicaGroupOptions { GroupId = Following }, new CommandList(), Cancelled);
-        await group.WaitForAsync(static s => s.IsReady, Cancelled).WaitAsync(Members.Patience, Cancelled);
+        await group.WaitForAsync(static s => s.IsReady, Cancelled).WaitAsync(Members.Timeout, Cancelled);
         await group.ProposeAsync("alone"u8.ToArray(), Cancelled);
     }
 
     [Fact]
     public async Task It_says_how_many_entries_it_keeps_without_knowing_that_they_were_committed()
     {
-        using var folder = new TemporaryFolder();
-        using (RaftLog log = Open(folder.Log))
+        using var directory = new TemporaryDirectory();
+        using (RaftLog log = Open(directory.Log))
         {
             await log.AppendAsync(
                 [
@@ -195,7 +195,7 @@ public sealed class RaftRecoveryTests
                 Cancelled);
         }
 
-        RaftRecovered found = await RaftRecovery.ForceSingleAsync(Options(folder.Log), null, Cancelled);
+        RaftRecovered found = await RaftRecovery.ForceSingleAsync(Options(directory.Log), null, Cancelled);
 
         Assert.Equal((3UL, 2UL, 1UL), (found.LastIndex, found.CommitIndex, found.UncertainEntries));
         Assert.Equal([2UL, 3UL], found.GivenUp.Select(m => m.Id).Order());
@@ -204,27 +204,27 @@ public sealed class RaftRecoveryTests
     [Fact]
     public async Task A_folder_without_a_log_and_a_member_without_a_part_are_refused_and_nothing_is_made()
     {
-        using var folder = new TemporaryFolder();
+        using var directory = new TemporaryDirectory();
         InvalidOperationException none = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => RaftRecovery.ForceSingleAsync(Options(folder.Log), null, Cancelled));
-        Assert.Equal($"there is no log in {folder.Log}", none.Message);
-        Assert.False(Directory.Exists(folder.Log));
+            () => RaftRecovery.ForceSingleAsync(Options(directory.Log), null, Cancelled));
+        Assert.Equal($"there is no log in {directory.Log}", none.Message);
+        Assert.False(Directory.Exists(directory.Log));
 
-        using (RaftLog log = Open(folder.Log))
+        using (RaftLog log = Open(directory.Log))
         {
             await log.AppendAsync([LogRecord.Configuration(Group, 1, 1, RaftConfiguration.Single(Members.Address(9)).Encode())], Cancelled);
         }
         InvalidOperationException other = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => RaftRecovery.ForceSingleAsync(Options(folder.Log), null, Cancelled));
-        Assert.Equal($"member 1 has no part in the group of {folder.Log}, whose members are 9 (member-9)", other.Message);
+            () => RaftRecovery.ForceSingleAsync(Options(directory.Log), null, Cancelled));
+        Assert.Equal($"member 1 has no part in the group of {directory.Log}, whose members are 9 (member-9)", other.Message);
     }
 
     [Fact]
     public async Task A_group_that_begins_from_a_copy_goes_on_behind_its_index()
     {
-        using var folder = new TemporaryFolder();
+        using var directory = new TemporaryDirectory();
         await RaftRecovery.SeedAsync(
-            Options(folder.Log),
+            Options(directory.Log),
             500,
             12,
             async (output, ct) => await output.WriteAsync("497 first\n500 second\n"u8.ToArray(), ct),
@@ -233,7 +233,7 @@ public sealed class RaftRecoveryTests
         await using RaftHost host = await RaftHost.OpenAsync(
             new RaftHostOptions
             {
-                Folder = folder.Log,
+                Directory = directory.Log,
                 DataKey = new byte[32],
                 Member = Members.Address(1),
                 Dial = static (_, _) => throw new IOException("nobody is there"),
@@ -241,18 +241,18 @@ public sealed class RaftRecoveryTests
         var commands = new CommandList();
         ReplicaGroup group = await host.OpenGroupAsync(
             new ReplicaGroupOptions { GroupId = Group, Founders = [Members.Address(1)] }, commands, Cancelled);
-        await group.WaitForAsync(static s => s.IsReady, Cancelled).WaitAsync(Members.Patience, Cancelled);
+        await group.WaitForAsync(static s => s.IsReady, Cancelled).WaitAsync(Members.Timeout, Cancelled);
         ulong index = await group.ProposeAsync("third"u8.ToArray(), group.Status.Term, Cancelled);
 
         Assert.Equal([(497UL, "first"), (500UL, "second"), (index, "third")], commands.Commands);
         Assert.True(index > 500 && group.Status.Term > 12);
         await Assert.ThrowsAsync<InvalidOperationException>(
-            () => RaftRecovery.SeedAsync(Options(folder.Log), 1, 1, static (_, _) => Task.CompletedTask, Cancelled));
+            () => RaftRecovery.SeedAsync(Options(directory.Log), 1, 1, static (_, _) => Task.CompletedTask, Cancelled));
     }
 
-    private static RaftRecoveryOptions Options(string folder, ulong member = 1) =>
-        new() { Folder = folder, DataKey = new byte[32], GroupId = Group, Member = Members.Address(member) };
+    private static RaftRecoveryOptions Options(string directory, ulong member = 1) =>
+        new() { Directory = directory, DataKey = new byte[32], GroupId = Group, Member = Members.Address(member) };
 
-    private static RaftLog Open(string folder) =>
-        RaftLog.Open(folder, new LogEngineOptions(new DataKeys(new byte[32], [])), 16, static _ => { });
+    private static RaftLog Open(string directory) =>
+        RaftLog.Open(directory, new LogEngineOptions(new DataKeys(new byte[32], [])), 16, static _ => { });
 }

@@ -75,7 +75,7 @@ public sealed class ReplicaGroupTests
     /// <summary>Lets the clock go on until all who are up know one leader.</summary>
     private static async Task<ulong> UntilLedAsync(Members members, FakeTimeProvider clock, TimeSpan step, TimeSpan atMost)
     {
-        using var patience = new CancellationTokenSource(Members.Patience);
+        using var timeout = new CancellationTokenSource(Members.Timeout);
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
         for (TimeSpan passed = TimeSpan.Zero; ; await pace.WaitForNextTickAsync(CancellationToken.None))
         {
@@ -86,7 +86,7 @@ public sealed class ReplicaGroupTests
             }
 
             Assert.False(
-                patience.IsCancellationRequested,
+                timeout.IsCancellationRequested,
                 $"no leader after {passed} of the members' time: {string.Join("; ", members.Up.Select(static m => m.Group.Status))}");
             if (passed < atMost)
             {
@@ -106,11 +106,11 @@ public sealed class ReplicaGroupTests
         Task<ulong> lost = old.Group.ProposeAsync("lost"u8.ToArray());
 
         await members.ProposeAsync("after", without: old.Id);
-        using var patience = new CancellationTokenSource(Members.Patience);
-        await old.Group.WaitForAsync(static s => s.Role != ReplicaRole.Leader, patience.Token);
-        await Assert.ThrowsAsync<NotLeaderException>(() => old.Group.ReadIndexAsync(patience.Token));
-        await Assert.ThrowsAsync<ProposalLostException>(() => lost.WaitAsync(Members.Patience));
-        await Assert.ThrowsAsync<NotLeaderException>(() => old.Group.ProposeAsync("refused"u8.ToArray(), patience.Token));
+        using var timeout = new CancellationTokenSource(Members.Timeout);
+        await old.Group.WaitForAsync(static s => s.Role != ReplicaRole.Leader, timeout.Token);
+        await Assert.ThrowsAsync<NotLeaderException>(() => old.Group.ReadIndexAsync(timeout.Token));
+        await Assert.ThrowsAsync<ProposalLostException>(() => lost.WaitAsync(Members.Timeout));
+        await Assert.ThrowsAsync<NotLeaderException>(() => old.Group.ProposeAsync("refused"u8.ToArray(), timeout.Token));
 
         members.Wire.Heal(old.Id);
         await Members.UntilAppliedAsync(old, "after");
@@ -126,8 +126,8 @@ public sealed class ReplicaGroupTests
             await members.ProposeAsync($"c{i}");
             foreach (Member member in members.Up)
             {
-                await member.Group.WaitForAsync(static s => s.LeaderId != 0).WaitAsync(Members.Patience);
-                await member.Group.ReadIndexAsync().WaitAsync(Members.Patience);
+                await member.Group.WaitForAsync(static s => s.LeaderId != 0).WaitAsync(Members.Timeout);
+                await member.Group.ReadIndexAsync().WaitAsync(Members.Timeout);
                 Assert.True(member.Has($"c{i}"), $"member {member.Id} read without c{i}");
             }
         }
@@ -191,8 +191,8 @@ public sealed class ReplicaGroupTests
         {
             try
             {
-                await (await members.LeaderAsync()).Group.TransferAsync(heir.Id).WaitAsync(Members.Patience);
-                await heir.Group.WaitForAsync(static s => s.Role == ReplicaRole.Leader).WaitAsync(Members.Patience);
+                await (await members.LeaderAsync()).Group.TransferAsync(heir.Id).WaitAsync(Members.Timeout);
+                await heir.Group.WaitForAsync(static s => s.Role == ReplicaRole.Leader).WaitAsync(Members.Timeout);
             }
             catch (InvalidOperationException)
             {
@@ -238,18 +238,18 @@ public sealed class ReplicaGroupTests
         await members.StartAsync(1);
         Member leader = await members.LeaderAsync();
         await ChangeAsync(leader, [Members.Address(leader.Id)], []);
-        await leader.Group.ProposeAsync("alone again"u8.ToArray()).WaitAsync(Members.Patience);
+        await leader.Group.ProposeAsync("alone again"u8.ToArray()).WaitAsync(Members.Timeout);
         Assert.Equal(["alone", "three", "two of three", "alone again"], leader.Commands.Commands.Select(static c => c.Command));
     }
 
     [Fact]
     public async Task The_folder_of_a_former_group_of_one_is_opened_unchanged()
     {
-        using var folder = new TemporaryFolder();
-        SoloOptions options = AppendingChild.Options(folder.Log);
+        using var directory = new TemporaryDirectory();
+        SoloOptions options = AppendingChild.Options(directory.Log);
 
         // As it wrote them at each start: the new term with a vote for itself, and its first entry, which knows of no commit index.
-        using (var log = RaftLog.Open(folder.Log, new LogEngineOptions(new DataKeys(options.DataKey, [])), 16, static _ => { }))
+        using (var log = RaftLog.Open(directory.Log, new LogEngineOptions(new DataKeys(options.DataKey, [])), 16, static _ => { }))
         {
             await log.AppendAsync(
                 [new HardState(1, 7, 0).ToRecord(1), LogRecord.Configuration(1, 1, 1, RaftConfiguration.Single(options.Member).Encode())],
@@ -261,17 +261,17 @@ public sealed class ReplicaGroupTests
 
         var commands = new CommandList();
         await using Solo group = await Solo.OpenAsync(options, commands);
-        await group.ProposeAsync("three"u8.ToArray()).WaitAsync(Members.Patience);
+        await group.ProposeAsync("three"u8.ToArray()).WaitAsync(Members.Timeout);
         Assert.Equal(["one", "two", "three"], commands.Commands.Select(static c => c.Command));
     }
 
     [Fact]
     public async Task A_crash_between_a_snapshots_file_and_its_note_leaves_a_log_that_goes_on()
     {
-        using var folder = new TemporaryFolder();
+        using var directory = new TemporaryDirectory();
         RaftMember self = Members.Address(1);
         byte[] alone = RaftConfiguration.Single(self).Encode();
-        using (var log = RaftLog.Open(folder.Log, new LogEngineOptions(new DataKeys(new byte[32], [])), 16, static _ => { }))
+        using (var log = RaftLog.Open(directory.Log, new LogEngineOptions(new DataKeys(new byte[32], [])), 16, static _ => { }))
         {
             LogRecord[] foreign =
             [
@@ -291,14 +291,14 @@ public sealed class ReplicaGroupTests
             await using RaftHost host = await RaftHost.OpenAsync(
                 new RaftHostOptions
                 {
-                    Folder = folder.Log,
+                    Directory = directory.Log,
                     DataKey = new byte[32],
                     Member = self,
                     Dial = static (_, _) => throw new IOException(),
                 });
             ReplicaGroup group = await host.OpenGroupAsync(new ReplicaGroupOptions { GroupId = 7 }, commands);
-            await group.WaitForAsync(static s => s.Role == ReplicaRole.Leader).WaitAsync(Members.Patience);
-            await group.ProposeAsync(Encoding.ASCII.GetBytes($"ours {start}")).WaitAsync(Members.Patience);
+            await group.WaitForAsync(static s => s.Role == ReplicaRole.Leader).WaitAsync(Members.Timeout);
+            await group.ProposeAsync(Encoding.ASCII.GetBytes($"ours {start}")).WaitAsync(Members.Timeout);
             Assert.Equal(
                 ["theirs", .. Enumerable.Range(1, start).Select(static i => $"ours {i}")], commands.Commands.Select(static c => c.Command));
         }
@@ -325,31 +325,31 @@ public sealed class ReplicaGroupTests
         MessageCodec.Write(frame, message);
         bytes.Write(frame.WrittenSpan);
         bytes.Position = 0;
-        await members[1].Host.ServeAsync(bytes, 2, default).WaitAsync(Members.Patience);
+        await members[1].Host.ServeAsync(bytes, 2, default).WaitAsync(Members.Timeout);
         Assert.False(bytes.CanRead);
         await members.ProposeAsync("after");
     }
 
     private static async Task ChangeAsync(Member leader, IReadOnlyList<RaftMember> voters, IReadOnlyList<RaftMember> learners)
     {
-        using var patience = new CancellationTokenSource(Members.Patience);
+        using var timeout = new CancellationTokenSource(Members.Timeout);
         while (true)
         {
             try
             {
-                await leader.Group.ChangeMembersAsync(voters, learners, patience.Token);
+                await leader.Group.ChangeMembersAsync(voters, learners, timeout.Token);
                 break;
             }
             catch (InvalidOperationException)
             {
                 // A learner is behind yet, or a change before this one is under way.
-                await leader.Group.WaitForAsync(NextOf(leader), patience.Token);
+                await leader.Group.WaitForAsync(NextOf(leader), timeout.Token);
             }
         }
 
         await leader.Group.WaitForAsync(
             s => s.Configuration.OutgoingVoters.Count == 0 && s.Configuration.Voters.SequenceEqual(voters) && s.CommitIndex >= s.LastIndex,
-            patience.Token);
+            timeout.Token);
     }
 
     private static Func<ReplicaStatus, bool> NextOf(Member leader)

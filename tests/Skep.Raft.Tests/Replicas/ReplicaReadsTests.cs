@@ -5,16 +5,16 @@ namespace Skep.Raft.Tests.Replicas;
 
 public sealed class ReplicaReadsTests
 {
-    private const int PatienceMs = 200;
+    private const int TimeoutMs = 200;
 
     [Fact]
     public async Task An_admitted_read_is_given_up_when_nothing_more_is_applied()
     {
         (ReplicaReads reads, Task reader) = Admitted(index: 5);
-        reads.GiveUp(100 + PatienceMs);
+        reads.GiveUp(100 + TimeoutMs);
         Assert.False(reader.IsCompleted);
-        reads.GiveUp(101 + PatienceMs);
-        await Assert.ThrowsAsync<NotLeaderException>(() => reader.WaitAsync(Members.Patience));
+        reads.GiveUp(101 + TimeoutMs);
+        await Assert.ThrowsAsync<NotLeaderException>(() => reader.WaitAsync(Members.Timeout));
     }
 
     [Fact]
@@ -23,12 +23,12 @@ public sealed class ReplicaReadsTests
         (ReplicaReads reads, Task reader) = Admitted(index: 5);
         for (ulong applied = 2; applied < 5; applied++)
         {
-            reads.Applied(applied, (long)applied * PatienceMs);
-            reads.GiveUp((long)(applied + 1) * PatienceMs);
+            reads.Applied(applied, (long)applied * TimeoutMs);
+            reads.GiveUp((long)(applied + 1) * TimeoutMs);
             Assert.False(reader.IsCompleted);
         }
 
-        reads.Applied(5, 5 * PatienceMs);
+        reads.Applied(5, 5 * TimeoutMs);
         Assert.True(reader.IsCompletedSuccessfully);
     }
 
@@ -37,7 +37,7 @@ public sealed class ReplicaReadsTests
     {
         var member = new HandDrivenMember(3);
         member.Lead();
-        var reads = new ReplicaReads(PatienceMs, firstContext: 0, static () => new NotLeaderException(null));
+        var reads = new ReplicaReads(TimeoutMs, firstContext: 0, static () => new NotLeaderException(null));
         var reader = new TaskCompletionSource();
         reads.Add(reader);
         reads.Ask(member.Core, 100);

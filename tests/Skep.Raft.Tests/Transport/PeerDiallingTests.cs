@@ -7,7 +7,7 @@ namespace Skep.Raft.Tests.Transport;
 /// <summary>How a member is found that may be at several addresses.</summary>
 public sealed class PeerDiallingTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly FakeTimeProvider _clock = new();
     private readonly ConcurrentDictionary<string, TaskCompletionSource<Stream>> _dialled = [];
@@ -26,7 +26,7 @@ public sealed class PeerDiallingTests
         (await DialledAsync("old")).SetException(new IOException("refused"));
         var stream = new MemoryStream();
         (await DialledAsync("hint")).SetResult(stream);
-        Assert.Equal((stream, "hint"), await found.WaitAsync(Patience, TestContext.Current.CancellationToken));
+        Assert.Equal((stream, "hint"), await found.WaitAsync(Timeout, TestContext.Current.CancellationToken));
     }
 
     [Fact]
@@ -36,10 +36,10 @@ public sealed class PeerDiallingTests
         TaskCompletionSource<Stream> late = await DialledAsync("silent");
         _clock.Advance(PeerDialling.HeadStart);
         (await DialledAsync("old")).SetResult(new MemoryStream());
-        await found.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await found.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         var unused = new Closing();
         late.SetResult(unused);
-        await unused.Closed.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await unused.Closed.Task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class PeerDiallingTests
         (await DialledAsync("silent")).SetException(new IOException("unreachable"));
         (await DialledAsync("old")).SetException(new IOException("refused"));
         (await DialledAsync("hint")).SetException(new OtherMemberException("node three answers"));
-        IOException why = await Assert.ThrowsAsync<IOException>(() => found.WaitAsync(Patience, TestContext.Current.CancellationToken));
+        IOException why = await Assert.ThrowsAsync<IOException>(() => found.WaitAsync(Timeout, TestContext.Current.CancellationToken));
         Assert.Equal("silent: unreachable; old: refused; hint: node three answers", why.Message);
         Assert.Equal(["silent", "old"], _addresses.Of(2, 0));
     }
@@ -64,8 +64,8 @@ public sealed class PeerDiallingTests
             static (_, ct) => new TaskCompletionSource<Stream>().Task.WaitAsync(ct),
             _clock,
             TestContext.Current.CancellationToken);
-        _clock.Advance(PeerDialling.Patience);
-        IOException why = await Assert.ThrowsAsync<IOException>(() => found.WaitAsync(Patience, TestContext.Current.CancellationToken));
+        _clock.Advance(PeerDialling.Timeout);
+        IOException why = await Assert.ThrowsAsync<IOException>(() => found.WaitAsync(Timeout, TestContext.Current.CancellationToken));
         Assert.Equal("silent: the peer was silent for 5 s", why.Message);
     }
 
@@ -82,7 +82,7 @@ public sealed class PeerDiallingTests
 
     private async Task<TaskCompletionSource<Stream>> DialledAsync(string address)
     {
-        Assert.True(await _dials.WaitAsync(Patience, TestContext.Current.CancellationToken));
+        Assert.True(await _dials.WaitAsync(Timeout, TestContext.Current.CancellationToken));
         return _dialled[address];
     }
 

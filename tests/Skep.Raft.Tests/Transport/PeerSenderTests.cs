@@ -10,7 +10,7 @@ namespace Skep.Raft.Tests.Transport;
 
 public sealed class PeerSenderTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly Clock _clock = new();
     private readonly Channel<int> _dials = Channel.CreateUnbounded<int>();
@@ -51,10 +51,10 @@ public sealed class PeerSenderTests
         var said = new Said();
         await using var sender = new PeerSender(
             2, static () => [], static _ => Task.FromResult<(Stream, string)>((new Silent(), "two")), _clock, said, isMissed: true);
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (said.Line is null)
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             _clock.Advance(TimeSpan.FromSeconds(1));
             await Task.Yield();
         }
@@ -68,7 +68,7 @@ public sealed class PeerSenderTests
     {
         var said = new Said();
         await using var sender = new PeerSender(2, static () => [], static _ => Task.FromResult((Stream.Null, "two")), _clock, said);
-        Assert.True(SpinWait.SpinUntil(() => said.Line is not null, Patience));
+        Assert.True(SpinWait.SpinUntil(() => said.Line is not null, Timeout));
         Assert.Equal("raft member 2 cannot be reached: two: the peer ended the stream", said.Line);
     }
 
@@ -88,12 +88,12 @@ public sealed class PeerSenderTests
 
     private async Task SpeakUntilDialledAsync(PeerSender sender, int times)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         for (int i = 0; i < times; i++)
         {
             while (!_dials.Reader.TryRead(out _))
             {
-                patience.Token.ThrowIfCancellationRequested();
+                timeout.Token.ThrowIfCancellationRequested();
                 sender.Send(1, new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 1 });
                 _clock.Advance(TimeSpan.FromMilliseconds(10));
                 await Task.Yield();

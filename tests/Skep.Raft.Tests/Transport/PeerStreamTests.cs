@@ -11,7 +11,7 @@ namespace Skep.Raft.Tests.Transport;
 /// <summary>What is made of a peer's streams, and of their end.</summary>
 public sealed class PeerStreamTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly RaftMember Peer = new(2, "two");
 
     private readonly RaftTransport _transport = new(
@@ -37,7 +37,7 @@ public sealed class PeerStreamTests : IAsyncDisposable
     {
         Speaker speaker = await SpeakAsync();
         await speaker.Connection.CancelAsync();
-        await speaker.Serving.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await speaker.Serving.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Assert.Equal([Peer.Id], _inbox.Lost);
     }
 
@@ -46,7 +46,7 @@ public sealed class PeerStreamTests : IAsyncDisposable
     {
         Speaker speaker = await SpeakAsync();
         await _transport.DisposeAsync();
-        await speaker.Serving.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await speaker.Serving.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Assert.Empty(_inbox.Lost);
     }
 
@@ -79,9 +79,9 @@ public sealed class PeerStreamTests : IAsyncDisposable
 
         await SayAsync(pipe.Writer, MessageType.PreVote);
 
-        using var patience = new CancellationTokenSource(Patience);
-        await StreamKind.ReadOpeningAsync(atPeer.GetStream(), patience.Token);
-        Assert.NotNull(await new FrameReader(atPeer.GetStream()).ReadAsync(patience.Token));
+        using var timeout = new CancellationTokenSource(Timeout);
+        await StreamKind.ReadOpeningAsync(atPeer.GetStream(), timeout.Token);
+        Assert.NotNull(await new FrameReader(atPeer.GetStream()).ReadAsync(timeout.Token));
     }
 
     public ValueTask DisposeAsync() => _transport.DisposeAsync();
@@ -105,13 +105,13 @@ public sealed class PeerStreamTests : IAsyncDisposable
         to.Advance(Frames.HeadSizeBytes);
         MessageCodec.Write(to, message);
         await to.FlushAsync();
-        await _inbox.Heard.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await _inbox.Heard.WaitAsync(Timeout, TestContext.Current.CancellationToken);
     }
 
     private static async Task EndAsync(Speaker speaker)
     {
         await speaker.Writer.CompleteAsync();
-        await speaker.Serving.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await speaker.Serving.WaitAsync(Timeout, TestContext.Current.CancellationToken);
     }
 
     private sealed record Speaker(PipeWriter Writer, CancellationTokenSource Connection, Task Serving);

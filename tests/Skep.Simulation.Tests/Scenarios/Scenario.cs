@@ -11,7 +11,7 @@ namespace Skep.Simulation.Tests;
 /// </summary>
 internal sealed class Scenario
 {
-    private const int PatienceMs = 5000;
+    private const int TimeoutMs = 5000;
 
     private readonly StringBuilder _trace = new();
     private World? _world;
@@ -135,10 +135,10 @@ internal sealed class Scenario
 
     private void Until(Func<bool> done)
     {
-        World.RunUntil(World.NowUs + 1000L * PatienceMs, done);
+        World.RunUntil(World.NowUs + 1000L * TimeoutMs, done);
         if (!done())
         {
-            throw new InvalidOperationException($"what the story waits for did not come about in {PatienceMs} ms:\n{_trace}");
+            throw new InvalidOperationException($"what the story waits for did not come about in {TimeoutMs} ms:\n{_trace}");
         }
     }
 

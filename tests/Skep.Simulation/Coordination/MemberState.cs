@@ -28,7 +28,7 @@ internal sealed class MemberState : NodeState
                 Fill = chance.NextBytes,
                 LinearizableReads = service.ReadsAreLinearizable,
                 StartDelayTimer =
-                    () => service.World.At(service.World.NowUs + (1000 * BatchDelay.PatienceMs), node, _life, () => Member!.EndDelay()),
+                    () => service.World.At(service.World.NowUs + (1000 * BatchDelay.TimeoutMs), node, _life, () => Member!.EndDelay()),
             },
             _consensus);
         BornUs = service.World.NowUs;

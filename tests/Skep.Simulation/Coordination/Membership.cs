@@ -10,8 +10,8 @@ namespace Skep.Simulation;
 internal sealed class Membership
 {
     private const int StepUs = 300_000;
-    private const int LongestStayUs = 15_000_000;
-    private const int MostVoters = 5;
+    private const int MaxStayUs = 15_000_000;
+    private const int MaxVoters = 5;
     private readonly Service _service;
     private readonly World _world;
     private readonly Dictionary<ulong, long> _stops = [];
@@ -54,7 +54,7 @@ internal sealed class Membership
     public void Change()
     {
         ulong[] all = [.. _world.Nodes.Select(static n => n.Id).OrderBy(_ => _world.Random.Next())];
-        int voters = 1 + _world.Random.Next(Math.Min(MostVoters, all.Length));
+        int voters = 1 + _world.Random.Next(Math.Min(MaxVoters, all.Length));
         (_voters, _observers) = (all[..voters], [.. all[voters..].Take(_world.Random.Next(3))]);
         _world.Say(() => $"wanted are the voters {string.Join(' ', _voters)} and the observers {string.Join(' ', _observers)}");
     }
@@ -80,7 +80,7 @@ internal sealed class Membership
             {
                 _stops.Remove(node.Id);
             }
-            else if (_stops.TryAdd(node.Id, _world.NowUs + _world.Random.Next(LongestStayUs)))
+            else if (_stops.TryAdd(node.Id, _world.NowUs + _world.Random.Next(MaxStayUs)))
             {
                 _world.Say(() => $"{node.Id} has left");
             }

@@ -17,7 +17,7 @@ internal readonly record struct ServiceRun(
 internal static class ServiceSimulation
 {
     private const int PeaceMs = 30_000;
-    private const int MostTillEmptyMs = 60_000;
+    private const int MaxTillEmptyMs = 60_000;
     private const BindingFlags Fields = BindingFlags.Instance | BindingFlags.NonPublic;
 
     // Reports to the leader, at most 64.
@@ -88,16 +88,16 @@ internal static class ServiceSimulation
             (world.Random.Next(2) == 0 ? (Action)client.Finish : client.Vanish)();
         }
         string left = "";
-        if (!Until(service, MostTillEmptyMs, () => IsCalm(service) && (left = Left(service)).Length == 0))
+        if (!Until(service, MaxTillEmptyMs, () => IsCalm(service) && (left = Left(service)).Length == 0))
         {
-            throw new SimulationFailure("leftovers", $"{MostTillEmptyMs} ms after the last client there is left: {left}");
+            throw new SimulationFailure("leftovers", $"{MaxTillEmptyMs} ms after the last client there is left: {left}");
         }
         CheckTrees(service);
     }
 
-    private static bool Until(Service service, int patienceMs, Func<bool> done)
+    private static bool Until(Service service, int timeoutMs, Func<bool> done)
     {
-        for (long endUs = service.World.NowUs + (1000L * patienceMs); service.World.NowUs < endUs;)
+        for (long endUs = service.World.NowUs + (1000L * timeoutMs); service.World.NowUs < endUs;)
         {
             service.World.RunUntil(service.World.NowUs + 250_000);
             if (done())

@@ -17,7 +17,7 @@ internal sealed class Workload
     private readonly PassingNodes _passing;
     private readonly string _own;
     private readonly int _meanPauseUs;
-    private readonly int _mostWaiting;
+    private readonly int _maxWaiting;
     private int? _version;
     private int _ephemeral;
     private bool _hasOwn;
@@ -27,7 +27,7 @@ internal sealed class Workload
         (_service, _client, _seen, _random) = (service, client, service.Seen, service.World.Random);
         _passing = new PassingNodes(service, client);
         _own = string.Create(CultureInfo.InvariantCulture, $"/v{client.Number}");
-        (_meanPauseUs, _mostWaiting) = (_random.Next(4) == 0 ? 4_000_000 : 20_000 + _random.Next(200_000), 1 + _random.Next(6));
+        (_meanPauseUs, _maxWaiting) = (_random.Next(4) == 0 ? 4_000_000 : 20_000 + _random.Next(200_000), 1 + _random.Next(6));
         client.SessionBegan = Begin;
         client.Opened = () => _version = null;
     }
@@ -62,7 +62,7 @@ internal sealed class Workload
         {
             return;
         }
-        if (_client is { IsOpen: true, IsSilent: false } && _client.Waiting < _mostWaiting)
+        if (_client is { IsOpen: true, IsSilent: false } && _client.Waiting < _maxWaiting)
         {
             Do();
         }

@@ -40,7 +40,7 @@ internal sealed class SectorDisk : IDisk
         _witness = witness;
     }
 
-    public string Folder => "/simulated";
+    public string Directory => "/simulated";
 
     /// <summary>Counts down with every write, sync, rename, delete; at zero the process dies within that call.</summary>
     public int? CrashIn { get; set; }
@@ -94,7 +94,7 @@ internal sealed class SectorDisk : IDisk
         Change(names => names.Remove(name));
     }
 
-    public void SyncFolder()
+    public void SyncDirectory()
     {
         Step(null);
         _pending.ForEach(p => p(_durableNames));

@@ -20,9 +20,9 @@ internal static class Simulation
     public static (long Steps, int Answered, ulong Committed, int Refusals) Run(int seed, WorldOptions options)
     {
         var random = new Random(seed);
-        int mostVoters = seed < FirstOfSeven ? 5 : 7;
-        int voters = random.Next(5) == 0 ? random.Next(1, mostVoters + 1) : random.Next(2) == 0 ? 3 : mostVoters;
-        int nodes = Math.Min(mostVoters + 2, voters + random.Next(4));
+        int maxVoters = seed < FirstOfSeven ? 5 : 7;
+        int voters = random.Next(5) == 0 ? random.Next(1, maxVoters + 1) : random.Next(2) == 0 ? 3 : maxVoters;
+        int nodes = Math.Min(maxVoters + 2, voters + random.Next(4));
         var core = new CoreOptions
         {
             Id = 0,
@@ -56,7 +56,7 @@ internal static class Simulation
         var clients = new Clients(world, 2 + random.Next(4));
         try
         {
-            Run(world, clients, mostVoters);
+            Run(world, clients, maxVoters);
         }
         catch (Exception e) when (e is not SimulationFailure)
         {
@@ -67,11 +67,11 @@ internal static class Simulation
         return (world.Steps, clients.Answered, world.Invariants.CommittedIndex, world.Refusals);
     }
 
-    private static void Run(World world, Clients clients, int mostVoters)
+    private static void Run(World world, Clients clients, int maxVoters)
     {
         world.StartAll();
         clients.Start();
-        var storm = new Storm(world, mostVoters);
+        var storm = new Storm(world, maxVoters);
         storm.Start();
         long stormUs = 1000L * world.Options.StormMs;
         world.RunUntil(stormUs);

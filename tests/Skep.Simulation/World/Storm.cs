@@ -7,16 +7,16 @@ internal sealed class Storm
 {
     private readonly World _world;
     private readonly Random _random;
-    private readonly int _mostVoters;
+    private readonly int _maxVoters;
     private readonly (double Weight, Action Act)[] _acts;
     private int _meanUs;
     private List<ulong> _wanted = [];
     private bool _over;
 
-    public Storm(World world, int mostVoters)
+    public Storm(World world, int maxVoters)
     {
         _world = world;
-        _mostVoters = mostVoters;
+        _maxVoters = maxVoters;
         _random = world.Random;
         _meanUs = 20_000 + _random.Next(150_000);
         _acts =
@@ -278,7 +278,7 @@ internal sealed class Storm
         var members = now.Voters.Concat(now.Learners).Select(m => m.Id).ToList();
         if (_wanted.Count == 0)
         {
-            _wanted = [.. _world.Nodes.Select(n => n.Id).OrderBy(_ => _random.Next()).Take(_random.Next(1, _mostVoters + 1))];
+            _wanted = [.. _world.Nodes.Select(n => n.Id).OrderBy(_ => _random.Next()).Take(_random.Next(1, _maxVoters + 1))];
         }
 
         var strangers = _wanted.Except(members).ToList();

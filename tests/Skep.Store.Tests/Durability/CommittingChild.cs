@@ -13,9 +13,9 @@ internal static class CommittingChild
     public const string Argument = "--commit-until-killed";
     private const int Callers = 8;
 
-    public static async Task<int> RunAsync(string folder)
+    public static async Task<int> RunAsync(string directory)
     {
-        await using Opened durable = await Opened.AsLeaderAsync(new LogOptions(folder));
+        await using Opened durable = await Opened.AsLeaderAsync(new LogOptions(directory));
         using var output = new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true };
         var gate = new Lock();
         string run = Guid.NewGuid().ToString("N");

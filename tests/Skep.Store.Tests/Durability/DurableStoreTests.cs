@@ -7,13 +7,13 @@ namespace Skep.Store.Tests.Durability;
 
 public sealed class DurableStoreTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryDirectory _directory = new();
 
-    private LogOptions Options => new(_folder.Path);
+    private LogOptions Options => new(_directory.Path);
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
     public async Task Objects_come_back_under_the_versions_they_had()
@@ -126,7 +126,7 @@ public sealed class DurableStoreTests : IDisposable
                 await durable.Store.UpdateAsync(tx => tx.Create(Services.Make($"s{i}")));
             }
         }
-        string file = Directory.GetFiles(_folder.Log, "*.seg").Order().First();
+        string file = Directory.GetFiles(_directory.Log, "*.seg").Order().First();
         byte[] bytes = await File.ReadAllBytesAsync(file);
         int middle = 4096 + ((bytes.Length - 4096) / 2);
         bytes[middle] ^= 1;
@@ -145,7 +145,7 @@ public sealed class DurableStoreTests : IDisposable
         await durable.Store.UpdateAsync(tx => tx.Create(Services.Make("a")));
         await durable.DisposeAsync();
         StoreException refused = await Assert.ThrowsAsync<StoreException>(
-            () => durable.Store.UpdateAsync(tx => tx.Create(Services.Make("b"))).WaitAsync(Patience));
+            () => durable.Store.UpdateAsync(tx => tx.Create(Services.Make("b"))).WaitAsync(Timeout));
         Assert.Equal(StoreErrorKind.Stopped, refused.Kind);
         Assert.Single(durable.Store.Read(v => v.List<Service>().ToList()));
     }

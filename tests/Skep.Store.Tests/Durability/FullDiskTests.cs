@@ -9,17 +9,17 @@ public sealed class FullDiskTests
     [Fact]
     public async Task A_full_disk_refuses_writes_and_takes_them_again_when_there_is_room()
     {
-        using var folder = new TemporaryFolder();
-        Assert.SkipUnless(Run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", folder.Path), "mounting a tmpfs needs root");
+        using var directory = new TemporaryDirectory();
+        Assert.SkipUnless(Run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", directory.Path), "mounting a tmpfs needs root");
         try
         {
-            var options = new LogOptions(folder.Path)
+            var options = new LogOptions(directory.Path)
             {
                 SegmentSizeBytes = 64 * 1024,
                 SnapshotEveryEntries = 1_000_000,
             };
             await using Opened durable = await Opened.AsLeaderAsync(options);
-            string filler = Path.Combine(folder.Path, "filler");
+            string filler = Path.Combine(directory.Path, "filler");
             await File.WriteAllBytesAsync(filler, new byte[700 * 1024]);
             int created = 0;
             StoreException refused = await Assert.ThrowsAsync<StoreException>(async () =>
@@ -30,7 +30,7 @@ public sealed class FullDiskTests
                 }
             });
             Assert.Equal(StoreErrorKind.Full, refused.Kind);
-            Assert.Contains(folder.Log, refused.Message, StringComparison.Ordinal);
+            Assert.Contains(directory.Log, refused.Message, StringComparison.Ordinal);
             Assert.Equal(created, durable.Store.Read(v => v.Count<Service>()));
             Assert.Contains("may be done once there is room", refused.Message, StringComparison.Ordinal);
             refused = await Assert.ThrowsAsync<StoreException>(() => durable.Store.UpdateAsync(tx => tx.Create(Services.Make("another"))));
@@ -38,8 +38,8 @@ public sealed class FullDiskTests
 
             using StoreSubscription commits = durable.Store.Subscribe();
             File.Delete(filler);
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-            await commits.Commits.ReadAsync(patience.Token);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+            await commits.Commits.ReadAsync(timeout.Token);
             Assert.NotNull(durable.Store.Read(v => v.Get<Service>($"s{created}")));
             created++;
             await durable.Store.UpdateAsync(tx => tx.Create(Services.Make($"s{created++}")));
@@ -49,7 +49,7 @@ public sealed class FullDiskTests
         }
         finally
         {
-            Run("umount", folder.Path);
+            Run("umount", directory.Path);
         }
     }
 

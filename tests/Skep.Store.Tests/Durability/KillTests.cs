@@ -7,19 +7,19 @@ namespace Skep.Store.Tests.Durability;
 
 public sealed class KillTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task A_manager_killed_again_and_again_loses_no_transaction_it_acknowledged()
     {
-        using var folder = new TemporaryFolder();
+        using var directory = new TemporaryDirectory();
         var acknowledged = new List<(ulong Version, string Id, int Round)>();
         foreach (int count in new[] { 30, 1_500, 400 })
         {
-            acknowledged.AddRange(await RunAndKillAsync(folder.Path, count));
+            acknowledged.AddRange(await RunAndKillAsync(directory.Path, count));
         }
 
-        await using Opened durable = await Opened.AsLeaderAsync(new LogOptions(folder.Path));
+        await using Opened durable = await Opened.AsLeaderAsync(new LogOptions(directory.Path));
         Assert.True(durable.Metrics.SnapshotIndex > 0, "the run was to be long enough for snapshots");
         foreach ((ulong Version, string Id, int Round) last in acknowledged.GroupBy(a => a.Id).Select(g => g.MaxBy(a => a.Version)))
         {
@@ -32,15 +32,15 @@ public sealed class KillTests
         }
     }
 
-    private static async Task<List<(ulong Version, string Id, int Round)>> RunAndKillAsync(string folder, int count)
+    private static async Task<List<(ulong Version, string Id, int Round)>> RunAndKillAsync(string directory, int count)
     {
         using Process process = Process.Start(new ProcessStartInfo(Environment.ProcessPath!)
         {
-            ArgumentList = { CommittingChild.Argument, folder },
+            ArgumentList = { CommittingChild.Argument, directory },
             RedirectStandardOutput = true,
         })!;
         var result = new List<(ulong, string, int)>();
-        while (await process.StandardOutput.ReadLineAsync().WaitAsync(Patience) is { } line)
+        while (await process.StandardOutput.ReadLineAsync().WaitAsync(Timeout) is { } line)
         {
             if (line.Split(' ') is [var version, var id, var round])
             {
@@ -53,7 +53,7 @@ public sealed class KillTests
             }
         }
 
-        await process.WaitForExitAsync().WaitAsync(Patience);
+        await process.WaitForExitAsync().WaitAsync(Timeout);
         Assert.True(result.Count >= count, $"the manager ended by itself after {result.Count} transactions");
         return result;
     }

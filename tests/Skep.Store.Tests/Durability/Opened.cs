@@ -5,7 +5,7 @@ using Skep.Store.Groups;
 namespace Skep.Store.Tests.Durability;
 
 /// <summary>How a test opens a manager's log and its store.</summary>
-internal sealed record LogOptions(string Folder)
+internal sealed record LogOptions(string Directory)
 {
     public ulong MemberId { get; init; } = 1;
 
@@ -23,7 +23,7 @@ internal sealed record LogOptions(string Folder)
 /// <summary>A manager's log with the store in it.</summary>
 internal sealed class Opened : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private Opened(RaftHost log, DurableStore durable) =>
         (Log, Durable, Groups) = (log, durable, new(log, durable, TimeProvider.System));
@@ -43,7 +43,7 @@ internal sealed class Opened : IAsyncDisposable
         RaftHost log = await RaftHost.OpenAsync(
             new RaftHostOptions
             {
-                Folder = Path.Combine(options.Folder, "raft"),
+                Directory = Path.Combine(options.Directory, "raft"),
                 DataKey = options.DataKey,
                 Member = new(options.MemberId, ""),
                 Dial = static (member, _) => Task.FromException<Stream>(new IOException($"nobody is at {member.Address}")),
@@ -68,8 +68,8 @@ internal sealed class Opened : IAsyncDisposable
         Opened opened = await Async(options);
         try
         {
-            using var patience = new CancellationTokenSource(Patience);
-            await opened.Durable.UntilLeadingAsync(patience.Token);
+            using var timeout = new CancellationTokenSource(Timeout);
+            await opened.Durable.UntilLeadingAsync(timeout.Token);
             return opened;
         }
         catch (OperationCanceledException)

@@ -10,15 +10,15 @@ namespace Skep.Store.Tests.Durability;
 /// <summary>A service's group in the managers' log.</summary>
 public sealed class ServiceGroupTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryDirectory _directory = new();
 
-    private LogOptions Options => new(_folder.Path);
+    private LogOptions Options => new(_directory.Path);
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
     public async Task Who_founds_the_stores_group_founds_it_and_finds_it_again()
@@ -99,7 +99,7 @@ public sealed class ServiceGroupTests : IDisposable
         {
             ReplicaGroup group = await ProposeAsync(store, new Said(), "before");
             await store.Store.UpdateAsync(tx => tx.Create(Services.Make("a")), Cancelled);
-            await store.Log.RotateDataKeyAsync(key, Cancelled).WaitAsync(Patience, Cancelled);
+            await store.Log.RotateDataKeyAsync(key, Cancelled).WaitAsync(Timeout, Cancelled);
             await group.ProposeAsync("between"u8.ToArray(), Cancelled);
         }
 
@@ -112,9 +112,9 @@ public sealed class ServiceGroupTests : IDisposable
     private static async Task<ReplicaGroup> ProposeAsync(Opened store, Said said, string word, ulong group = 2)
     {
         ServiceGroup opened = await store.Groups.OpenAsync(Plan(said, group), Cancelled);
-        await opened.Members.WaitForAsync(static v => v.IsLeading, Cancelled).WaitAsync(Patience, Cancelled);
+        await opened.Members.WaitForAsync(static v => v.IsLeading, Cancelled).WaitAsync(Timeout, Cancelled);
         Assert.Equal(store.Log.Member.Id, Assert.Single(opened.Members.View.Members).Id);
-        await opened.Group.ProposeAsync(Encoding.ASCII.GetBytes(word), Cancelled).WaitAsync(Patience, Cancelled);
+        await opened.Group.ProposeAsync(Encoding.ASCII.GetBytes(word), Cancelled).WaitAsync(Timeout, Cancelled);
         return opened.Group;
     }
 

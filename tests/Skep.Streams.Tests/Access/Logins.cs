@@ -67,7 +67,7 @@ public sealed class Logins
     public void Ten_mistakes_are_forgiven_and_then_one_every_six_seconds()
     {
         var limit = new LoginLimit();
-        for (int i = 0; i < LoginLimit.MostForUser; i++)
+        for (int i = 0; i < LoginLimit.MaxPerUser; i++)
         {
             Assert.Equal(TimeSpan.Zero, limit.Wait("10.0.0.7", "alice", Start));
             limit.Fail("10.0.0.7", "alice", Start);
@@ -83,7 +83,7 @@ public sealed class Logins
     public void Who_logs_in_has_all_mistakes_forgiven()
     {
         var limit = new LoginLimit();
-        for (int i = 0; i < 2 * LoginLimit.MostForUser; i++)
+        for (int i = 0; i < 2 * LoginLimit.MaxPerUser; i++)
         {
             limit.Fail("10.0.0.7", "alice", Start);
         }
@@ -97,7 +97,7 @@ public sealed class Logins
     public void An_address_that_tries_very_many_names_is_refused_with_all_of_them()
     {
         var limit = new LoginLimit();
-        for (int i = 0; i < LoginLimit.MostForAddress; i++)
+        for (int i = 0; i < LoginLimit.MaxPerAddress; i++)
         {
             limit.Fail("10.0.0.7", $"user {i}", Start);
         }

@@ -8,7 +8,7 @@ namespace Skep.Streams.Tests.Brokers;
 /// <summary>How requests are cut out of what a connection brings.</summary>
 public sealed class Frames_of_a_connection
 {
-    private const int MostBytes = 1_000_000;
+    private const int MaxBytes = 1_000_000;
 
     [Fact]
     public async Task Come_in_pieces()
@@ -21,7 +21,7 @@ public sealed class Frames_of_a_connection
     [Fact]
     public async Task Come_several_at_once()
     {
-        using var frames = new FrameReader(new Pieces([.. Frame("one"), .. Frame("two"), 0, 0]), MostBytes);
+        using var frames = new FrameReader(new Pieces([.. Frame("one"), .. Frame("two"), 0, 0]), MaxBytes);
 
         Assert.Equal("one", Text(await frames.NextAsync(default)));
         Assert.True(frames.HasNext);
@@ -49,7 +49,7 @@ public sealed class Frames_of_a_connection
     }
 
     [Theory]
-    [InlineData(MostBytes + 1)]
+    [InlineData(MaxBytes + 1)]
     [InlineData(-1)]
     [InlineData(int.MinValue)]
     [InlineData(0x47455420)] // "GET ": a browser
@@ -57,7 +57,7 @@ public sealed class Frames_of_a_connection
     {
         byte[] bytes = new byte[100];
         BinaryPrimitives.WriteInt32BigEndian(bytes, length);
-        using var frames = new FrameReader(new Pieces(bytes), MostBytes);
+        using var frames = new FrameReader(new Pieces(bytes), MaxBytes);
 
         await Assert.ThrowsAsync<KafkaFormatException>(async () => await frames.NextAsync(default));
     }
@@ -73,14 +73,14 @@ public sealed class Frames_of_a_connection
 
         Assert.Null(await frames.NextAsync(default));
 
-        Assert.InRange(pieces.MostRoom, 100_000, 1024 * 1024);
+        Assert.InRange(pieces.MaxRoom, 100_000, 1024 * 1024);
     }
 
     [Fact]
     public async Task Leave_no_large_buffer_at_a_connection_at_rest()
     {
         var pieces = new Pieces(Frame(new string('a', 500_000)), Frame("b"));
-        using var frames = new FrameReader(pieces, MostBytes);
+        using var frames = new FrameReader(pieces, MaxBytes);
         await frames.NextAsync(default);
 
         Assert.Equal("b", Text(await frames.NextAsync(default)));
@@ -98,7 +98,7 @@ public sealed class Frames_of_a_connection
 
     private static async Task<string[]> ReadAll(params byte[][] pieces)
     {
-        using var frames = new FrameReader(new Pieces(pieces), MostBytes);
+        using var frames = new FrameReader(new Pieces(pieces), MaxBytes);
         var read = new List<string>();
         while (await frames.NextAsync(default) is { } frame)
         {
@@ -124,13 +124,13 @@ public sealed class Frames_of_a_connection
         private int _next;
         private int _at;
 
-        public int MostRoom { get; private set; }
+        public int MaxRoom { get; private set; }
 
         public bool WasAskedWithoutRoom { get; private set; }
 
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            MostRoom = Math.Max(MostRoom, buffer.Length);
+            MaxRoom = Math.Max(MaxRoom, buffer.Length);
             if (buffer.IsEmpty || _next == pieces.Length)
             {
                 WasAskedWithoutRoom |= buffer.IsEmpty;

@@ -15,7 +15,7 @@ public sealed class Partitions_that_others_have_instead : IAsyncDisposable
 {
     private static readonly PartitionId Id = new(ManagersAtWork.Id(1), 0);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-streams-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-streams-").FullName;
     private readonly ManagersAtWork _managers = new();
     private LocalBroker _broker;
 
@@ -33,7 +33,7 @@ public sealed class Partitions_that_others_have_instead : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _broker.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class Partitions_that_others_have_instead : IAsyncDisposable
         Assert.Null(_broker.Find(Id));
         await RestartAsync();
         Assert.Equal(Wire.Bytes(Id.Topic), Assert.Single(Heard.Start.GivenAway).Topic);
-        Assert.Empty(Directory.GetFiles(_folder, $"{Id}.*.log"));
+        Assert.Empty(Directory.GetFiles(_directory, $"{Id}.*.log"));
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class Partitions_that_others_have_instead : IAsyncDisposable
         Heard.OnMetadata(restored);
 
         Assert.Empty(Heard.Start.GivenAway);
-        Assert.Single(Directory.GetFiles(_folder, $"{Id}.*.log"));
+        Assert.Single(Directory.GetFiles(_directory, $"{Id}.*.log"));
     }
 
     private void MoveAway()
@@ -119,7 +119,7 @@ public sealed class Partitions_that_others_have_instead : IAsyncDisposable
     private LocalBroker Open() => new(
         new StreamsBrokerOptions
         {
-            Folder = _folder,
+            Directory = _directory,
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
             ListenPeers = new IPEndPoint(IPAddress.Loopback, 0),
             PeersHost = "127.0.0.1",

@@ -84,7 +84,7 @@ public sealed class Replicas_that_come_and_go
     public void Are_copied_at_the_rate_that_the_user_wants_and_not_onto_a_full_disk()
     {
         var now = TimeSpan.FromHours(1);
-        var room = new DiskRoom(1000, 500);
+        var room = new DiskCapacity(1000, 500);
         var pace = new MoveThrottle(bytesPerSecond: 100, () => now, () => room);
         Assert.True(pace.Wait() <= TimeSpan.Zero);
         pace.Take(50);

@@ -15,7 +15,7 @@ internal sealed class ReplicatedPartition
 {
     private static readonly PartitionId Id = new(new Guid(1, 0, 0, new byte[8]), 0);
 
-    private readonly Dictionary<int, (DataFolder Folder, Replica Replica, BrokerIdentity Self)> _brokers = [];
+    private readonly Dictionary<int, (DataDirectory Directory, Replica Replica, BrokerIdentity Self)> _brokers = [];
     private readonly Dictionary<int, SectorDisk> _disks = [];
     private readonly Dictionary<(int Follower, int Leader), Link> _links = [];
     private readonly Queue<Action> _messages = [];
@@ -27,8 +27,8 @@ internal sealed class ReplicatedPartition
         Settings = new TopicSettings(settings.ToImmutableSortedDictionary(static s => s.Name, static s => s.Value));
         for (int broker = 1; broker <= brokers; broker++)
         {
-            DataFolder folder = Open(_disks[broker] = new SectorDisk());
-            _brokers[broker] = (folder, new Replica(folder.Get(Id), () => Now), new BrokerIdentity(broker, broker, "cluster"));
+            DataDirectory directory = Open(_disks[broker] = new SectorDisk());
+            _brokers[broker] = (directory, new Replica(directory.Get(Id), () => Now), new BrokerIdentity(broker, broker, "cluster"));
         }
 
         State = PartitionDecisions.Create([.. _brokers.Keys], static _ => true);
@@ -63,7 +63,7 @@ internal sealed class ReplicatedPartition
     {
         foreach (int broker in brokers)
         {
-            _brokers[broker].Folder.Journal.WriteRound();
+            _brokers[broker].Directory.Journal.WriteRound();
         }
     }
 
@@ -148,9 +148,9 @@ internal sealed class ReplicatedPartition
         _away.Remove(broker);
         if (_missed.Remove(broker))
         {
-            (DataFolder folder, Replica replica, BrokerIdentity self) = _brokers[broker];
+            (DataDirectory directory, Replica replica, BrokerIdentity self) = _brokers[broker];
             replica.Forget();
-            _brokers[broker] = (folder, replica, self with { Epoch = self.Epoch + 10 });
+            _brokers[broker] = (directory, replica, self with { Epoch = self.Epoch + 10 });
             State = PartitionDecisions.Elect(State, IsAlive);
         }
 
@@ -189,7 +189,7 @@ internal sealed class ReplicatedPartition
         }
     }
 
-    private static DataFolder Open(SectorDisk disk) => Storage.TestFolders.Open(disk);
+    private static DataDirectory Open(SectorDisk disk) => Storage.TestDirectories.Open(disk);
 
     private void Learn()
     {

@@ -17,7 +17,7 @@ public sealed class Connections_of_clients : IDisposable
 
     private StreamsBrokerOptions Options => new()
     {
-        Folder = _directory.FullName,
+        Directory = _directory.FullName,
         Listen = new IPEndPoint(IPAddress.Loopback, 0),
         ListenPeers = new IPEndPoint(IPAddress.Loopback, 0),
         PeersHost = "127.0.0.1",

@@ -36,13 +36,13 @@ public sealed class Brokers_in_a_storm
     [Fact]
     public void Can_be_given_each_planted_fault()
     {
-        static string Folder([System.Runtime.CompilerServices.CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
-        string[][] edits = [.. File.ReadLines(Path.Combine(Folder(), "planted-faults.tsv")).Select(static l => l.Split('\t'))
+        static string Directory([System.Runtime.CompilerServices.CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
+        string[][] edits = [.. File.ReadLines(Path.Combine(Directory(), "planted-faults.tsv")).Select(static l => l.Split('\t'))
             .Where(static fields => fields.Length > 1)];
 
         Assert.NotEmpty(edits);
         Assert.All(edits, static edit => Assert.Contains(
-            edit[2], File.ReadAllText(Path.Combine(Folder(), "../../../src/Skep.Streams", edit[1])), StringComparison.Ordinal));
+            edit[2], File.ReadAllText(Path.Combine(Directory(), "../../../src/Skep.Streams", edit[1])), StringComparison.Ordinal));
     }
 
     private static void Run(SimulatedCluster cluster)

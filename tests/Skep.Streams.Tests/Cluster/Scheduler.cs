@@ -29,8 +29,8 @@ internal sealed class Scheduler(int seed)
         _events.Enqueue((process, action), (Now + delay, _order++));
     }
 
-    public TimeSpan Between(double leastMs, double mostMs) =>
-        TimeSpan.FromMilliseconds(leastMs + (Random.NextDouble() * (mostMs - leastMs)));
+    public TimeSpan Between(double leastMs, double maxMs) =>
+        TimeSpan.FromMilliseconds(leastMs + (Random.NextDouble() * (maxMs - leastMs)));
 
     public void Run(double seconds) => RunUntil(static () => false, seconds);
 

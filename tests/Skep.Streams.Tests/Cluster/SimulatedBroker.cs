@@ -47,9 +47,9 @@ internal sealed class SimulatedBroker(SimulatedCluster cluster, int id)
         };
         var options = new StreamsBrokerOptions
         {
-            Folder = Disk.Folder,
+            Directory = Disk.Directory,
             Disk = Disk,
-            Storage = new StorageOptions(() => Disk.Room, process.Time) { HasThreads = false, Sizes = TestFolders.Sizes },
+            Storage = new StorageOptions(() => Disk.Room, process.Time) { HasThreads = false, Sizes = TestDirectories.Sizes },
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
             ListenPeers = new IPEndPoint(IPAddress.Loopback, 0),
             PeersHost = Machine,
@@ -147,7 +147,7 @@ internal sealed class SimulatedBroker(SimulatedCluster cluster, int id)
     }
 
     // The journal's thread and that of checkpoints, each at a pace of its own.
-    private void WriteJournal(SimulatedProcess process, DataFolder data) =>
+    private void WriteJournal(SimulatedProcess process, DataDirectory data) =>
         Scheduler.After(Scheduler.Between(1, Scheduler.Random.Next(30) == 0 ? 150 : 20), process, () =>
         {
             data.Journal.WriteRound();

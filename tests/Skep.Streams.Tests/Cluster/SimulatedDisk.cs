@@ -23,9 +23,9 @@ internal sealed class SimulatedDisk : IDisk
 
     public long UsedBytes => Files.List().Sum(name => (long)Files.Content(name).Length);
 
-    public DiskRoom Room => new(TotalBytes, Math.Max(0, TotalBytes - BallastBytes - UsedBytes));
+    public DiskCapacity Room => new(TotalBytes, Math.Max(0, TotalBytes - BallastBytes - UsedBytes));
 
-    public string Folder => Files.Folder;
+    public string Directory => Files.Directory;
 
     public IReadOnlyList<string> List() => Files.List();
 
@@ -41,13 +41,13 @@ internal sealed class SimulatedDisk : IDisk
 
     public void Delete(string name) => Call(() => Files.Delete(name));
 
-    public void SyncFolder() => Call(Files.SyncFolder);
+    public void SyncDirectory() => Call(Files.SyncDirectory);
 
     private void Need(long bytes)
     {
         if (bytes > 0 && BallastBytes > 0 && bytes > Room.FreeBytes)
         {
-            throw new DiskException("write", Folder, Libc.ENOSPC, "No space left on device");
+            throw new DiskException("write", Directory, Libc.ENOSPC, "No space left on device");
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed class SimulatedDisk : IDisk
     {
         try
         {
-            return HasFailed ? throw new DiskException("access", Folder, 5, "Input/output error") : call();
+            return HasFailed ? throw new DiskException("access", Directory, 5, "Input/output error") : call();
         }
         catch (SimulatedCrashException)
         {

@@ -109,7 +109,7 @@ internal sealed class Storm(SimulatedCluster cluster)
             cluster.Log.Note($"{_unreliable.Machine} loses {name}");
             _unreliable.Disk.Files.CrashIn = null;
             _unreliable.Disk.Files.Delete(name);
-            _unreliable.Disk.Files.SyncFolder();
+            _unreliable.Disk.Files.SyncDirectory();
         }
         else
         {

@@ -337,8 +337,8 @@ public sealed class Members_of_a_group
     [Fact]
     public void Take_the_last_place_that_was_kept_for_them()
     {
-        const int Most = 10_000;
-        string[] ids = [.. Enumerable.Range(0, Most).Select(_ => _group.Join().Value.MemberId)];
+        const int Max = 10_000;
+        string[] ids = [.. Enumerable.Range(0, Max).Select(_ => _group.Join().Value.MemberId)];
 
         Assert.Equal(KafkaError.GroupMaxSizeReached, _group.Join().Value.ErrorCode);
         Assert.True(_group.Join(ids[0]).Waits);

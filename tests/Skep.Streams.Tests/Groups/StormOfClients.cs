@@ -102,7 +102,7 @@ internal sealed class StormOfClients
     private sealed class Client(StormOfClients storm, string? instance)
     {
         private static readonly TimeSpan HeartbeatPeriod = TimeSpan.FromSeconds(3);
-        private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+        private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
         private Action _request = static () => { };
         private TimeSpan _again;
@@ -159,10 +159,10 @@ internal sealed class StormOfClients
         }
 
         // Only the answer to the latest request counts: the connections of the others are closed.
-        private void Ask(TimeSpan patience, Action<Action<Action>> request)
+        private void Ask(TimeSpan timeout, Action<Action<Action>> request)
         {
             int number = ++_asked;
-            _again = storm._now + patience;
+            _again = storm._now + timeout;
             storm.Send(() => request(answer => storm.Send(() =>
             {
                 if (number == _asked)
@@ -222,7 +222,7 @@ internal sealed class StormOfClients
                 GenerationId = _generation,
                 Assignments = assignments,
             };
-            Ask(Patience, answer => storm._group.Sync(request, storm._now, r => answer(() => Take(r))));
+            Ask(Timeout, answer => storm._group.Sync(request, storm._now, r => answer(() => Take(r))));
         }
 
         private void Take(SyncGroupResponse synced)

@@ -22,7 +22,7 @@ public sealed class Brokers_that_are_watched
     [Fact]
     public void Are_given_up_when_they_are_silent()
     {
-        Pass(BrokerWatch.LongestSilence);
+        Pass(BrokerWatch.MaxSilence);
         Hear(2);
         Assert.Empty(Missing());
         Pass(TimeSpan.FromMilliseconds(1));
@@ -34,7 +34,7 @@ public sealed class Brokers_that_are_watched
     public void Are_given_up_soon_after_their_connection_has_ended()
     {
         _watch.Lose(1, _managers.EpochOf(1), _connection, _now);
-        Pass(BrokerWatch.LongestAbsence);
+        Pass(BrokerWatch.MaxAbsence);
         Assert.Empty(Missing());
         Pass(TimeSpan.FromMilliseconds(1));
 
@@ -46,7 +46,7 @@ public sealed class Brokers_that_are_watched
     {
         _seemGone = false;
         _watch.Lose(1, _managers.EpochOf(1), _connection, _now);
-        Pass(BrokerWatch.LongestSilence);
+        Pass(BrokerWatch.MaxSilence);
         Hear(2);
         Assert.Empty(Missing());
         Pass(TimeSpan.FromMilliseconds(1));

@@ -19,7 +19,7 @@ public sealed class Moves_that_clients_ask_for
         _managers.StartBrokers(4);
         _managers.Create("a", 1, [1, 2], [2, 3]);
         _calls = new MoveCalls(
-            () => _managers.State, (command, _) => Task.FromResult(_managers.Do(command)), static _ => new DiskRoom(100, 40),
+            () => _managers.State, (command, _) => Task.FromResult(_managers.Do(command)), static _ => new DiskCapacity(100, 40),
             new AccessGuard(() => _managers.State.Access, TimeProvider.System, NullLogger.Instance));
     }
 
@@ -87,9 +87,9 @@ public sealed class Moves_that_clients_ask_for
             .Responses[0].Partitions[0].ErrorCode;
     }
 
-    private async Task<TAnswer> Ask<TRequest, TAnswer>(int api, short version, TRequest request)
+    private async Task<TResponse> Ask<TRequest, TResponse>(int api, short version, TRequest request)
         where TRequest : IKafkaStructure
-        where TAnswer : IKafkaMessage<TAnswer>
+        where TResponse : IKafkaMessage<TResponse>
     {
         ReadOnlyMemory<byte>? answer = await _calls.AnswerAsync(new KafkaCall
         {
@@ -98,6 +98,6 @@ public sealed class Moves_that_clients_ask_for
             Body = Google.Protobuf.ByteString.CopyFrom(Call.Write(request, version).Span),
         });
         var reader = new KafkaReader(answer!.Value);
-        return TAnswer.Read(ref reader, version);
+        return TResponse.Read(ref reader, version);
     }
 }

@@ -12,7 +12,7 @@ namespace Skep.Streams.Tests.Managers;
 /// <summary>Which partitions the managers move by themselves.</summary>
 public sealed class Partitions_that_are_spread
 {
-    private static readonly DiskRoom Ample = new(TotalBytes: 1000, FreeBytes: 900);
+    private static readonly DiskCapacity Ample = new(TotalBytes: 1000, FreeBytes: 900);
 
     private readonly ManagersAtWork _managers = new();
     private readonly Dictionary<int, BrokerSight> _sights = [];
@@ -57,7 +57,7 @@ public sealed class Partitions_that_are_spread
         _managers.StartBrokers(3);
         _managers.Create("1", 1, [.. Enumerable.Repeat<int[]>([1, 2], 100)]);
 
-        Assert.Equal(Balancer.MostAtOnce, Next().Count);
+        Assert.Equal(Balancer.MaxConcurrent, Next().Count);
     }
 
     [Fact]

@@ -207,9 +207,9 @@ public sealed class Topics_that_clients_ask_for
     }
 
     // As a broker passes a client's request on.
-    private async Task<TAnswer> Ask<TRequest, TAnswer>(int api, short version, TRequest request)
+    private async Task<TResponse> Ask<TRequest, TResponse>(int api, short version, TRequest request)
         where TRequest : IKafkaStructure
-        where TAnswer : IKafkaMessage<TAnswer>
+        where TResponse : IKafkaMessage<TResponse>
     {
         ReadOnlyMemory<byte>? answer = await _calls.AnswerAsync(new KafkaCall
         {
@@ -217,13 +217,13 @@ public sealed class Topics_that_clients_ask_for
             ApiVersion = version,
             Body = Google.Protobuf.ByteString.CopyFrom(Call.Write(request, version).Span),
         });
-        return ReadAnswer<TAnswer>(answer!.Value, version);
+        return ReadAnswer<TResponse>(answer!.Value, version);
     }
 
-    private static TAnswer ReadAnswer<TAnswer>(ReadOnlyMemory<byte> bytes, short version)
-        where TAnswer : IKafkaMessage<TAnswer>
+    private static TResponse ReadAnswer<TResponse>(ReadOnlyMemory<byte> bytes, short version)
+        where TResponse : IKafkaMessage<TResponse>
     {
         var reader = new KafkaReader(bytes);
-        return TAnswer.Read(ref reader, version);
+        return TResponse.Read(ref reader, version);
     }
 }

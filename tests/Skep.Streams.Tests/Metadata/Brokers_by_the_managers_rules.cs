@@ -18,7 +18,7 @@ public sealed class Brokers_by_the_managers_rules
     [Fact]
     public void Get_a_number_that_they_keep_and_an_epoch_that_rises()
     {
-        Outcome known = _managers.Start("node 2", 2, folderEpoch: _managers.EpochOf(2));
+        Outcome known = _managers.Start("node 2", 2, directoryEpoch: _managers.EpochOf(2));
         Outcome added = _managers.Start("node 4", 4);
 
         Assert.Equal((2, 4), (known.Number, added.Number));
@@ -117,14 +117,14 @@ public sealed class Brokers_by_the_managers_rules
     [Theory]
     [InlineData(9, 0)] // another folder
     [InlineData(1, 1)] // a copy of the own one, from before the last start
-    public void Do_not_lead_with_a_folder_that_lacks_records(byte folder, long folderEpoch)
+    public void Do_not_lead_with_a_folder_that_lacks_records(byte directory, long directoryEpoch)
     {
         _managers.Start("node 1", 1, _managers.EpochOf(1));
         _managers.Serve(1);
         _managers.ChangeInSync(1, 0, 1, 2, 3);
         LeaveAlone(1);
 
-        _managers.Start("node 1", folder, folderEpoch);
+        _managers.Start("node 1", directory, directoryEpoch);
         _managers.Serve(1);
 
         Assert.Equal(PartitionState.NoLeader, _managers.Partition(1).Leader);

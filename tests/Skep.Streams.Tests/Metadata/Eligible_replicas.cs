@@ -34,7 +34,7 @@ public sealed class Eligible_replicas
     {
         DieOneByOne(StreamsLevel.Second);
 
-        _managers.Start("node 2", folder: 22);
+        _managers.Start("node 2", directory: 22);
         _managers.Serve(2);
 
         Assert.Equal(PartitionState.NoLeader, _managers.Partition(1).Leader);

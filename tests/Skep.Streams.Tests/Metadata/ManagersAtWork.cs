@@ -19,12 +19,12 @@ internal sealed class ManagersAtWork
     }
 
     /// <summary>A broker starts with a folder in which it finds the epoch of its last start.</summary>
-    public Outcome Start(string node, byte folder, long folderEpoch = 0, string rack = "") => Do(new StreamsCommand
+    public Outcome Start(string node, byte directory, long directoryEpoch = 0, string rack = "") => Do(new StreamsCommand
     {
         StartBroker = new StartBroker
         {
             NodeId = node,
-            Start = new BrokerStart { Folder = Wire.Bytes(Id(folder)), FolderEpoch = folderEpoch, Rack = rack },
+            Start = new BrokerStart { Folder = Wire.Bytes(Id(directory)), FolderEpoch = directoryEpoch, Rack = rack },
         },
     });
 

@@ -58,7 +58,7 @@ public sealed class Settings_of_a_topic
 
         Assert.Equal((TimeSpan.FromDays(7), null), (settings.Retention, settings.RetentionBytes));
         Assert.Equal((1_048_588, 1L << 30), (settings.MaxBatchBytes, settings.Log.SegmentBytes));
-        Assert.Equal((TimeSpan.FromHours(1), TimeSpan.MaxValue), (settings.MostAhead, settings.MostBehind));
+        Assert.Equal((TimeSpan.FromHours(1), TimeSpan.MaxValue), (settings.MaxAhead, settings.MaxBehind));
         Assert.False(settings.HasBrokerTimes || settings.Log.IsLazy);
     }
 
@@ -83,9 +83,9 @@ public sealed class Settings_of_a_topic
     [InlineData(2, 1)]
     [InlineData(3, 2)]
     [InlineData(5, 2)]
-    public void Want_two_in_sync_replicas_where_there_are_three(int replicas, int least)
+    public void Want_two_in_sync_replicas_where_there_are_three(int replicas, int min)
     {
-        Assert.Equal(least, TopicSettings.Default.MinInSync(replicas));
+        Assert.Equal(min, TopicSettings.Default.MinInSync(replicas));
         Assert.Equal(1, Of(("min.insync.replicas", "1")).MinInSync(replicas));
     }
 

@@ -85,16 +85,16 @@ public sealed class Topics_by_the_managers_rules
     [Fact]
     public void Are_remembered_after_their_deletion_the_latest_ones_longest()
     {
-        const int Most = 100_000;
+        const int Max = 100_000;
         var records = new StreamsRecords();
-        records.Records.AddRange(Enumerable.Range(0, Most).Select(
+        records.Records.AddRange(Enumerable.Range(0, Max).Select(
             static i => new StreamsRecord { DeletedTopic = Wire.Bytes(new Guid(i + 2, 0, 0, new byte[8])) }));
         var latest = new StreamsRecords { Records = { new StreamsRecord { DeletedTopic = Wire.Bytes(ManagersAtWork.Id(1)) } } };
 
         // A manager that begins with a snapshot forgets the same ones.
         StreamsMetadata next = Copy(StreamsMetadata.Empty.With(records)).With(latest);
 
-        Assert.Equal(Most, next.Deleted.Count);
+        Assert.Equal(Max, next.Deleted.Count);
         Assert.Contains(ManagersAtWork.Id(1), next.Deleted);
         Assert.DoesNotContain(ManagersAtWork.Id(2), next.Deleted);
     }
@@ -172,8 +172,8 @@ public sealed class Topics_by_the_managers_rules
                 managers.Add(topic, 2, Some());
                 break;
             case 3:
-                byte folder = (byte)(random.Next(5) == 0 ? 9 : broker);
-                managers.Start($"node {broker}", folder, random.Next(5) == 0 ? 0 : managers.EpochOf(broker));
+                byte directory = (byte)(random.Next(5) == 0 ? 9 : broker);
+                managers.Start($"node {broker}", directory, random.Next(5) == 0 ? 0 : managers.EpochOf(broker));
                 break;
             case 4:
                 managers.Miss(broker);

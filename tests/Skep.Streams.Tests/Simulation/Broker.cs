@@ -5,11 +5,11 @@ namespace Skep.Streams.Tests.Simulation;
 /// <summary>A broker with one replica. A crash takes what is not on its disk.</summary>
 internal sealed class Broker(int id, ReplicationSettings settings, Mistake mistake)
 {
-    private (Guid Folder, long Epoch, List<Record> Log) _copy = (Guid.Empty, 0, []);
-    private Guid _folder = NewFolder(id);
+    private (Guid Directory, long Epoch, List<Record> Log) _copy = (Guid.Empty, 0, []);
+    private Guid _directory = NewDirectory(id);
     private List<Record> _log = [];
     private int _synced;
-    private long _folderEpoch;
+    private long _directoryEpoch;
     private EpochHistory _epochs = new();
     private PartitionFollower? _follower;
     private readonly List<ReplicaRequest> _heard = [];
@@ -27,9 +27,9 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
     /// <summary>The epoch that the managers have given it; 0 before that.</summary>
     public long Epoch { get; private set; }
 
-    public Guid Folder => _folder;
+    public Guid Directory => _directory;
 
-    public long FolderEpoch => _folderEpoch;
+    public long DirectoryEpoch => _directoryEpoch;
 
     public PartitionState? State { get; private set; }
 
@@ -51,16 +51,16 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
     }
 
     /// <summary>Keeps a copy of the disk, as a backup of files does.</summary>
-    public void CopyDisk() => _copy = (_folder, _folderEpoch, [.. _log.Take(_synced)]);
+    public void CopyDisk() => _copy = (_directory, _directoryEpoch, [.. _log.Take(_synced)]);
 
     /// <summary>
     /// Puts an empty disk, or a copy from before the last start after which it served, in the place of the disk. The broker is stopped.
     /// </summary>
     public void LoseDisk(bool wantsCopy)
     {
-        (_folder, _folderEpoch, _log) = wantsCopy && _copy.Folder != Guid.Empty && _copy.Epoch < _servedEpoch
-            ? (_copy.Folder, _copy.Epoch, _copy.Log.ToList())
-            : (NewFolder(id + 1000), 0, new List<Record>());
+        (_directory, _directoryEpoch, _log) = wantsCopy && _copy.Directory != Guid.Empty && _copy.Epoch < _servedEpoch
+            ? (_copy.Directory, _copy.Epoch, _copy.Log.ToList())
+            : (NewDirectory(id + 1000), 0, new List<Record>());
         _synced = _log.Count;
     }
 
@@ -68,7 +68,7 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
     /// <param name="version">The partition's version at the start. An older state may have made this broker the leader.</param>
     public void Register(long epoch, int version)
     {
-        (Epoch, _folderEpoch, _startVersion) = (epoch, epoch, version);
+        (Epoch, _directoryEpoch, _startVersion) = (epoch, epoch, version);
         _epochs = new EpochHistory();
         for (int i = 0; i < _log.Count; i++)
         {
@@ -184,7 +184,7 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
         _knownWatermark = Math.Min(_log.Count, Math.Max(_knownWatermark, answer.HighWatermark));
     }
 
-    private static Guid NewFolder(int number) => new(number + 1, 0, 0, new byte[8]);
+    private static Guid NewDirectory(int number) => new(number + 1, 0, 0, new byte[8]);
 
     private void Append(Record record)
     {

@@ -11,9 +11,9 @@ internal sealed class Controller(int brokers, int replicas, Mistake mistake)
 
     public PartitionState? State { get; private set; }
 
-    public long Start(int broker, Guid folder, long folderEpoch)
+    public long Start(int broker, Guid directory, long directoryEpoch)
     {
-        (BrokerRecord record, bool hasItsData) = BrokerRecord.Start(_brokers[broker], folder, folderEpoch, ++_epoch);
+        (BrokerRecord record, bool hasItsData) = BrokerRecord.Start(_brokers[broker], directory, directoryEpoch, ++_epoch);
         _brokers[broker] = record;
         State = State is null ? null
             : hasItsData || mistake == Mistake.LostDataIgnored ? PartitionDecisions.Elect(State, IsAlive)

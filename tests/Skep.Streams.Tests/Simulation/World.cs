@@ -165,14 +165,14 @@ internal sealed class World
 
         if (broker.Epoch == 0)
         {
-            (Guid folder, long folderEpoch) = (broker.Folder, broker.FolderEpoch);
+            (Guid directory, long directoryEpoch) = (broker.Directory, broker.DirectoryEpoch);
             int life = broker.Life;
             Send(broker.Id, Managers, () =>
             {
                 // A connection ends with its broker.
                 if (broker.Life == life && broker.Epoch == 0)
                 {
-                    long epoch = _managers.Start(broker.Id, folder, folderEpoch);
+                    long epoch = _managers.Start(broker.Id, directory, directoryEpoch);
                     int version = _managers.State?.Version ?? 0;
                     SendTo(broker, Managers, () =>
                     {

@@ -18,27 +18,27 @@ internal sealed class LogsOnADisk
     private readonly long[] _start = new long[Ids.Length];
     private readonly int[] _epoch = [1, 1];
     private SectorDisk _disk = new();
-    private DataFolder _folder;
+    private DataDirectory _directory;
     private int _value;
 
     public LogsOnADisk(int seed)
     {
         _random = new Random(seed);
-        _folder = Open();
+        _directory = Open();
     }
 
     /// <summary>Does something at random.</summary>
     public void Next()
     {
         int i = _random.Next(Ids.Length);
-        PartitionLog log = _folder.Get(Ids[i]);
+        PartitionLog log = _directory.Get(Ids[i]);
         switch (_random.Next(100))
         {
             case < 60 when !log.IsBusy:
                 Append(i, log);
                 break;
             case < 80:
-                _folder.Journal.WriteRound();
+                _directory.Journal.WriteRound();
                 Array.ForEach(_cutOff, static c => c.Clear());
                 break;
             case < 85:
@@ -51,8 +51,8 @@ internal sealed class LogsOnADisk
                 break;
             case < 93:
                 log.Rest();
-                _folder.Journal.EndFile();
-                _folder.CheckpointIfDue();
+                _directory.Journal.EndFile();
+                _directory.CheckpointIfDue();
                 break;
             default:
                 LosePower();
@@ -63,7 +63,7 @@ internal sealed class LogsOnADisk
         Check();
     }
 
-    private DataFolder Open() => TestFolders.Open(_disk);
+    private DataDirectory Open() => TestDirectories.Open(_disk);
 
     private void Append(int i, PartitionLog log)
     {
@@ -107,10 +107,10 @@ internal sealed class LogsOnADisk
     private void LosePower()
     {
         _disk = _disk.AfterPowerLoss(_random);
-        _folder = Open();
+        _directory = Open();
         for (int i = 0; i < Ids.Length; i++)
         {
-            PartitionLog log = _folder.Get(Ids[i]);
+            PartitionLog log = _directory.Get(Ids[i]);
             Assert.True(log.End.Offset >= _durable[i], $"log {i} ends at {log.End.Offset}, and had {_durable[i]} on disk");
             Assert.True(log.Start <= _start[i], $"log {i} begins at {log.Start}, and nobody deleted more than {_start[i]}");
             _start[i] = log.Start;
@@ -124,7 +124,7 @@ internal sealed class LogsOnADisk
     {
         for (int i = 0; i < Ids.Length; i++)
         {
-            _durable[i] = _folder.Get(Ids[i]).Synced.Offset;
+            _durable[i] = _directory.Get(Ids[i]).Synced.Offset;
         }
     }
 
@@ -132,7 +132,7 @@ internal sealed class LogsOnADisk
     private void Check()
     {
         int i = _random.Next(Ids.Length);
-        PartitionLog log = _folder.Get(Ids[i]);
+        PartitionLog log = _directory.Get(Ids[i]);
         if (log.End.Offset == log.Start)
         {
             return;

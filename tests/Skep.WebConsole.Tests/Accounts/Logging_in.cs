@@ -60,7 +60,7 @@ public sealed class Logging_in : TestConsole
     public async Task Guessing_is_slowed_down()
     {
         await UserAsync("ann");
-        for (int i = 0; i < LoginLimit.MostForUser; i++)
+        for (int i = 0; i < LoginLimit.MaxPerUser; i++)
         {
             await Assert.ThrowsAsync<RpcException>(
                 () => Logins.LogIn(new() { Name = "ANN", Password = "guess", Client = new() { Address = "127.0.0.1" } }, null!));
@@ -160,14 +160,14 @@ public sealed class Logging_in : TestConsole
     public async Task Too_many_sessions_of_a_person_end_the_oldest()
     {
         string oldest = await UserAsync("ann"), newest = "";
-        for (int i = 0; i < StoredSessions.MostOfOnePerson; i++)
+        for (int i = 0; i < StoredSessions.MaxPerUser; i++)
         {
             Time.Now += TimeSpan.FromSeconds(1);
             newest = (await LogInAsync("ann", Password))["token"];
         }
 
         (await PostAsync(oldest, "People/List")).Is(Unauthorized, "has ended");
-        Assert.Equal($"{StoredSessions.MostOfOnePerson}", (await PostAsync(newest, "Logins/ListSessions"))["total"]);
+        Assert.Equal($"{StoredSessions.MaxPerUser}", (await PostAsync(newest, "Logins/ListSessions"))["total"]);
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class The_audit_list : TestConsole
     public async Task Cannot_be_flooded_by_one_person()
     {
         string token = await UserAsync("bob", "operator");
-        for (int i = 0; i < PersonalLimits.MostChangesAtOnce; i++)
+        for (int i = 0; i < PersonalLimits.MaxChangesAtOnce; i++)
         {
             await PostAsync(token, "Control/CreateConfig");
         }
@@ -41,15 +41,15 @@ public sealed class The_audit_list : TestConsole
     [Fact]
     public async Task Keeps_the_newest_entries_and_finds_them()
     {
-        for (int i = 1; i <= AuditList.MostEntries + 5; i++)
+        for (int i = 1; i <= AuditLog.MaxEntries + 5; i++)
         {
             await Audit.RecordAsync(new AuditEntry { Who = i % 2 == 0 ? "ann" : "bob" });
         }
 
-        ListAuditResponse oldest = await Audit.List(new() { Search = "ANN", Offset = (AuditList.MostEntries / 2) - 2 }, null!);
+        ListAuditResponse oldest = await Audit.List(new() { Search = "ANN", Offset = (AuditLog.MaxEntries / 2) - 2 }, null!);
 
         Assert.Equal([8UL, 6UL], oldest.Entries.Select(static e => e.Number));
-        Assert.Equal(AuditList.MostEntries + 1, Store.Read(static view => view.Count<Resource>()));
+        Assert.Equal(AuditLog.MaxEntries + 1, Store.Read(static view => view.Count<Resource>()));
     }
 
     [Fact]

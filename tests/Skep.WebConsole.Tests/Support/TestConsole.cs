@@ -22,7 +22,7 @@ public abstract class TestConsole : IAsyncLifetime
     protected const string Password = "correct horse";
     protected const string OtherConsole = "https://manager-2.test:8443";
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-console-");
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("skep-console-");
     private WebApplication _manager = null!;
     private WebServer _server = null!;
 
@@ -60,7 +60,7 @@ public abstract class TestConsole : IAsyncLifetime
 
     public virtual async ValueTask InitializeAsync()
     {
-        string socket = Path.Combine(_folder.FullName, "control.sock");
+        string socket = Path.Combine(_directory.FullName, "control.sock");
         await StartManagerAsync(socket);
         var manager = new ConsoleManager
         {
@@ -87,7 +87,7 @@ public abstract class TestConsole : IAsyncLifetime
         Http.Dispose();
         await _server.DisposeAsync();
         await _manager.DisposeAsync();
-        _folder.Delete(recursive: true);
+        _directory.Delete(recursive: true);
     }
 
     /// <summary>Adds a user, and returns the token of a session.</summary>

@@ -12,7 +12,7 @@ public sealed class The_socket_of_a_tab : TestConsole
     private const string Shell = """{"id": 1, "call": "TaskConnections/Exec", "request": {"request": {"task_id": "t"}}}""";
 
     private readonly ClientWebSocket _socket = new() { Options = { Proxy = null } };
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(2));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(2));
 
     [Fact]
     public async Task Sends_a_watched_answer_again_when_it_changes()
@@ -33,7 +33,7 @@ public sealed class The_socket_of_a_tab : TestConsole
 
         Assert.Equal("aGk=", (string?)(await NextAsync("message"))["output"]);
         _socket.Abort();
-        await Tasks.ShellClosed.Task.WaitAsync(_patience.Token);
+        await Tasks.ShellClosed.Task.WaitAsync(_timeout.Token);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class The_socket_of_a_tab : TestConsole
         await GrantAsync("ann", "administrator");
 
         Assert.Contains("needs the right shell", (string?)(await NextAsync("error"))["message"]);
-        await Tasks.ShellClosed.Task.WaitAsync(_patience.Token);
+        await Tasks.ShellClosed.Task.WaitAsync(_timeout.Token);
     }
 
     [Fact]
@@ -98,9 +98,9 @@ public sealed class The_socket_of_a_tab : TestConsole
             await NextAsync("end");
         }
 
-        await SendAsync([.. Enumerable.Range(1000, ApiSocket.MostCalls + 1).Select(Watch)]);
+        await SendAsync([.. Enumerable.Range(1000, ApiSocket.MaxCalls + 1).Select(Watch)]);
 
-        Assert.Contains($"at most {ApiSocket.MostCalls} open calls", (string?)(await NextAsync("error"))["message"]);
+        Assert.Contains($"at most {ApiSocket.MaxCalls} open calls", (string?)(await NextAsync("error"))["message"]);
     }
 
     [Fact]
@@ -114,11 +114,11 @@ public sealed class The_socket_of_a_tab : TestConsole
             await client.ConnectAsync(Address);
             await client.Client.SendAsync("GET / HT"u8.ToArray());
             open.Enqueue(client);
-            if (open.Count > AnonymousConnections.Most * 3 / 2)
+            if (open.Count > AnonymousConnections.Max * 3 / 2)
             {
                 // Reset, and not answered after a time-out.
                 using TcpClient oldest = open.Dequeue();
-                await Assert.ThrowsAnyAsync<IOException>(() => oldest.GetStream().ReadExactlyAsync(new byte[1], _patience.Token).AsTask());
+                await Assert.ThrowsAnyAsync<IOException>(() => oldest.GetStream().ReadExactlyAsync(new byte[1], _timeout.Token).AsTask());
             }
         }
 
@@ -131,7 +131,7 @@ public sealed class The_socket_of_a_tab : TestConsole
     private async Task OpenAsync(params string[] frames)
     {
         string token = await UserAsync("ann");
-        await _socket.ConnectAsync(new Uri($"ws://{Address}/api/v1/socket"), _patience.Token);
+        await _socket.ConnectAsync(new Uri($"ws://{Address}/api/v1/socket"), _timeout.Token);
         await SendAsync($$"""{"token": "{{token}}"}""");
         Assert.Equal(OtherConsole, (string?)(await NextAsync("hello"))["other_consoles"]?[0]);
         await SendAsync(frames);
@@ -141,7 +141,7 @@ public sealed class The_socket_of_a_tab : TestConsole
     {
         foreach (string frame in frames)
         {
-            await _socket.SendAsync(Encoding.UTF8.GetBytes(frame), WebSocketMessageType.Text, true, _patience.Token);
+            await _socket.SendAsync(Encoding.UTF8.GetBytes(frame), WebSocketMessageType.Text, true, _timeout.Token);
         }
     }
 
@@ -151,7 +151,7 @@ public sealed class The_socket_of_a_tab : TestConsole
         while (true)
         {
             await using Stream frame = WebSocketStream.CreateReadableMessageStream(_socket);
-            if ((await JsonNode.ParseAsync(frame, cancellationToken: _patience.Token))![member] is { } found)
+            if ((await JsonNode.ParseAsync(frame, cancellationToken: _timeout.Token))![member] is { } found)
             {
                 return found;
             }

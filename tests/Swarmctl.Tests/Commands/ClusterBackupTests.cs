@@ -10,12 +10,12 @@ namespace Swarmctl.Tests.Commands;
 public sealed class ClusterBackupTests : IAsyncLifetime
 {
     private readonly FakeManager _manager = new();
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarmctl-backup-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-backup-").FullName;
     private readonly byte[] _content = Content();
 
-    private string File => Path.Combine(_folder, "cluster.skep");
+    private string File => Path.Combine(_directory, "cluster.skep");
 
-    private string PassphraseFile => Path.Combine(_folder, "passphrase");
+    private string PassphraseFile => Path.Combine(_directory, "passphrase");
 
     public async ValueTask InitializeAsync()
     {
@@ -27,7 +27,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await _manager.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime
         Assert.Equal(_content, await System.IO.File.ReadAllBytesAsync(File));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, System.IO.File.GetUnixFileMode(File));
         Assert.Equal(("correct horse", false), (_manager.Managers.Asked!.Passphrase, _manager.Managers.Asked.UnlockKey));
-        Assert.Equal([File, PassphraseFile], Directory.EnumerateFiles(_folder).Order(StringComparer.Ordinal));
+        Assert.Equal([File, PassphraseFile], Directory.EnumerateFiles(_directory).Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime
     {
         _manager.Managers.BackupFails = "this manager lost the lead";
         (await _manager.RunAsync("cluster", "backup", File, "--with-unlock-key")).Fails("this manager lost the lead");
-        Assert.Equal([PassphraseFile], Directory.EnumerateFiles(_folder));
+        Assert.Equal([PassphraseFile], Directory.EnumerateFiles(_directory));
 
         await System.IO.File.WriteAllTextAsync(File, "older");
         (await _manager.RunAsync("cluster", "backup", File, "--with-unlock-key", "--force")).Fails("this manager lost the lead");
@@ -78,7 +78,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime
     [Fact]
     public async Task A_backup_can_be_written_through_a_link_or_into_a_pipe()
     {
-        string link = Path.Combine(_folder, "latest");
+        string link = Path.Combine(_directory, "latest");
         System.IO.File.CreateSymbolicLink(link, "cluster.skep");
         (await _manager.RunAsync("cluster", "backup", link, "--with-unlock-key")).Succeeds();
         Assert.Equal("cluster.skep", new FileInfo(link).LinkTarget);
@@ -109,7 +109,8 @@ public sealed class ClusterBackupTests : IAsyncLifetime
             PassphraseFile,
             "--with-unlock-key"))
                 .Fails("a backup is encrypted with a passphrase or with the unlock key: give --passphrase-file or --with-unlock-key");
-        (await _manager.RunAsync("cluster", "backup", _folder, "--with-unlock-key")).Fails($"{_folder} is a directory; name a file in it");
+        (await _manager.RunAsync("cluster", "backup", _directory, "--with-unlock-key")).Fails(
+            $"{_directory} is a directory; name a file in it");
         Assert.Null(_manager.Managers.Asked);
         Assert.StartsWith("Error: file missing", (await _manager.RunAsync("cluster", "backup")).Errors, StringComparison.Ordinal);
     }

@@ -9,9 +9,9 @@ namespace Swarmctl.Tests.Coordination;
 /// <summary>Queues that have had more jobs than an import can make creations for.</summary>
 public sealed class Counters_that_are_far_on : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarmctl-counters-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-counters-").FullName;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public async Task Nothing_is_imported_into_a_server_that_cannot_set_counters_unless_requested()
@@ -22,7 +22,7 @@ public sealed class Counters_that_are_far_on : IDisposable
             tree.Add(queue, new StoredNode { Acl = SnapshotReader.OpenAcl, Creations = 5_000_000 });
             tree.Add($"{queue}/job-0004999999", new StoredNode { Acl = SnapshotReader.OpenAcl });
         }
-        using (FileStream file = File.Create(Path.Combine(_folder, "snapshot.5")))
+        using (FileStream file = File.Create(Path.Combine(_directory, "snapshot.5")))
         {
             SnapshotWriter.Write(tree, file);
         }
@@ -31,7 +31,7 @@ public sealed class Counters_that_are_far_on : IDisposable
             new CoordinationClientOptions { Servers = [$"127.0.0.1:{server.Port}"], ConnectTimeout = TimeSpan.FromSeconds(60) });
         var command = new Command($"127.0.0.1:{server.Port}");
 
-        string refused = await command.ErrorAsync("import", _folder);
+        string refused = await command.ErrorAsync("import", _directory);
         Assert.Contains(
             "the server cannot take over the counters for sequential names below /jobs, /mails:", refused, StringComparison.Ordinal);
         Assert.Contains("--lower-counters imports without them", refused, StringComparison.Ordinal);
@@ -39,7 +39,7 @@ public sealed class Counters_that_are_far_on : IDisposable
 
         foreach (string flag in (string[])["--dry-run", "--lower-counters"])
         {
-            (int exitCode, _, string warning) = await command.RunAsync("", "import", _folder, flag);
+            (int exitCode, _, string warning) = await command.RunAsync("", "import", _directory, flag);
             Assert.Equal(0, exitCode);
             Assert.StartsWith("Warning: the server cannot take over", warning, StringComparison.Ordinal);
         }

@@ -27,17 +27,17 @@ public sealed class Crowded_nodes
         }
         var command = new Command(address);
         Assert.Equal(Children, (await command.OutputAsync("ls", "/crowd")).Count(static c => c == '\n'));
-        string folder = Directory.CreateTempSubdirectory("swarmctl-crowd-").FullName;
+        string directory = Directory.CreateTempSubdirectory("swarmctl-crowd-").FullName;
         try
         {
             Assert.Contains(
                 $"Saved {Children + 2:N0} znodes",
-                await command.OutputAsync("export", Path.Combine(folder, "crowd"), "/crowd"),
+                await command.OutputAsync("export", Path.Combine(directory, "crowd"), "/crowd"),
                 StringComparison.Ordinal);
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
         await command.OutputAsync("rm", "-r", "/crowd");
         Assert.Equal("zookeeper\n", await command.OutputAsync("ls"));

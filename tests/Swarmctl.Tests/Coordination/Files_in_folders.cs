@@ -8,10 +8,10 @@ namespace Swarmctl.Tests.Coordination;
 
 public sealed class Files_in_folders : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarmctl-zookeeper-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-zookeeper-").FullName;
     private readonly List<string> _warnings = [];
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public void The_newest_complete_snapshot_is_read_with_the_later_logs()
@@ -22,7 +22,7 @@ public sealed class Files_in_folders : IDisposable
         File.WriteAllBytes(
             At("log.1"), new LogWriter().Create(1, "/old", "", 1).Create(4, "/four", "", 1).Create(5, "/five", "", 2).ToArray(50));
         File.WriteAllBytes(At("log.6"), new LogWriter().Create(6, "/six", "", 3).Create(7, "/seven", "", 4).ToArray()[..^3]);
-        var read = ZooKeeperFolder.Read([_folder], _warnings.Add);
+        var read = ZooKeeperDirectory.Read([_directory], _warnings.Add);
 
         Assert.EndsWith("snapshot.3", read.Snapshot, StringComparison.Ordinal);
         Assert.Equal(["/", "/five", "/four", "/six"], Paths(read));
@@ -38,7 +38,7 @@ public sealed class Files_in_folders : IDisposable
     {
         Snapshot("snapshot.3", 3);
         File.WriteAllBytes(At("log.6"), new LogWriter().Create(6, "/six", "", 1).Create(0x1_0000_0001, "/next-leader", "", 2).ToArray());
-        Assert.Equal(["/", "/next-leader", "/six"], Paths(ZooKeeperFolder.Read([_folder], _warnings.Add)));
+        Assert.Equal(["/", "/next-leader", "/six"], Paths(ZooKeeperDirectory.Read([_directory], _warnings.Add)));
         Assert.Contains("transactions 0x4 to 0x5 are in none of the files", Assert.Single(_warnings), StringComparison.Ordinal);
     }
 
@@ -49,17 +49,17 @@ public sealed class Files_in_folders : IDisposable
         byte[] log = new LogWriter().Create(1, "/a", "", 1).ToArray();
         log[60] ^= 1;
         File.WriteAllBytes(At("log.1"), log);
-        Assert.StartsWith($"{At("log.1")}: at offset 16: the checksum", Refused(_folder), StringComparison.Ordinal);
+        Assert.StartsWith($"{At("log.1")}: at offset 16: the checksum", Refused(_directory), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Without_a_snapshot_everything_is_read_from_the_logs()
     {
-        Assert.Contains("no snapshot", Refused(_folder), StringComparison.Ordinal);
+        Assert.Contains("no snapshot", Refused(_directory), StringComparison.Ordinal);
         File.WriteAllBytes(At("log.2"), new LogWriter().Create(2, "/b", "", 2).ToArray());
-        Assert.Contains("no snapshot", Refused(_folder), StringComparison.Ordinal);
+        Assert.Contains("no snapshot", Refused(_directory), StringComparison.Ordinal);
         File.WriteAllBytes(At("log.1"), new LogWriter().Create(1, "/a", "", 1).ToArray());
-        Assert.Equal(["/", "/a", "/b"], Paths(ZooKeeperFolder.Read([_folder], _warnings.Add)));
+        Assert.Equal(["/", "/a", "/b"], Paths(ZooKeeperDirectory.Read([_directory], _warnings.Add)));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class Files_in_folders : IDisposable
     {
         Snapshot("snapshot.3", 3);
         File.WriteAllBytes(At("log.4"), new LogWriter().Create(4, "/four", "", 1).ToArray());
-        Assert.Equal(["/"], Paths(ZooKeeperFolder.Read([At("snapshot.3")], _warnings.Add)));
+        Assert.Equal(["/"], Paths(ZooKeeperDirectory.Read([At("snapshot.3")], _warnings.Add)));
         File.WriteAllText(At("snapshot.4"), "ZKSN");
         Assert.StartsWith($"{At("snapshot.4")}: at offset 4: ", Refused(At("snapshot.4")), StringComparison.Ordinal);
         Assert.Contains("expected snapshot.<zxid>", Refused(Named("other")), StringComparison.Ordinal);
@@ -94,7 +94,7 @@ public sealed class Files_in_folders : IDisposable
             .Create(6, "/gone", "", 3, acl: ann)
             .Add(7, OpCode.Delete, static w => w.WriteString("/gone"))
             .ToArray());
-        StoredTree tree = ZooKeeperFolder.Read([_folder], Assert.Fail).Tree;
+        StoredTree tree = ZooKeeperDirectory.Read([_directory], Assert.Fail).Tree;
 
         Assert.Equal(
             [("/", 31), ("/made", 31), ("/made/again", 1), ("/set", 1)],
@@ -177,10 +177,10 @@ public sealed class Files_in_folders : IDisposable
         return file.WrittenSpan.ToArray();
     }
 
-    private static IEnumerable<string> Paths(ZooKeeperFolder read) =>
+    private static IEnumerable<string> Paths(ZooKeeperDirectory read) =>
         read.Tree.Nodes.Keys.Where(static p => !p.StartsWith("/zookeeper", StringComparison.Ordinal)).Order(StringComparer.Ordinal);
 
-    private string At(string name) => Path.Combine(_folder, name);
+    private string At(string name) => Path.Combine(_directory, name);
 
     private string Named(string name)
     {
@@ -188,7 +188,7 @@ public sealed class Files_in_folders : IDisposable
         return At(name);
     }
 
-    private string Refused(string place) => Assert.Throws<UserException>(() => ZooKeeperFolder.Read([place], _warnings.Add)).Message;
+    private string Refused(string place) => Assert.Throws<UserException>(() => ZooKeeperDirectory.Read([place], _warnings.Add)).Message;
 
     private void Snapshot(string name, long zxid)
     {

@@ -34,9 +34,9 @@ public sealed class Moving_between_servers
         // The whole, into an empty server, by someone who has no right to most of it.
         await using CoordinationClient reader = await ConnectAsync(second);
         var command = new Command($"127.0.0.1:{second.Port}");
-        await command.OutputAsync("import", first.DataFolder, "--dry-run");
+        await command.OutputAsync("import", first.DataDirectory, "--dry-run");
         Assert.Equal(["zookeeper"], (await reader.GetChildrenAsync("/")).Children);
-        using (var report = JsonDocument.Parse(await command.OutputAsync("import", first.DataFolder, "--format", "json")))
+        using (var report = JsonDocument.Parse(await command.OutputAsync("import", first.DataDirectory, "--format", "json")))
         {
             Assert.Equal(original.Count - 1, report.RootElement.GetProperty("made").GetInt32());
             Assert.InRange(report.RootElement.GetProperty("ephemerals_left_out").GetInt32(), 5, 100);
@@ -48,42 +48,42 @@ public sealed class Moving_between_servers
 
         // Again: not without a word, and elsewhere.
         Assert.Contains(
-            "are there already, for instance /big", await command.ErrorAsync("import", first.DataFolder), StringComparison.Ordinal);
-        await command.OutputAsync("import", first.DataFolder, "--into", "/deep/copy");
+            "are there already, for instance /big", await command.ErrorAsync("import", first.DataDirectory), StringComparison.Ordinal);
+        await command.OutputAsync("import", first.DataDirectory, "--into", "/deep/copy");
         Assert.Equal(original, await Trees.DescribeAsync(reader, "/deep/copy"));
         await command.OutputAsync("rm", "-r", "/deep", "--auth", "digest:super:admin");
         Assert.Null(await reader.ExistsAsync("/deep"));
         await reader.SetDataAsync("/big", default);
-        await command.OutputAsync("import", first.DataFolder, "--overwrite", "--auth", "digest:super:admin");
+        await command.OutputAsync("import", first.DataDirectory, "--overwrite", "--auth", "digest:super:admin");
         Assert.Equal(
             original.Where(static l => !l.Contains(" null ", StringComparison.Ordinal)),
             (await Trees.DescribeAsync(reader)).Where(l => original.Contains(l)));
 
         // From there into a snapshot, from which a third starts.
         List<string> copied = await Trees.DescribeAsync(reader, withStat: true);
-        string folder = Directory.CreateTempSubdirectory("swarmctl-export-").FullName;
+        string directory = Directory.CreateTempSubdirectory("swarmctl-export-").FullName;
         try
         {
-            (int exitCode, string output, string warning) = await command.RunAsync("", "export", folder, "--auth", "digest:ann:secret");
+            (int exitCode, string output, string warning) = await command.RunAsync("", "export", directory, "--auth", "digest:ann:secret");
             Assert.Equal(0, exitCode);
             Assert.Equal("", warning);
             Assert.Contains($"Saved {copied.Count} znodes", output, StringComparison.Ordinal);
-            Assert.Contains("not empty", await command.ErrorAsync("export", folder), StringComparison.Ordinal);
-            string link = Path.Combine(folder, "link");
+            Assert.Contains("not empty", await command.ErrorAsync("export", directory), StringComparison.Ordinal);
+            string link = Path.Combine(directory, "link");
             File.CreateSymbolicLink(link, "/dev/null");
             Assert.Equal(0, (await command.RunAsync("", "export", link, "--auth", "digest:ann:secret")).ExitCode);
             Assert.Equal("/dev/null", new FileInfo(link).LinkTarget);
             File.Delete(link);
-            using var third = RealZooKeeper.StartOrSkip(prepare: data => Directory.Move(folder, data));
+            using var third = RealZooKeeper.StartOrSkip(prepare: data => Directory.Move(directory, data));
             await using CoordinationClient last = await ConnectAsync(third);
             Assert.Equal(copied, await Trees.DescribeAsync(last, withStat: true));
             Assert.Equal(next, (await last.CreateAsync("/queue/entry-", mode: CreateMode.PersistentSequential)).Path);
         }
         finally
         {
-            if (Directory.Exists(folder))
+            if (Directory.Exists(directory))
             {
-                Directory.Delete(folder, recursive: true);
+                Directory.Delete(directory, recursive: true);
             }
         }
 
@@ -96,7 +96,7 @@ public sealed class Moving_between_servers
 
     // What the protocol does not tell, the files do.
     private static List<string> Kinds(RealZooKeeper server) =>
-        [.. ZooKeeperFolder.Read([server.DataFolder], Assert.Fail).Tree.Nodes
+        [.. ZooKeeperDirectory.Read([server.DataDirectory], Assert.Fail).Tree.Nodes
             .Where(static n => n.Value.Kind is not (NodeKind.Ephemeral or NodeKind.Persistent))
             .Select(static n => $"{n.Key} {n.Value.Kind} {n.Value.TtlMs}").Order(StringComparer.Ordinal)];
 

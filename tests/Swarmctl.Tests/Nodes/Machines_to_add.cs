@@ -13,9 +13,9 @@ public sealed class Machines_to_add : IDisposable
 {
     private static readonly PackageDescription Package = new() { Architecture = "x86_64", SizeBytes = 30 << 20 };
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarmctl-add-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-add-").FullName;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
     [InlineData("ssh://web-1", "-- web-1")]
@@ -82,7 +82,7 @@ public sealed class Machines_to_add : IDisposable
     [Fact]
     public async Task The_package_is_installed_with_the_settings_and_leaves_nothing_behind()
     {
-        string state = Directory.CreateDirectory(Path.Combine(_folder, "state", "certificates")).Parent!.FullName;
+        string state = Directory.CreateDirectory(Path.Combine(_directory, "state", "certificates")).Parent!.FullName;
         await File.WriteAllTextAsync(Path.Combine(state, "certificates", "swarm-node.crt"), "its certificate\n");
         byte[] settings = MachineScripts.Settings(("join-token", "SWMTKN-1-\"x"), ("hostname", null));
         string line = MachineScripts.Install(settings.Length, state, needsSudo: false, ["--coordination", "a b'c"]);
@@ -94,7 +94,7 @@ public sealed class Machines_to_add : IDisposable
         Assert.Equal(
             "skep-unpacked\njoin-token = \"SWMTKN-1-\\\"x\"\n--coordination|a b'c|\nskep-installed\nits certificate\n", output);
         Assert.DoesNotContain("SWMTKN", line, StringComparison.Ordinal);
-        Assert.Equal([state], Directory.GetFileSystemEntries(_folder));
+        Assert.Equal([state], Directory.GetFileSystemEntries(_directory));
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class Machines_to_add : IDisposable
         Assert.Equal(MachineScripts.NotUnpacked, (await RunAsync(line, Archive("exit 0")[..50])).Exit);
         Assert.Equal(MachineScripts.NotInstalled, (await RunAsync(line, Archive("echo 'Error: no' >&2; exit 1"))).Exit);
         Assert.Equal(MachineScripts.NotStarted, (await RunAsync(line, Archive("exit 1", "exit 1"))).Exit);
-        Assert.Empty(Directory.GetFileSystemEntries(_folder));
+        Assert.Empty(Directory.GetFileSystemEntries(_directory));
     }
 
     [Theory]
@@ -113,8 +113,8 @@ public sealed class Machines_to_add : IDisposable
     [InlineData("--state-dir /srv/skep", "/srv/skep")]
     [InlineData("--hostname x --state-dir=/srv/skep", "/srv/skep")]
     [InlineData("-d /srv/skep --autolock", "/srv/skep")]
-    public void The_certificate_is_looked_for_where_the_flags_put_it(string flags, string folder) =>
-        Assert.Equal(folder, MachineInstaller.StateDirectory(flags.Split(' ')));
+    public void The_certificate_is_looked_for_where_the_flags_put_it(string flags, string directory) =>
+        Assert.Equal(directory, MachineInstaller.StateDirectory(flags.Split(' ')));
 
     private async Task<(int Exit, string Output, string Errors)> RunAsync(string line, byte[] input)
     {
@@ -125,7 +125,7 @@ public sealed class Machines_to_add : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        start.Environment["TMPDIR"] = _folder;
+        start.Environment["TMPDIR"] = _directory;
         using Process shell = Process.Start(start)!;
         Task<string> output = shell.StandardOutput.ReadToEndAsync(), errors = shell.StandardError.ReadToEndAsync();
         await shell.StandardInput.BaseStream.WriteAsync(input);

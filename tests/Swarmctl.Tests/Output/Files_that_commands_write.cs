@@ -10,18 +10,18 @@ namespace Swarmctl.Tests.Output;
 /// <summary>Whatever a name given to <c>-o</c> stands for, it goes on being that.</summary>
 public sealed class Files_that_commands_write : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarmctl-output-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-output-").FullName;
     private readonly StringWriter _output = new();
     private readonly StringWriter _error = new();
     private readonly MemoryStream _standardOutput = new();
 
-    private string File => Path.Combine(_folder, "file");
+    private string File => Path.Combine(_directory, "file");
 
-    private string Link => Path.Combine(_folder, "link");
+    private string Link => Path.Combine(_directory, "link");
 
     public void Dispose()
     {
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
         _output.Dispose();
         _error.Dispose();
         _standardOutput.Dispose();
@@ -35,7 +35,7 @@ public sealed class Files_that_commands_write : IDisposable
         Assert.Equal(5, Write(File, "newer"));
         Assert.Equal("newer", System.IO.File.ReadAllText(File));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupWrite, System.IO.File.GetUnixFileMode(File));
-        Assert.Equal([File], Directory.GetFileSystemEntries(_folder));
+        Assert.Equal([File], Directory.GetFileSystemEntries(_directory));
     }
 
     [Fact]
@@ -61,17 +61,17 @@ public sealed class Files_that_commands_write : IDisposable
     public void A_link_is_kept_and_its_target_is_written(bool exists)
     {
         // Through a folder that is a link itself, "..": as the kernel goes, not as the words read.
-        Directory.CreateDirectory(Path.Combine(_folder, "real", "inner"));
-        Directory.CreateSymbolicLink(Path.Combine(_folder, "short"), Path.Combine("real", "inner"));
-        System.IO.File.CreateSymbolicLink(Path.Combine(_folder, "real", "inner", "link"), "../file");
-        string target = Path.Combine(_folder, "real", "file");
+        Directory.CreateDirectory(Path.Combine(_directory, "real", "inner"));
+        Directory.CreateSymbolicLink(Path.Combine(_directory, "short"), Path.Combine("real", "inner"));
+        System.IO.File.CreateSymbolicLink(Path.Combine(_directory, "real", "inner", "link"), "../file");
+        string target = Path.Combine(_directory, "real", "file");
         if (exists)
         {
             System.IO.File.WriteAllText(target, "older");
         }
-        Write(Path.Combine(_folder, "short", "link"), "newer");
+        Write(Path.Combine(_directory, "short", "link"), "newer");
         Assert.Equal("newer", System.IO.File.ReadAllText(target));
-        Assert.Equal("../file", new FileInfo(Path.Combine(_folder, "short", "link")).LinkTarget);
+        Assert.Equal("../file", new FileInfo(Path.Combine(_directory, "short", "link")).LinkTarget);
         Assert.False(System.IO.File.Exists(File));
     }
 
@@ -117,7 +117,7 @@ public sealed class Files_that_commands_write : IDisposable
             }));
         Assert.Equal($"{File} cannot be written: the disk is full", refused.Message);
         Assert.Equal("older", System.IO.File.ReadAllText(File));
-        Assert.Equal([File], Directory.GetFileSystemEntries(_folder));
+        Assert.Equal([File], Directory.GetFileSystemEntries(_directory));
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class Files_that_commands_write : IDisposable
         System.IO.File.WriteAllText(File, "older");
         Assert.Contains(
             "exists already", Assert.Throws<UserException>(() => Write(File, "newer", replace: false)).Message, StringComparison.Ordinal);
-        Assert.Contains("is a directory", Assert.Throws<UserException>(() => Write(_folder, "newer")).Message, StringComparison.Ordinal);
+        Assert.Contains("is a directory", Assert.Throws<UserException>(() => Write(_directory, "newer")).Message, StringComparison.Ordinal);
         System.IO.File.CreateSymbolicLink(Link, Link);
         Assert.Contains("links", Assert.Throws<UserException>(() => Write(Link, "newer")).Message, StringComparison.Ordinal);
     }

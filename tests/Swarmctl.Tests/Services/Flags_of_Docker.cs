@@ -13,7 +13,7 @@ namespace Swarmctl.Tests.Services;
 public sealed class Flags_of_Docker : IAsyncLifetime
 {
     private readonly FakeManager _manager = new();
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarmctl-docker-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-docker-").FullName;
 
     public async ValueTask InitializeAsync()
     {
@@ -27,7 +27,7 @@ public sealed class Flags_of_Docker : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await _manager.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Theory]
@@ -144,7 +144,7 @@ public sealed class Flags_of_Docker : IAsyncLifetime
     [Fact]
     public async Task A_file_has_variables_and_a_flag_goes_before_it()
     {
-        string file = Path.Combine(_folder, "env");
+        string file = Path.Combine(_directory, "env");
         await File.WriteAllTextAsync(file, "\uFEFF# ours\r\nA=1,2\r\n\r\nB=3\r\nHOME\r\nNOSUCH\r\n");
         _manager.Variables["HOME"] = "/root";
         (await CreateAsync("--env-file", file, "--env", "B=4")).Succeeds();
@@ -164,12 +164,12 @@ public sealed class Flags_of_Docker : IAsyncLifetime
         """{"username":"","password":"","serveraddress":"registry.example:5000","identitytoken":"for registry.example:5000"}""")]
     public async Task The_login_for_the_images_registry_is_sent(string config, string login)
     {
-        await File.WriteAllTextAsync(Path.Combine(_folder, "config.json"), config);
-        string helper = Path.Combine(_folder, "docker-credential-test");
+        await File.WriteAllTextAsync(Path.Combine(_directory, "config.json"), config);
+        string helper = Path.Combine(_directory, "docker-credential-test");
         await File.WriteAllTextAsync(
             helper, "#!/bin/sh\nread server\necho \"{\\\"Username\\\":\\\"<token>\\\",\\\"Secret\\\":\\\"for $server\\\"}\"\n");
         File.SetUnixFileMode(helper, UnixFileMode.UserRead | UnixFileMode.UserExecute | UnixFileMode.UserWrite);
-        _manager.Variables["DOCKER_CONFIG"] = _manager.Variables["PATH"] = _folder;
+        _manager.Variables["DOCKER_CONFIG"] = _manager.Variables["PATH"] = _directory;
         (await CreateAsync("--with-registry-auth", "--image", "registry.example:5000/team/redis:1")).Succeeds();
         string sent = Sent().Task.Container.PullOptions.RegistryAuth;
         Assert.Equal(login, Encoding.UTF8.GetString(Convert.FromBase64String(sent.Replace('-', '+').Replace('_', '/'))));
@@ -239,12 +239,12 @@ public sealed class Flags_of_Docker : IAsyncLifetime
     [Fact]
     public async Task A_missing_registry_login_is_reported()
     {
-        _manager.Variables["DOCKER_CONFIG"] = _folder;
+        _manager.Variables["DOCKER_CONFIG"] = _directory;
         CommandResult result = await CreateAsync("--with-registry-auth");
         Assert.Equal(
             (
                 0,
-                $"Warning: {_folder}/config.json has no login for docker.io, so the nodes cannot log in there: run docker "
+                $"Warning: {_directory}/config.json has no login for docker.io, so the nodes cannot log in there: run docker "
                 + "login docker.io first\n"),
             (result.ExitCode, result.Errors));
         Assert.Null(Sent().Task.Container.PullOptions);

@@ -17,7 +17,7 @@ public sealed class Files_as_people_save_them : IDisposable
     private const string Lines = "10.0.0.1\n10.0.0.2\nGrüße\n10.0.0.1\n10.0.0.1\n";
     private const string Csv = "Order,Remark,City\n1,plain,Ulm\n2,\"two\nlines, \"\"quoted\"\"\",Köln\n3,5\" pipe,Ulm\n";
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarmctl-saved-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-saved-").FullName;
 
     public static TheoryData<string> Encodings =>
     [
@@ -35,7 +35,7 @@ public sealed class Files_as_people_save_them : IDisposable
         "utf-16 gzip",
     ];
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
     [MemberData(nameof(Encodings))]
@@ -137,9 +137,9 @@ public sealed class Files_as_people_save_them : IDisposable
     {
         Assert.Contains(
             cause,
-            await ErrorAsync(text, ["sketch", "distinct", .. where, "-o", Path.Combine(_folder, "saved")]),
+            await ErrorAsync(text, ["sketch", "distinct", .. where, "-o", Path.Combine(_directory, "saved")]),
             StringComparison.Ordinal);
-        Assert.Empty(Directory.GetFileSystemEntries(_folder));
+        Assert.Empty(Directory.GetFileSystemEntries(_directory));
         Assert.StartsWith(
             "{\"distinct\":0,", await OutputAsync("", ["sketch", "distinct", .. where, "--format", "json"]), StringComparison.Ordinal);
     }
@@ -215,7 +215,7 @@ public sealed class Files_as_people_save_them : IDisposable
 
     private string File(string name, byte[] bytes)
     {
-        string path = Path.Combine(_folder, name);
+        string path = Path.Combine(_directory, name);
         System.IO.File.WriteAllBytes(path, bytes);
         return path;
     }

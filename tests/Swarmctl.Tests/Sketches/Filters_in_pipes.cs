@@ -10,11 +10,11 @@ namespace Swarmctl.Tests.Sketches;
 /// <summary><c>sketch bloom --against</c> between other programs, and beside others that use the same filter.</summary>
 public sealed class Filters_in_pipes : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarmctl-filter-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-filter-").FullName;
 
-    private string Filter => Path.Combine(_folder, "filter");
+    private string Filter => Path.Combine(_directory, "filter");
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public async Task A_key_is_printed_before_the_next_line_is_read()
@@ -90,7 +90,7 @@ public sealed class Filters_in_pipes : IDisposable
             Enumerable.Range(0, 5000).Select(static i => $"{i}\n"));
         await OutputAsync(few, "sketch", "bloom", "-o", Filter, "--keys", "1000");
         string made = (await RunAsync(
-            Encoding.UTF8.GetBytes(many), "sketch", "bloom", "-o", Path.Combine(_folder, "full"), "--keys", "1000")).Error;
+            Encoding.UTF8.GetBytes(many), "sketch", "bloom", "-o", Path.Combine(_directory, "full"), "--keys", "1000")).Error;
         Assert.Matches(
             @"^Warning: the filter was sized for 1,000 keys and holds (4,9|5,0)\d\d or more: its false-positive rate is 8\d\.\d\d ?%, not 1\.00 ?%; create it again with --keys (49|50)\d\d\n$",
             made);

@@ -7,9 +7,9 @@ namespace Swarmctl.Tests.Sketches;
 /// <summary>What the notes wanted sketches for, from the command line; no manager is near.</summary>
 public sealed class SketchTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarmctl-sketch-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-sketch-").FullName;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public async Task Distinct_lines_are_counted_with_bounds_from_standard_input_and_from_files()
@@ -114,7 +114,7 @@ public sealed class SketchTests : IDisposable
             "is a directory; name a file in it",
             await ErrorAsync("a\n", "sketch", "distinct", "-o", At("taken")),
             StringComparison.Ordinal);
-        Assert.Equal([At("taken")], Directory.GetFileSystemEntries(_folder));
+        Assert.Equal([At("taken")], Directory.GetFileSystemEntries(_directory));
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class SketchTests : IDisposable
 
     private static string Numbers(int from, int to) => string.Concat(Enumerable.Range(from, to - from).Select(static i => $"{i}\n"));
 
-    private string At(string name) => Path.Combine(_folder, name);
+    private string At(string name) => Path.Combine(_directory, name);
 
     private string WriteFile(string name, string text)
     {

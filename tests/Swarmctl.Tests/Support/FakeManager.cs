@@ -15,7 +15,7 @@ namespace Swarmctl.Tests.Support;
 /// <summary>A manager's control socket, and command lines run against it in this process.</summary>
 public sealed class FakeManager : IAsyncDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("swarmctl-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-").FullName;
     private WebApplication? _server;
 
     public FakeControl Control { get; } = new();
@@ -44,7 +44,7 @@ public sealed class FakeManager : IAsyncDisposable
 
     public FakeTimeProvider Clock { get; } = new(RedisCluster.Start);
 
-    public string Socket => Path.Combine(_folder, "swarm.sock");
+    public string Socket => Path.Combine(_directory, "swarm.sock");
 
     /// <summary>Starts to listen: in plaintext, or with TLS only, as Docker's daemon does.</summary>
     public async Task<FakeManager> StartAsync(bool tls = false)
@@ -119,7 +119,7 @@ public sealed class FakeManager : IAsyncDisposable
         {
             await _server.DisposeAsync();
         }
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private static X509Certificate2 Certificate()

@@ -137,8 +137,8 @@ internal sealed class ContainerExec : IExecProcess
         await _stream.DisposeAsync();
         try
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5));
-            await SignalAsync("SIGKILL", patience.Token);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+            await SignalAsync("SIGKILL", timeout.Token);
         }
         catch (Exception e) when (e is EngineException or TaskTemporaryException or OperationCanceledException or JsonException)
         {

@@ -11,7 +11,7 @@ internal sealed class ContainerFiles(EngineClient engine, string container)
     private const int MaxLinks = 40;
 
     // Bits of Go's file mode.
-    private const uint FolderBit = 1u << 31;
+    private const uint DirectoryBit = 1u << 31;
     private const uint LinkBit = 1u << 27;
 
     public async Task<PathKind> LookAtAsync(string path, CancellationToken ct)
@@ -28,7 +28,7 @@ internal sealed class ContainerFiles(EngineClient engine, string container)
             uint mode = stat["mode"]!.GetValue<uint>();
             if ((mode & LinkBit) == 0)
             {
-                return (mode & FolderBit) != 0 ? PathKind.Folder : PathKind.File;
+                return (mode & DirectoryBit) != 0 ? PathKind.Directory : PathKind.File;
             }
 
             path = stat["linkTarget"]!.GetValue<string>();
@@ -49,9 +49,9 @@ internal sealed class ContainerFiles(EngineClient engine, string container)
         }
     }
 
-    public Task UnpackAsync(string folder, Stream archive, CancellationToken ct) => TranslateAsync(async () =>
+    public Task UnpackAsync(string directory, Stream archive, CancellationToken ct) => TranslateAsync(async () =>
     {
-        await engine.PutAsync(Archive(folder), archive, ct);
+        await engine.PutAsync(Archive(directory), archive, ct);
         return true;
     });
 

@@ -203,7 +203,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     public Task PackAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct) =>
         _files.PackAsync(path, write, ct);
 
-    public Task UnpackAsync(string folder, Stream archive, CancellationToken ct) => _files.UnpackAsync(folder, archive, ct);
+    public Task UnpackAsync(string directory, Stream archive, CancellationToken ct) => _files.UnpackAsync(directory, archive, ct);
 
     public async Task LogsAsync(
         LogSubscriptionOptions options, Func<LogMessage, CancellationToken, ValueTask> publish, CancellationToken ct)
@@ -259,7 +259,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
                 new global::Docker.DotNet.Models.Mount
                 {
                     Type = "bind",
-                    Source = display.Folder,
+                    Source = display.Directory,
                     Target = TaskDisplay.Target,
                     ReadOnly = true,
                 });

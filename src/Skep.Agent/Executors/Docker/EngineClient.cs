@@ -18,7 +18,7 @@ internal sealed class EngineClient : IDisposable
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(2);
 
     // 49 days, the maximum for a timer; a grace period may be longer.
-    private static readonly TimeSpan LongestTimeout = TimeSpan.FromMilliseconds(uint.MaxValue - 1);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMilliseconds(uint.MaxValue - 1);
 
     private static readonly Version Newest = new(1, 51);
     private static readonly Version Oldest = new(1, 24);
@@ -93,7 +93,7 @@ internal sealed class EngineClient : IDisposable
     public async Task<T> CallUnboundedAsync<T>(
         Func<DockerClient, CancellationToken, Task<T>> request, TimeSpan timeout, CancellationToken ct)
     {
-        using var timer = new CancellationTokenSource(timeout < LongestTimeout ? timeout : LongestTimeout, _options.Time);
+        using var timer = new CancellationTokenSource(timeout < MaxTimeout ? timeout : MaxTimeout, _options.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
         try
         {
@@ -268,11 +268,11 @@ internal sealed class EngineClient : IDisposable
             using DockerClient probe = Build(null);
             global::Docker.DotNet.Models.VersionResponse said = await probe.System.GetVersionAsync(ct);
             Version theirs = Version.TryParse(said.APIVersion, out Version? v) ? v : Oldest;
-            Version least = Version.TryParse(said.MinAPIVersion, out Version? m) ? m : Oldest;
-            if (least > Newest || theirs < Oldest)
+            Version min = Version.TryParse(said.MinAPIVersion, out Version? m) ? m : Oldest;
+            if (min > Newest || theirs < Oldest)
             {
                 throw new TaskTemporaryException(
-                    $"the engine at {_options.Socket} supports API versions {least} to {theirs}, but this node needs {Oldest} to {Newest}");
+                    $"the engine at {_options.Socket} supports API versions {min} to {theirs}, but this node needs {Oldest} to {Newest}");
             }
 
             Version version = theirs < Newest ? theirs : Newest;

@@ -5,7 +5,7 @@ namespace Skep.Agent.Executors.Docker;
 /// <summary>
 /// Records on disk which containers were asked to stop, and when, because an engine does not report this after a restart of the node.
 /// </summary>
-internal sealed class StopMarks(string folder)
+internal sealed class StopMarks(string directory)
 {
     /// <summary>
     /// Records the stop. If the disk is full, it is not recorded: a second signal is better than a task that cannot be stopped.
@@ -14,8 +14,8 @@ internal sealed class StopMarks(string folder)
     {
         try
         {
-            Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            File.WriteAllText(Path.Combine(folder, taskId), at.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture));
+            Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            File.WriteAllText(Path.Combine(directory, taskId), at.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -26,7 +26,7 @@ internal sealed class StopMarks(string folder)
     /// <summary>When the container was asked to stop; null if it was not.</summary>
     public DateTimeOffset? Of(string taskId)
     {
-        string path = Path.Combine(folder, taskId);
+        string path = Path.Combine(directory, taskId);
         return File.Exists(path) && long.TryParse(File.ReadAllText(path), NumberStyles.None, CultureInfo.InvariantCulture, out long ms)
             && ms < 1L << 47
             ? DateTimeOffset.FromUnixTimeMilliseconds(ms)
@@ -35,16 +35,16 @@ internal sealed class StopMarks(string folder)
 
     public void Remove(string taskId)
     {
-        if (Directory.Exists(folder))
+        if (Directory.Exists(directory))
         {
-            File.Delete(Path.Combine(folder, taskId));
+            File.Delete(Path.Combine(directory, taskId));
         }
     }
 
     /// <summary>Removes the records of unknown tasks.</summary>
     public void RemoveUnknown(Func<string, bool> isKnown)
     {
-        foreach (string path in Directory.Exists(folder) ? Directory.GetFiles(folder) : [])
+        foreach (string path in Directory.Exists(directory) ? Directory.GetFiles(directory) : [])
         {
             if (!isKnown(Path.GetFileName(path)))
             {

@@ -9,7 +9,7 @@ namespace Skep.Agent.Executors.Docker;
 /// Writes secrets and configs as files to a tmpfs that only root can read. From there they are mounted into the containers. They exist from
 /// before the container starts until it is removed.
 /// </summary>
-internal sealed partial class TaskFiles(string folder)
+internal sealed partial class TaskFiles(string directory)
 {
     private const uint GoPermissionBits = 0x1FF;
     private const string SecretsTarget = "/run/secrets";
@@ -40,7 +40,7 @@ internal sealed partial class TaskFiles(string folder)
     public void Write(SwarmTask task, ITaskDependencies dependencies)
     {
         MakeReady();
-        Directory.CreateDirectory(Path.Combine(folder, task.Id), OwnerOnly);
+        Directory.CreateDirectory(Path.Combine(directory, task.Id), OwnerOnly);
         int number = 0;
         foreach (Entry entry in Entries(task))
         {
@@ -53,7 +53,7 @@ internal sealed partial class TaskFiles(string folder)
     {
         try
         {
-            Directory.Delete(Path.Combine(folder, taskId), recursive: true);
+            Directory.Delete(Path.Combine(directory, taskId), recursive: true);
         }
         catch (DirectoryNotFoundException)
         {
@@ -64,12 +64,12 @@ internal sealed partial class TaskFiles(string folder)
     /// <summary>Removes the files of unknown tasks.</summary>
     public void RemoveUnknown(Func<string, bool> isKnown)
     {
-        if (!Directory.Exists(folder))
+        if (!Directory.Exists(directory))
         {
             return;
         }
 
-        foreach (string path in Directory.EnumerateDirectories(folder).Where(p => !isKnown(Path.GetFileName(p))))
+        foreach (string path in Directory.EnumerateDirectories(directory).Where(p => !isKnown(Path.GetFileName(p))))
         {
             Directory.Delete(path, recursive: true);
         }
@@ -80,9 +80,9 @@ internal sealed partial class TaskFiles(string folder)
     {
         lock (_gate)
         {
-            if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
+            if (Directory.Exists(directory) && !Directory.EnumerateFileSystemEntries(directory).Any())
             {
-                _ = Unmount(folder, Detach);
+                _ = Unmount(directory, Detach);
                 _isReady = false;
             }
         }
@@ -122,7 +122,7 @@ internal sealed partial class TaskFiles(string folder)
         }
     }
 
-    private string PathOf(string taskId, int number) => Path.Combine(folder, taskId, number.ToString(CultureInfo.InvariantCulture));
+    private string PathOf(string taskId, int number) => Path.Combine(directory, taskId, number.ToString(CultureInfo.InvariantCulture));
 
     private void MakeReady()
     {
@@ -133,11 +133,11 @@ internal sealed partial class TaskFiles(string folder)
                 return;
             }
 
-            Directory.CreateDirectory(folder, OwnerOnly);
-            if (!IsOnTmpfs(folder) && Mount("tmpfs", folder, "tmpfs", NoSuid | NoDev | NoExec, "mode=0700,size=256m") != 0)
+            Directory.CreateDirectory(directory, OwnerOnly);
+            if (!IsOnTmpfs(directory) && Mount("tmpfs", directory, "tmpfs", NoSuid | NoDev | NoExec, "mode=0700,size=256m") != 0)
             {
                 throw new TaskRejectedException(
-                    $"secrets and configs: they must stay in memory, but no tmpfs can be mounted on {folder} "
+                    $"secrets and configs: they must stay in memory, but no tmpfs can be mounted on {directory} "
                     + $"({Marshal.GetLastPInvokeErrorMessage()})");
             }
 
@@ -182,7 +182,7 @@ internal sealed partial class TaskFiles(string folder)
 
     private sealed record Entry(string Target, uint Uid, uint Gid, uint Mode, Func<ITaskDependencies, ReadOnlyMemory<byte>> Content)
     {
-        public static Entry Of(FileTarget? file, string what, string folder, Func<ITaskDependencies, ReadOnlyMemory<byte>> content)
+        public static Entry Of(FileTarget? file, string what, string directory, Func<ITaskDependencies, ReadOnlyMemory<byte>> content)
         {
             if (file is null || file.Name.Length == 0)
             {
@@ -190,7 +190,7 @@ internal sealed partial class TaskFiles(string folder)
             }
 
             return new Entry(
-                Path.GetFullPath(Path.Combine(folder, file.Name)), Id(file.Uid, "uid"), Id(file.Gid, "gid"), file.Mode, content);
+                Path.GetFullPath(Path.Combine(directory, file.Name)), Id(file.Uid, "uid"), Id(file.Gid, "gid"), file.Mode, content);
 
             uint Id(string text, string kind) => text.Length == 0 ? 0
                 : uint.TryParse(text, CultureInfo.InvariantCulture, out uint id) ? id

@@ -107,7 +107,7 @@ internal sealed class ProcessController : IController, IExecController, IReachab
     public Task PackAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct) =>
         _files.PackAsync(path, write, ct);
 
-    public Task UnpackAsync(string folder, Stream archive, CancellationToken ct) => _files.UnpackAsync(folder, archive, ct);
+    public Task UnpackAsync(string directory, Stream archive, CancellationToken ct) => _files.UnpackAsync(directory, archive, ct);
 
     public async Task LogsAsync(
         LogSubscriptionOptions options, Func<LogMessage, CancellationToken, ValueTask> publish, CancellationToken ct)

@@ -29,7 +29,7 @@ internal static class ProcessDisplay
         return request with
         {
             Env = [.. request.Env, .. display.Environment],
-            Mounts = [.. request.Mounts, new TaskMount(display.Folder, TaskDisplay.Target, ReadOnly: true, Recursive: false, 0, 0)],
+            Mounts = [.. request.Mounts, new TaskMount(display.Directory, TaskDisplay.Target, ReadOnly: true, Recursive: false, 0, 0)],
         };
     }
 }

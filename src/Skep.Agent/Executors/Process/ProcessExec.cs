@@ -19,7 +19,7 @@ internal sealed class ProcessExec : IExecProcess
         unset SKEP_TERMINAL; exec "$@"
         """;
 
-    private const string InFolder = """cd "$0" && exec "$@" """;
+    private const string InDirectory = """cd "$0" && exec "$@" """;
     private const int PieceBytes = 64 * 1024;
 
     private readonly System.Diagnostics.Process _process;
@@ -51,7 +51,7 @@ internal sealed class ProcessExec : IExecProcess
                 .. SignalWords(),
                 .. task.EnterWords,
                 .. task.PrivilegeWords(user),
-                "/bin/sh", "-c", InFolder, request.Dir.Length > 0 ? request.Dir : task.Folder, .. request.Command,
+                "/bin/sh", "-c", InDirectory, request.Dir.Length > 0 ? request.Dir : task.Directory, .. request.Command,
             ];
             foreach (string word in words)
             {
@@ -169,10 +169,10 @@ internal sealed class ProcessExec : IExecProcess
 /// <param name="Pid">Its number.</param>
 /// <param name="Status">The lines of its status file.</param>
 /// <param name="Environment">Its variables, as <c>NAME=VALUE</c>.</param>
-/// <param name="Folder">Where it works.</param>
+/// <param name="Directory">Where it works.</param>
 /// <param name="CgroupFiles">What a process writes its number to that is to be in the same groups.</param>
 internal sealed record RunningProcess(
-    int Pid, IReadOnlyDictionary<string, string> Status, string[] Environment, string Folder, string[] CgroupFiles)
+    int Pid, IReadOnlyDictionary<string, string> Status, string[] Environment, string Directory, string[] CgroupFiles)
 {
     private const string Cgroups = "/sys/fs/cgroup";
 
@@ -182,8 +182,8 @@ internal sealed record RunningProcess(
         Dictionary<string, string> status = StatusOf($"{pid}");
         string[] environment = Encoding.UTF8.GetString(File.ReadAllBytes($"{own}/environ")).Split(
             '\0', StringSplitOptions.RemoveEmptyEntries);
-        string folder = new FileInfo($"{own}/cwd").LinkTarget ?? "/";
-        return new(pid, status, environment, folder, [.. File.ReadLines($"{own}/cgroup").Select(FileOf).OfType<string>()]);
+        string directory = new FileInfo($"{own}/cwd").LinkTarget ?? "/";
+        return new(pid, status, environment, directory, [.. File.ReadLines($"{own}/cgroup").Select(FileOf).OfType<string>()]);
     }
 
     /// <summary>The lines of a process's status file.</summary>

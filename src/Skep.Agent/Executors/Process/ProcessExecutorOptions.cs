@@ -18,7 +18,7 @@ public sealed record ProcessExecutorOptions
     public string? SupervisorProgram { get; init; }
 
     /// <summary>The folder that is searched last for a task's program; null for none.</summary>
-    public string? ProgramFolder { get; init; }
+    public string? BinaryDirectory { get; init; }
 
     /// <summary>Variables (NAME=VALUE) that each task has, unless its service sets them.</summary>
     public IReadOnlyList<string> Env { get; init; } = [];

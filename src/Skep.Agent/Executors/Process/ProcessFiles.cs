@@ -15,20 +15,20 @@ internal sealed class ProcessFiles(Func<ExecRequest, Task<IExecProcess>> run)
         await RunAsync(["/bin/sh", "-c", Test, path], null, null, ct) switch
         {
             (0, _) => PathKind.File,
-            (2, _) => PathKind.Folder,
+            (2, _) => PathKind.Directory,
             _ => PathKind.Nothing,
         };
 
     public async Task PackAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct)
     {
         string full = Path.TrimEndingDirectorySeparator(path);
-        string folder = Path.GetDirectoryName(full) ?? "/";
+        string directory = Path.GetDirectoryName(full) ?? "/";
         string name = Path.GetFileName(full) is { Length: > 0 } last ? last : ".";
-        Check(path, await RunAsync(["tar", "-C", folder, "-cf", "-", "--", name], null, write, ct));
+        Check(path, await RunAsync(["tar", "-C", directory, "-cf", "-", "--", name], null, write, ct));
     }
 
-    public async Task UnpackAsync(string folder, Stream archive, CancellationToken ct) =>
-        Check(folder, await RunAsync(["tar", "-C", folder, "-xf", "-"], archive, null, ct));
+    public async Task UnpackAsync(string directory, Stream archive, CancellationToken ct) =>
+        Check(directory, await RunAsync(["tar", "-C", directory, "-xf", "-"], archive, null, ct));
 
     private static void Check(string path, (int ExitCode, string Errors) end)
     {

@@ -17,7 +17,7 @@ internal static class ProcessRequest
 
     private const string DefaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     private const long DefaultGraceMs = 10_000;
-    private const long LongestGraceMs = 7L * 24 * 3600 * 1000;
+    private const long MaxGraceMs = 7L * 24 * 3600 * 1000;
 
     /// <exception cref="TaskRejectedException">The task needs something that is not supported here.</exception>
     public static StartRequest Make(
@@ -154,7 +154,7 @@ internal static class ProcessRequest
                 throw Rejected("env", $"'{variable}' is not NAME=VALUE");
             }
         }
-        Default(options.ProgramFolder is { } folder ? $"{DefaultPath}:{folder}" : DefaultPath);
+        Default(options.BinaryDirectory is { } directory ? $"{DefaultPath}:{directory}" : DefaultPath);
         Default("HOME=" + user.Home);
         // Like an engine, tells the task which of the node's resources it has.
         foreach (IGrouping<string, GenericResource> kind in task.AssignedGenericResources.GroupBy(
@@ -195,7 +195,7 @@ internal static class ProcessRequest
             return DefaultGraceMs;
         }
         double ms = (grace.Seconds * 1000.0) + (grace.Nanos / 1e6);
-        return ms is >= 0 and <= LongestGraceMs ? (long)ms : throw Rejected("stop_grace_period", "expected 0 s to 7 days");
+        return ms is >= 0 and <= MaxGraceMs ? (long)ms : throw Rejected("stop_grace_period", "expected 0 s to 7 days");
     }
 
     private static int OomScore(ProcessSpec spec, ProcessExecutorOptions options) => spec.OomScoreAdj switch

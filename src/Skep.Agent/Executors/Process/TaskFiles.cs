@@ -7,7 +7,7 @@ namespace Skep.Agent.Executors.Process;
 /// <summary>The secrets and configs of a process task, as files in its private /run/secrets.</summary>
 internal static class TaskFiles
 {
-    private const string Folder = "/run/secrets/";
+    private const string Directory = "/run/secrets/";
 
     // Leaves room for the rest of the request in the frame.
     private const long MaxBytes = Wire.MaxFrameBytes - (1024 * 1024);
@@ -28,7 +28,7 @@ internal static class TaskFiles
         }
         if (files.GroupBy(file => file.Path).FirstOrDefault(same => same.Count() > 1) is { } twice)
         {
-            throw ProcessRequest.Rejected("secrets and configs", $"two have the target {Folder}{twice.Key}");
+            throw ProcessRequest.Rejected("secrets and configs", $"two have the target {Directory}{twice.Key}");
         }
         if (files.Sum(file => (long)file.Data.Length) > MaxBytes)
         {
@@ -42,11 +42,11 @@ internal static class TaskFiles
 
     private static PrivateFile Of(string field, string name, FileTarget target, ReadOnlyMemory<byte> data)
     {
-        string path = target.Name.StartsWith(Folder, StringComparison.Ordinal) ? target.Name[Folder.Length..] : target.Name;
+        string path = target.Name.StartsWith(Directory, StringComparison.Ordinal) ? target.Name[Directory.Length..] : target.Name;
         if (!StartRequest.IsPrivatePath(path))
         {
             throw ProcessRequest.Rejected(field,
-                $"{name}: target '{target.Name}' is not below {Folder}, the only place for these files; the other "
+                $"{name}: target '{target.Name}' is not below {Directory}, the only place for these files; the other "
                 + "folders belong to the host");
         }
         return new PrivateFile(

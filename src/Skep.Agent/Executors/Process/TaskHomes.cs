@@ -150,8 +150,8 @@ internal sealed partial class TaskHomes(string stateDirectory, ILogger logger)
         string directory = Path.Combine(_parent, taskId);
         try
         {
-            WholeFile.MakeOwnerOnlyFolder(_parent);
-            WholeFile.MakeOwnerOnlyFolder(directory);
+            WholeFile.MakeOwnerOnlyDirectory(_parent);
+            WholeFile.MakeOwnerOnlyDirectory(directory);
             if (Environment.IsPrivilegedProcess)
             {
                 Directory.CreateDirectory(Target, OwnedMode);

@@ -17,7 +17,7 @@ internal sealed unsafe class XdpSocket : IDisposable
     private const long TxPage = 0x8000_0000, FillPage = 0x1_0000_0000, CompletionPage = 0x1_8000_0000;
     private const ushort Copy = 2, ZeroCopy = 4, UseNeedWakeup = 8;
     private const uint UnalignedChunks = 1;
-    private static readonly TimeSpan ReleasePatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
 
     [StructLayout(LayoutKind.Sequential)]
     private struct Umem
@@ -110,7 +110,7 @@ internal sealed unsafe class XdpSocket : IDisposable
                 return 0;
             }
             int error = Marshal.GetLastPInvokeError();
-            if (error != Libc.EBUSY || TimeProvider.System.GetElapsedTime(start) > ReleasePatience)
+            if (error != Libc.EBUSY || TimeProvider.System.GetElapsedTime(start) > ReleaseTimeout)
             {
                 return error;
             }

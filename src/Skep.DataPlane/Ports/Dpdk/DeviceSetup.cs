@@ -58,10 +58,10 @@ internal static unsafe class DeviceSetup
     {
         var info = new EthDeviceInfo();
         Check(Eth.Info(port, &info), $"the capabilities of '{name}' cannot be read");
-        int queues = pools.Count, most = Math.Min(info.MaxReceiveQueues, info.MaxSendQueues);
-        if (queues > most)
+        int queues = pools.Count, max = Math.Min(info.MaxReceiveQueues, info.MaxSendQueues);
+        if (queues > max)
         {
-            throw new IOException($"'{name}' supports {most} queues in each direction, but {queues} were requested");
+            throw new IOException($"'{name}' supports {max} queues in each direction, but {queues} were requested");
         }
         var config = new EthConfig();
         if (queues > 1)

@@ -109,7 +109,7 @@ public static unsafe class DpdkEal
         });
         thread.Start();
         thread.Join();
-        RemoveFolder();
+        RemoveDirectory();
         if (result < 0)
         {
             _s_failure =
@@ -120,13 +120,13 @@ public static unsafe class DpdkEal
     }
 
     // EAL creates a folder for files shared between processes, which are not used here, and never removes it.
-    private static void RemoveFolder()
+    private static void RemoveDirectory()
     {
         string run = Environment.UserName == "root" ? "/var/run" : Environment.GetEnvironmentVariable("XDG_RUNTIME_DIR") ?? "/tmp";
-        string folder = $"{run}/dpdk/{EalArguments.FilePrefix}";
-        if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
+        string directory = $"{run}/dpdk/{EalArguments.FilePrefix}";
+        if (Directory.Exists(directory) && !Directory.EnumerateFileSystemEntries(directory).Any())
         {
-            Directory.Delete(folder);
+            Directory.Delete(directory);
         }
     }
 

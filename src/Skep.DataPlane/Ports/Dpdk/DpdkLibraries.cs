@@ -22,7 +22,7 @@ internal static class DpdkLibraries
     {
         foreach (string library in Needed)
         {
-            Require(library, Folders);
+            Require(library, Directories);
         }
         string version = Marshal.PtrToStringUTF8((nint)Eal.Version()) ?? "";
         return Array.Exists(Versions, v => version.StartsWith(v, StringComparison.Ordinal))
@@ -31,21 +31,21 @@ internal static class DpdkLibraries
     }
 
     /// <summary>Checks that a library is available.</summary>
-    public static void Require(string library, IReadOnlyList<string> folders)
+    public static void Require(string library, IReadOnlyList<string> directories)
     {
         if (NativeLibrary.TryLoad(library, typeof(Eal).Assembly, null, out _))
         {
             return;
         }
         string stem = library[..(library.IndexOf(".so", StringComparison.Ordinal) + 3)];
-        List<string> others = [.. folders.Where(Directory.Exists).SelectMany(f => Directory.GetFiles(f, stem + ".*")).Order(
+        List<string> others = [.. directories.Where(Directory.Exists).SelectMany(f => Directory.GetFiles(f, stem + ".*")).Order(
             StringComparer.Ordinal)];
         throw new IOException(
             $"{library} cannot be loaded: expected {Expected}, found "
             + $"{(others.Count == 0 ? $"no {stem} at all" : string.Join(", ", others))}; {HowToGet}");
     }
 
-    private static string[] Folders =>
+    private static string[] Directories =>
         ["/usr/lib", "/usr/local/lib", "/usr/lib64", .. Directory.Exists("/usr/lib")
             ? Directory.GetDirectories("/usr/lib", "*-linux-gnu")
             : [],

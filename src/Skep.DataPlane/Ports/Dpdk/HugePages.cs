@@ -7,17 +7,17 @@ namespace Skep.DataPlane.Ports.Dpdk;
 /// </summary>
 internal static class HugePages
 {
-    private const string KernelFolder = "/sys/kernel/mm/hugepages";
+    private const string KernelDirectory = "/sys/kernel/mm/hugepages";
     private const string Prefix = "hugepages-", Suffix = "kB";
     private const int UsualKb = 2048;
 
     /// <summary>Checks whether there are enough huge pages.</summary>
     /// <exception cref="IOException">There are not enough; the message says how many there are, and how to get more.</exception>
-    public static void Require(int memoryMb, string folder = KernelFolder)
+    public static void Require(int memoryMb, string directory = KernelDirectory)
     {
         long freeKb = 0, usual = 0;
         var found = new List<string>();
-        string[] sizes = Directory.Exists(folder) ? Directory.GetDirectories(folder, Prefix + "*") : [];
+        string[] sizes = Directory.Exists(directory) ? Directory.GetDirectories(directory, Prefix + "*") : [];
         foreach (string size in sizes.Order(StringComparer.Ordinal))
         {
             if (long.TryParse(Path.GetFileName(size).AsSpan(Prefix.Length).TrimEnd(Suffix), CultureInfo.InvariantCulture, out long pageKb))
@@ -36,7 +36,7 @@ internal static class HugePages
         throw new IOException(
             $"DPDK needs {memoryMb} MiB on huge pages, but free are "
             + $"{(found.Count == 0 ? "none: this kernel has no huge pages" : string.Join(", ", found))}. To reserve them, run as root: "
-            + $"'echo {wanted} > {KernelFolder}/{Prefix}{UsualKb}{Suffix}/nr_hugepages'. Virtual devices also work without huge pages "
+            + $"'echo {wanted} > {KernelDirectory}/{Prefix}{UsualKb}{Suffix}/nr_hugepages'. Virtual devices also work without huge pages "
             + "('nohuge' after the device), but slower");
     }
 

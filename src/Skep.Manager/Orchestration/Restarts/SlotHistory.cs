@@ -20,10 +20,10 @@ internal sealed class SlotHistory
     public static readonly TimeSpan QuickFailure = TimeSpan.FromSeconds(10);
 
     /// <summary>The maximum delay after quick failures.</summary>
-    public static readonly TimeSpan LongestBackoff = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(1);
 
     private const int MaxRemembered = 10_000;
-    private static readonly TimeSpan LeastBackoff = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(1);
 
     private readonly Queue<DateTimeOffset> _restarts = new();
     private ulong _specVersion;
@@ -114,12 +114,12 @@ internal sealed class SlotHistory
     public TimeSpan DelayOf(TaskSpec? spec)
     {
         TimeSpan asked = ServiceDefaults.RestartDelayOf(spec);
-        if (_quickFailures < 2 || asked >= LongestBackoff || spec?.Restart?.MaxAttempts > 0)
+        if (_quickFailures < 2 || asked >= MaxBackoff || spec?.Restart?.MaxAttempts > 0)
         {
             return asked;
         }
-        TimeSpan first = asked > LeastBackoff ? asked : LeastBackoff;
-        return Backoff.After(_quickFailures, first, LongestBackoff);
+        TimeSpan first = asked > MinBackoff ? asked : MinBackoff;
+        return Backoff.After(_quickFailures, first, MaxBackoff);
     }
 
     // If a manager or a user has stopped the task, this does not count as an attempt.

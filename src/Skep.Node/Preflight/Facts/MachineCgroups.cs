@@ -16,7 +16,7 @@ internal static class MachineCgroups
 
         // Version 1 has a folder for each.
         string[] controllers = Directory.Exists(Root)
-            ? [.. Directory.EnumerateDirectories(Root).Select(static folder => Path.GetFileName(folder))]
+            ? [.. Directory.EnumerateDirectories(Root).Select(static directory => Path.GetFileName(directory))]
             : [];
         return (controllers.Length > 0 ? 1 : 0, controllers);
     }

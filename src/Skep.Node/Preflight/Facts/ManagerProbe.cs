@@ -11,27 +11,27 @@ namespace Skep.Node.Preflight.Facts;
 /// <summary>Finds out who answers at a manager's address, by a question that every manager answers to everybody.</summary>
 internal static class ManagerProbe
 {
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(0.8);
-    private static readonly TimeSpan AnswerPatience = TimeSpan.FromSeconds(1.4);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(0.8);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1.4);
 
     /// <exception cref="FormatException">The address is not host:port.</exception>
     public static async Task<ManagerAnswer> AskAsync(string address, TimeProvider time, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(AnswerPatience);
-        return await WhyUnreachableAsync(ManagerChannel.ParseAddress(address), patience.Token) is { } kind
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(ResponseTimeout);
+        return await WhyUnreachableAsync(ManagerChannel.ParseAddress(address), timeout.Token) is { } kind
             ? new ManagerAnswer(kind)
-            : await AskReachableAsync(address, time, patience.Token);
+            : await AskReachableAsync(address, time, timeout.Token);
     }
 
     private static async Task<ManagerAnswerKind?> WhyUnreachableAsync(EndPoint address, CancellationToken ct)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(ConnectPatience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(ConnectTimeout);
         try
         {
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            await socket.ConnectAsync(address, patience.Token);
+            await socket.ConnectAsync(address, timeout.Token);
             return null;
         }
         catch (OperationCanceledException)

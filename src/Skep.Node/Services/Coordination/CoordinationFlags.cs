@@ -166,11 +166,11 @@ internal static class CoordinationFlags
             throw new NodeStartException($"--coordination-audit {audit}: expected a file in a folder that is there");
         }
         if (flags.GetValue(MaxBufferBytes) is { } bytes
-            && bytes is < CoordinationOptions.LeastBufferBytes or > CoordinationOptions.MostBufferBytes)
+            && bytes is < CoordinationOptions.MinBufferBytes or > CoordinationOptions.BufferBytesLimit)
         {
             throw new NodeStartException(
-                $"--coordination-max-buffer-bytes {bytes}: expected {CoordinationOptions.LeastBufferBytes} "
-                + $"to {CoordinationOptions.MostBufferBytes}: a request is kept in one piece of at most 4 MiB in the managers' log");
+                $"--coordination-max-buffer-bytes {bytes}: expected {CoordinationOptions.MinBufferBytes} "
+                + $"to {CoordinationOptions.BufferBytesLimit}: a request is kept in one piece of at most 4 MiB in the managers' log");
         }
     }
 

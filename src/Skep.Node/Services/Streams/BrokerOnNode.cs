@@ -52,13 +52,13 @@ internal sealed partial class BrokerOnNode : IAsyncDisposable
 
         IPEndPoint peers = ListenAddress.Parse(options.ServiceFlags.GetValue(StreamsFlags.Peers)!, StreamsFlags.Peers.Name);
         var tls = new ServerTls(identity);
-        string folder = options.ServiceFlags.GetValue(StreamsFlags.Folder) is { } given
+        string folder = options.ServiceFlags.GetValue(StreamsFlags.Directory) is { } given
             ? Path.GetFullPath(given)
             : Path.Combine(options.StateDirectory, "streams");
         (string? advertisedHost, int? advertisedPort) = StreamsFlags.Advertised(options.ServiceFlags);
         var how = new StreamsBrokerOptions
         {
-            Folder = folder,
+            Directory = folder,
             Listen = listen,
             AdvertisedHost = advertisedHost ?? (IPAddress.IsLoopback(listen.Address) ? null : HostOf(listen)),
             AdvertisedPort = advertisedPort,
@@ -121,7 +121,7 @@ internal sealed partial class BrokerOnNode : IAsyncDisposable
         while (true)
         {
             bool isFull = error is DiskException { IsFull: true } or IOException { HResult: Libc.ENOSPC or Libc.EDQUOT };
-            LogNotStarted(_logger, _options.Folder, error.Message, isFull ? "Free some space" : "Fix that, and restart swarmd");
+            LogNotStarted(_logger, _options.Directory, error.Message, isFull ? "Free some space" : "Fix that, and restart swarmd");
             await Task.Delay(isFull ? RetryPause : Timeout.InfiniteTimeSpan, _time, _stopping.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try

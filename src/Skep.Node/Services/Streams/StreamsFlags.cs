@@ -21,7 +21,7 @@ internal static class StreamsFlags
     };
 
     /// <summary>Where records are kept.</summary>
-    public static readonly Option<string> Folder = Flag.FilePath(
+    public static readonly Option<string> Directory = Flag.FilePath(
         "--streams-dir", "Folder for the records of Kafka clients; streams in the state directory if not given");
 
     /// <summary>Where other brokers are served.</summary>
@@ -71,7 +71,7 @@ internal static class StreamsFlags
 
     /// <summary>All flags, in the order in which the help text has them.</summary>
     public static IReadOnlyList<Option> All =>
-        [Address, Tls, Certificate, Key, Authority, Login, Insecure, Advertise, Peers, Folder, Rack, MoveRate, ScrubRate, ReplaceAfter];
+        [Address, Tls, Certificate, Key, Authority, Login, Insecure, Advertise, Peers, Directory, Rack, MoveRate, ScrubRate, ReplaceAfter];
 
     /// <summary>The address where clients are served; null if this node is no broker.</summary>
     /// <exception cref="NodeStartException">It is wrong.</exception>

@@ -14,7 +14,7 @@ internal static class ConsoleFlags
     public static readonly Option<string> Address = Flag.Text(
         "--console", "Serve the web console while this node manages: at a port of 127.0.0.1, or with TLS at host:port");
 
-    private const int LongestSecret = 4096;
+    private const int MaxSecretLength = 4096;
 
     private static readonly Option<string> Url = Flag.Text(
         "--console-url", "URL by which people reach this console, such as https://skep.example.com; this machine's address if not given");
@@ -105,12 +105,12 @@ internal static class ConsoleFlags
         try
         {
             using var reader = new StreamReader(file);
-            char[] text = new char[LongestSecret + 1];
+            char[] text = new char[MaxSecretLength + 1];
             int length = reader.ReadBlock(text);
             string secret = new string(text, 0, length).Trim();
-            return secret.Length > 0 && length <= LongestSecret && !secret.Any(char.IsControl)
+            return secret.Length > 0 && length <= MaxSecretLength && !secret.Any(char.IsControl)
                 ? secret
-                : throw new IOException($"expected the secret alone, in one line of at most {LongestSecret} characters");
+                : throw new IOException($"expected the secret alone, in one line of at most {MaxSecretLength} characters");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

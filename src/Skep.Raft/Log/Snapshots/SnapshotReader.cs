@@ -61,7 +61,7 @@ internal sealed class SnapshotReader : Stream
     public static SnapshotReader Open(IDisk disk, DataKeys keys, ulong group, ulong index)
     {
         string name = FileNames.Snapshot(group, index);
-        string path = Path.Combine(disk.Folder, name);
+        string path = Path.Combine(disk.Directory, name);
         IDiskFile file = disk.Open(name);
         SnapshotReader? reader = null;
         try

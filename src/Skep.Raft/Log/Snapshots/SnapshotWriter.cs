@@ -122,7 +122,7 @@ internal sealed class SnapshotWriter : Stream
         _file.Sync();
         _disk.Rename(FileNames.NewSnapshot(_group), FileNames.Snapshot(_group, _index));
         _committed = true;
-        _disk.SyncFolder();
+        _disk.SyncDirectory();
     }
 
     public override void Flush()

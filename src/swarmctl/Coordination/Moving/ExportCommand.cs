@@ -24,34 +24,35 @@ internal static class ExportCommand
     {
         string[] words = run.Words(Words, 1, 2, "FILE|DIR [PATH]");
         string from = words.Length == 2 ? CoordinationRun.Path(words[1]) : "/";
-        string? folder = Folder(words[0]);
+        string? directory = Directory(words[0]);
         bool force = run.Flags.GetValue(Force);
-        CheckFree(words[0], folder, force);
+        CheckFree(words[0], directory, force);
         await using CoordinationClient client = await run.ConnectAsync(ct);
         using var progress = new NodeProgress(run.Around, "read", null);
         var export = new TreeExport(client, progress.Show);
         await export.RunAsync(from, ct);
         progress.Dispose();
-        string file = folder is null ? words[0] : Path.Combine(folder, $"snapshot.{export.Tree.LastZxid:x}");
+        string file = directory is null ? words[0] : Path.Combine(directory, $"snapshot.{export.Tree.LastZxid:x}");
         Save(file, export.Tree, force, run.Around);
         Report(run, file, export);
     }
 
     // ZooKeeper keeps its files in this folder of its dataDir.
-    private static string? Folder(string given) => !Directory.Exists(given) && !given.EndsWith('/') ? null
+    private static string? Directory(string given) => !System.IO.Directory.Exists(given) && !given.EndsWith('/') ? null
         : Path.GetFileName(Path.TrimEndingDirectorySeparator(given)) == "version-2" ? given : Path.Combine(given, "version-2");
 
-    private static void CheckFree(string given, string? folder, bool force)
+    private static void CheckFree(string given, string? directory, bool force)
     {
-        if (folder is null)
+        if (directory is null)
         {
             OutputFile.CheckFree(given, force);
         }
 
         // ZooKeeper would start from the newest snapshot there, and apply logs of another history to it.
-        if (folder is not null && Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
+        if (directory is not null && System.IO.Directory.Exists(directory)
+            && System.IO.Directory.EnumerateFileSystemEntries(directory).Any())
         {
-            throw new UserException($"{folder} is not empty: ZooKeeper would mix its files with the snapshot; name a new folder");
+            throw new UserException($"{directory} is not empty: ZooKeeper would mix its files with the snapshot; name a new folder");
         }
     }
 
@@ -59,9 +60,9 @@ internal static class ExportCommand
     {
         try
         {
-            if (Path.GetDirectoryName(path) is { Length: > 0 } folder)
+            if (Path.GetDirectoryName(path) is { Length: > 0 } directory)
             {
-                Directory.CreateDirectory(folder);
+                System.IO.Directory.CreateDirectory(directory);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

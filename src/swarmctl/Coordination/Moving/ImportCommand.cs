@@ -37,8 +37,8 @@ internal static class ImportCommand
     {
         string[] places = run.Words(Words, 1, int.MaxValue, "DIR|FILE... (dataDir, and dataLogDir if there is one)");
         string into = run.Flags.GetValue(Into) is { } given ? CoordinationRun.Path(given) : "/";
-        var folder = ZooKeeperFolder.Read(places, run.Warn);
-        var plan = ImportPlan.Of(folder.Tree, into);
+        var directory = ZooKeeperDirectory.Read(places, run.Warn);
+        var plan = ImportPlan.Of(directory.Tree, into);
         if (plan.IsSkepLeftOut)
         {
             run.Warn("/skep and all znodes below it are left out, because Skep reserves this name");
@@ -94,7 +94,7 @@ internal static class ImportCommand
             }
         }
         progress.Dispose();
-        Report(run, folder, plan, plan.Nodes.Count - existing.Count, overwrite ? existing.Count : conflicts.Count, dryRun);
+        Report(run, directory, plan, plan.Nodes.Count - existing.Count, overwrite ? existing.Count : conflicts.Count, dryRun);
     }
 
     private static async Task<bool> CanSetCountersAsync(CoordinationRun run, CancellationToken ct)
@@ -110,15 +110,15 @@ internal static class ImportCommand
             + (paths.Count > shown ? $" and {paths.Count - shown:N0} more" : "");
     }
 
-    private static void Report(CoordinationRun run, ZooKeeperFolder folder, ImportPlan plan, int made, int existed, bool dryRun)
+    private static void Report(CoordinationRun run, ZooKeeperDirectory directory, ImportPlan plan, int made, int existed, bool dryRun)
     {
         if (run.Json)
         {
             run.WriteJsonObject(w =>
             {
-                w.WriteString("snapshot", folder.Snapshot);
-                w.WriteNumber("transactions", folder.Transactions);
-                w.WriteString("zxid", $"0x{folder.Tree.LastZxid:x}");
+                w.WriteString("snapshot", directory.Snapshot);
+                w.WriteNumber("transactions", directory.Transactions);
+                w.WriteString("zxid", $"0x{directory.Tree.LastZxid:x}");
                 w.WriteString("into", plan.Into);
                 w.WriteNumber("made", made);
                 w.WriteNumber("existed", existed);
@@ -130,8 +130,8 @@ internal static class ImportCommand
             return;
         }
         run.Output.WriteLine(
-            $"Read {folder.Snapshot ?? "no snapshot"} and {folder.Transactions:N0} transactions after it, up to zxid "
-            + $"0x{folder.Tree.LastZxid:x}.");
+            $"Read {directory.Snapshot ?? "no snapshot"} and {directory.Transactions:N0} transactions after it, up to zxid "
+            + $"0x{directory.Tree.LastZxid:x}.");
         run.Output.WriteLine(
             $"{(dryRun ? "Would create" : "Created")} {made:N0} "
             + $"znodes{(existed > 0 ? $"{(dryRun ? ", found" : " and replaced")} {existed:N0} existing ones" : "")} with "

@@ -24,7 +24,7 @@ internal sealed class ImportPlan
 {
     // If a server cannot set a counter, the import raises it by creating and deleting a child, two operations a step. More steps than this
     // would take longer than the rest of the import.
-    private const int MostCounterSteps = 1_000_000;
+    private const int MaxCounterSteps = 1_000_000;
     private const int SequenceDigits = 10;
     private const int Create = 4;
     private const int Delete = 8;
@@ -76,7 +76,7 @@ internal sealed class ImportPlan
                 children[StoredTree.ParentOf(path)] = new Below(above.Count + 1, above.HasSequence || EndsInNumber(path));
             }
         }
-        int budget = MostCounterSteps;
+        int budget = MaxCounterSteps;
         foreach ((string path, StoredNode node) in kept)
         {
             Below below = children.GetValueOrDefault(path);

@@ -7,7 +7,7 @@ namespace Swarmctl.Coordination.Moving;
 internal static class Sequences
 {
     // Skep's managers agree within seconds on whether all of them can set counters; after these tries at least one cannot.
-    private const int MostTries = 25;
+    private const int MaxTries = 25;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The number for the next sequential name: how many children were ever created below the znode.</summary>
@@ -46,7 +46,7 @@ internal static class Sequences
                 await client.RaiseSequenceAsync(path, next, ct);
                 return;
             }
-            catch (CoordinationException e) when (e.ErrorCode == ErrorCode.ThrottledOp && tried < MostTries)
+            catch (CoordinationException e) when (e.ErrorCode == ErrorCode.ThrottledOp && tried < MaxTries)
             {
                 await Task.Delay(Pause, ct);
             }

@@ -12,7 +12,7 @@ namespace Swarmctl.Coordination.Moving;
 internal sealed class TreeExport(CoordinationClient client, Action<int> progress)
 {
     // Three requests sent right after one another seldom have a change between them.
-    private const int MostTries = 100;
+    private const int MaxTries = 100;
 
     private long _began;
 
@@ -80,7 +80,7 @@ internal sealed class TreeExport(CoordinationClient client, Action<int> progress
                     Stored(path, data, acl.Acl),
                     [.. children.Children.Where(c => !ReservedZnodes.Holds(CoordinationRun.Child(path, c)))]);
             }
-            if (tried == MostTries)
+            if (tried == MaxTries)
             {
                 throw new UserException($"{path} changes so often that its data, ACL and children could not be read in the same version");
             }

@@ -30,10 +30,10 @@ internal sealed class CheckedInput(Stream stream)
         }
     }
 
-    /// <summary>How many bytes are left, if that is at most <paramref name="most"/>; otherwise a larger number.</summary>
-    public int Left(int most)
+    /// <summary>How many bytes are left, if that is at most <paramref name="max"/>; otherwise a larger number.</summary>
+    public int Left(int max)
     {
-        Fill(most + 1);
+        Fill(max + 1);
         return _filled - _at;
     }
 

@@ -49,8 +49,8 @@ internal static class SnapshotReader
             throw new ZooKeeperFormatException(input.Offset, "the tree has no root");
         }
         CheckSeal(input);
-        int most = DigestBytes + ZxidBytes + (2 * SealBytes);
-        switch (input.Left(most))
+        int max = DigestBytes + ZxidBytes + (2 * SealBytes);
+        switch (input.Left(max))
         {
             case 0:
                 break;

@@ -37,7 +37,7 @@ internal sealed class DemoBackend(string name, string place) : IDisposable
             try
             {
                 using Socket client = socket.Accept();
-                client.ReceiveTimeout = DemoClients.PatienceMs;
+                client.ReceiveTimeout = DemoClients.TimeoutMs;
                 if (client.Receive(bytes) > 0)
                 {
                     client.Send(Encoding.ASCII.GetBytes($"{name} {((IPEndPoint)client.RemoteEndPoint!).Address}\n"));

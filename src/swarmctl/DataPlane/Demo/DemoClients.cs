@@ -11,7 +11,7 @@ namespace Swarmctl.DataPlane.Demo;
 /// <param name="service">The address of the service that they connect to.</param>
 internal sealed class DemoClients(string place, IReadOnlyList<IPAddress> addresses, IPEndPoint service)
 {
-    public const int PatienceMs = 2_000;
+    public const int TimeoutMs = 2_000;
     private const int RoundMs = 10;
     private readonly ConcurrentDictionary<string, int> _byBackend = [];
     private int _answered, _failed, _otherSource;
@@ -50,8 +50,8 @@ internal sealed class DemoClients(string place, IReadOnlyList<IPAddress> address
         {
             using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
             {
-                ReceiveTimeout = PatienceMs,
-                SendTimeout = PatienceMs,
+                ReceiveTimeout = TimeoutMs,
+                SendTimeout = TimeoutMs,
             };
             socket.Bind(new IPEndPoint(own, 0));
             socket.Connect(service);

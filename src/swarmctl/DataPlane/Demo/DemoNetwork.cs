@@ -11,13 +11,13 @@ internal sealed class DemoNetwork : IDisposable
 {
     public static readonly IPEndPoint Service = new(IPAddress.Parse("198.51.100.1"), 80);
     public static readonly string[] Backends = ["backend-a", "backend-b", "backend-c"];
-    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
     private readonly Namespaces _namespaces = new();
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-demo-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-demo-").FullName;
     private readonly List<DemoBackend> _servers = [];
     private Process? _balancer;
 
-    public string Socket => Path.Combine(_folder, "dataplane.sock");
+    public string Socket => Path.Combine(_directory, "dataplane.sock");
 
     public IReadOnlyList<DemoBackend> Servers => _servers;
 
@@ -62,7 +62,7 @@ internal sealed class DemoNetwork : IDisposable
         }
         _servers.ForEach(static s => s.Dispose());
         _namespaces.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     /// <summary>The table of services for the demo, as JSON for <c>apply</c>.</summary>
@@ -109,12 +109,12 @@ internal sealed class DemoNetwork : IDisposable
         long began = time.GetTimestamp();
         while (!File.Exists(Socket))
         {
-            if (_balancer.HasExited || time.GetElapsedTime(began) > StartPatience)
+            if (_balancer.HasExited || time.GetElapsedTime(began) > StartTimeout)
             {
                 throw new UserException(
                     "swarmd dataplane did not start: " + (_balancer.HasExited
                         ? (await errors).Trim().Split('\n')[^1]
-                        : $"its socket did not appear within {StartPatience.TotalSeconds:0} s"));
+                        : $"its socket did not appear within {StartTimeout.TotalSeconds:0} s"));
             }
             await Task.Delay(TimeSpan.FromMilliseconds(100), time, ct);
         }

@@ -7,7 +7,7 @@ namespace Swarmctl.Nodes.Adding;
 internal static class CloudInit
 {
     // A folder in memory, which cloud-init asks for instead of /tmp.
-    private const string Folder = "/run/skep";
+    private const string Directory = "/run/skep";
 
     /// <param name="offer">What the machines need to join.</param>
     /// <param name="flags">More flags of <c>swarmd</c>.</param>
@@ -37,24 +37,24 @@ internal static class CloudInit
             }
 
             fetch && tar -xzf "$folder/package" -C "$folder" &&
-              "$folder/skep/bin/swarmd" install --config {{Folder}}/join.toml --join-addr "$manager"{{string.Concat(flags.Select(f => " " + SshConnection.Quote(f)))}} &&
-              rm -rf {{Folder}}
+              "$folder/skep/bin/swarmd" install --config {{Directory}}/join.toml --join-addr "$manager"{{string.Concat(flags.Select(f => " " + SshConnection.Quote(f)))}} &&
+              rm -rf {{Directory}}
 
             """;
         return $"""
             #cloud-config
             # Joins the machine to the cluster {offer.ClusterId} at its first start.
             write_files:
-              - path: {Folder}/join.toml
+              - path: {Directory}/join.toml
                 permissions: '0600'
                 content: |
             {Indent(Encoding.UTF8.GetString(MachineScripts.Settings(("join-token", offer.Token))))}
-              - path: {Folder}/install.sh
+              - path: {Directory}/install.sh
                 permissions: '0700'
                 content: |
             {Indent(install)}
             runcmd:
-              - [sh, {Folder}/install.sh]
+              - [sh, {Directory}/install.sh]
 
             """;
     }

@@ -22,7 +22,7 @@ internal sealed class MachineInstaller(
     private const string Error = "Error: ";
 
     // A node registers a second or two after swarmd serves; a manager first catches up with the log.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(500);
 
     private readonly string _stateDirectory = StateDirectory(flags);
@@ -56,14 +56,14 @@ internal sealed class MachineInstaller(
     /// <summary>Where the node will have its certificate, if its flags say so.</summary>
     internal static string StateDirectory(IReadOnlyList<string> flags)
     {
-        string folder = "/var/lib/swarmd";
+        string directory = "/var/lib/swarmd";
         for (int i = 0; i < flags.Count; i++)
         {
-            folder = flags[i] is "-d" or "--state-dir" && i + 1 < flags.Count ? flags[i + 1]
+            directory = flags[i] is "-d" or "--state-dir" && i + 1 < flags.Count ? flags[i + 1]
                 : flags[i].StartsWith("--state-dir=", StringComparison.Ordinal) ? flags[i]["--state-dir=".Length..]
-                : folder;
+                : directory;
         }
-        return folder;
+        return directory;
     }
 
     private async Task<MachineReport> LookAsync(SshMachine where, CancellationToken ct)
@@ -172,7 +172,7 @@ internal sealed class MachineInstaller(
                     ? "the connection broke during the installation, which may still go on there; run this again: it goes on from what is "
                         + "there"
                     : "the connection broke before the package had arrived, and nothing was installed; run this again";
-            case MachineScripts.NoFolder:
+            case MachineScripts.NoDirectory:
                 return $"there is no place for the package: {SshFailure.Last(result.Errors)}. Make room there, or set TMPDIR";
             case MachineScripts.NotUnpacked:
                 // The first line is the reason; tar adds how it gives up.
@@ -194,7 +194,7 @@ internal sealed class MachineInstaller(
     private async Task<Node> ReadyAsync(string id, CancellationToken ct)
     {
         using var timer = new PeriodicTimer(LookAgain, s.Time);
-        DateTimeOffset end = s.Now + Patience;
+        DateTimeOffset end = s.Now + Timeout;
         while (true)
         {
             Node? node = await FindAsync(id, ct);
@@ -205,7 +205,7 @@ internal sealed class MachineInstaller(
             if (s.Now > end)
             {
                 throw new UserException(
-                    $"it is installed, but its node {id} is not ready after {Patience.TotalSeconds:0} s: can it reach "
+                    $"it is installed, but its node {id} is not ready after {Timeout.TotalSeconds:0} s: can it reach "
                     + $"{offer.Addresses[0]}? swarmctl node inspect {id} shows what the managers know");
             }
             await timer.WaitForNextTickAsync(ct);

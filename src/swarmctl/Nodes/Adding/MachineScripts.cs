@@ -18,7 +18,7 @@ internal static class MachineScripts
     public const string Installed = "skep-installed";
 
     /// <summary>Exit code: there is no room or no right for a temporary folder.</summary>
-    public const int NoFolder = 81;
+    public const int NoDirectory = 81;
 
     /// <summary>Exit code: the package did not arrive whole, or could not be unpacked.</summary>
     public const int NotUnpacked = 82;

@@ -15,7 +15,7 @@ internal static class NodeAddCommand
     public const string Name = "add";
 
     private const int UsualParallel = 8;
-    private const int MostParallel = 64;
+    private const int MaxParallel = 64;
     private const string Expected = "name the machines, as in: swarmctl node add ssh://admin@10.0.0.5 ssh://admin@10.0.0.6";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
@@ -30,7 +30,7 @@ internal static class NodeAddCommand
     private static readonly Option<string> JoinAddr = CommonFlags.Text(
         "--join-addr", "Address of a manager that the machines can reach (default: as the managers advertise it)");
     private static readonly Option<ulong> Parallel = CommonFlags.Count(
-        "--parallel", $"How many machines are installed at a time, up to {MostParallel} (default {UsualParallel})");
+        "--parallel", $"How many machines are installed at a time, up to {MaxParallel} (default {UsualParallel})");
 
     public static Command Make() => CommandFactory.Make(
         Name, "Install Skep on machines over ssh and join them", RunAsync, Words, ForCloud, Hostname, JoinAddr, AsManager, Parallel);
@@ -97,9 +97,9 @@ internal static class NodeAddCommand
         {
             throw new UserException("--hostname names one node; give it with a single machine");
         }
-        if (s.Has(Parallel) && s.Flags.GetValue(Parallel) is 0 or > MostParallel)
+        if (s.Has(Parallel) && s.Flags.GetValue(Parallel) is 0 or > MaxParallel)
         {
-            throw new UserException($"invalid argument \"{s.Flags.GetValue(Parallel)}\" for --parallel: expected 1 to {MostParallel}");
+            throw new UserException($"invalid argument \"{s.Flags.GetValue(Parallel)}\" for --parallel: expected 1 to {MaxParallel}");
         }
         if (flags.FirstOrDefault(static f => f.Split('=')[0] is "--config" or "--join-token" or "--join-addr") is { } own)
         {

@@ -7,7 +7,7 @@ internal static class CsvHeader
 {
     private const byte Quote = (byte)'"';
     private const int LinesLookedAt = 20;
-    private const int MostNamed = 30;
+    private const int MaxNamed = 30;
 
     // The comma comes first; another delimiter is chosen only if the lines show it.
     private static ReadOnlySpan<byte> Delimiters => ",;\t"u8;
@@ -111,13 +111,13 @@ internal static class CsvHeader
 
     private static string NotFound(ReadOnlySpan<byte> header, string name, List<string> titles, byte delimiter)
     {
-        string columns = string.Join(", ", titles.Take(MostNamed).Select(KeyText.Shown));
+        string columns = string.Join(", ", titles.Take(MaxNamed).Select(KeyText.Shown));
         string taken = $"no column \"{name}\" in the header line {KeyText.Shown(header)}";
         return titles.Count(static t => !string.IsNullOrWhiteSpace(t)) <= 1
             ? $"{taken}: it has only one column. Remove the lines above the header (`tail -n +2 FILE`), or name the character between "
             + "the columns with --delimiter"
             : $"{taken}: it has {titles.Count} columns, with {KeyText.Shown([delimiter])} between them: "
-            + $"{columns}{(titles.Count > MostNamed ? ", …" : "")}";
+            + $"{columns}{(titles.Count > MaxNamed ? ", …" : "")}";
     }
 
     // Skips blank lines and Excel's own first line (sep=;), which names the delimiter.

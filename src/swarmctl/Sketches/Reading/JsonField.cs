@@ -6,7 +6,7 @@ namespace Swarmctl.Sketches.Reading;
 /// <summary>A field of JSON objects. A line has no key if it is not a JSON object, or if the field is missing or null.</summary>
 internal readonly struct JsonField : IField
 {
-    private const int MostNamed = 30;
+    private const int MaxNamed = 30;
 
     private readonly JsonPath _path;
 
@@ -30,7 +30,7 @@ internal readonly struct JsonField : IField
     {
         JsonSearch.Found => true,
         JsonSearch.TooDeep => throw new UserException(
-            $"a JSON object is nested deeper than {JsonPath.MostLevels} levels: {KeyText.Shown(line)}"),
+            $"a JSON object is nested deeper than {JsonPath.MaxLevels} levels: {KeyText.Shown(line)}"),
         _ => false,
     };
 
@@ -39,7 +39,7 @@ internal readonly struct JsonField : IField
         var found = new List<string>();
         try
         {
-            var reader = new Utf8JsonReader(line, new JsonReaderOptions { MaxDepth = JsonPath.MostLevels });
+            var reader = new Utf8JsonReader(line, new JsonReaderOptions { MaxDepth = JsonPath.MaxLevels });
             for (bool inside = reader.Read() && reader.TokenType == JsonTokenType.StartObject; inside
                 && reader.Read() && reader.TokenType == JsonTokenType.PropertyName;)
             {
@@ -54,6 +54,6 @@ internal readonly struct JsonField : IField
         return found.Count == 0
             ? $"the first line is not a JSON object with fields: {KeyText.Shown(line)}"
             : $"no text, number, true or false is named \"{_path.Text}\"; the first object has the fields "
-            + $"{string.Join(", ", found.Take(MostNamed))}{(found.Count > MostNamed ? ", …" : "")}";
+            + $"{string.Join(", ", found.Take(MaxNamed))}{(found.Count > MaxNamed ? ", …" : "")}";
     }
 }

@@ -6,9 +6,9 @@ namespace Swarmctl.Sketches.Reading;
 internal sealed class PeekedStream(Stream inner) : ReadOnlyStream
 {
     /// <summary>The number of bytes that is enough to recognize every kind of data.</summary>
-    public const int MostBytes = 16;
+    public const int MaxBytes = 16;
 
-    private readonly byte[] _begin = new byte[MostBytes];
+    private readonly byte[] _begin = new byte[MaxBytes];
     private int _held;
     private int _at;
 
@@ -17,7 +17,7 @@ internal sealed class PeekedStream(Stream inner) : ReadOnlyStream
     /// </summary>
     public ReadOnlySpan<byte> Peek()
     {
-        while (_held < MostBytes && !_begin.AsSpan(0, _held).Contains((byte)'\n'))
+        while (_held < MaxBytes && !_begin.AsSpan(0, _held).Contains((byte)'\n'))
         {
             int read = inner.Read(_begin.AsSpan(_held));
             if (read == 0)

@@ -6,7 +6,7 @@ namespace Swarmctl.Sketches.Reading;
 internal static class PlainText
 {
     // Compressed text in an encoding of Windows has two layers; many more would be an attack.
-    private const int MostLayers = 4;
+    private const int MaxLayers = 4;
 
     /// <summary>Whether the bytes begin a text that needs no conversion.</summary>
     /// <exception cref="UserException">The bytes begin a known format that is not text.</exception>
@@ -15,16 +15,16 @@ internal static class PlainText
     /// <summary>Converts a stream to text.</summary>
     public static Stream Of(Stream stream)
     {
-        for (int layers = 0; layers <= MostLayers; layers++)
+        for (int layers = 0; layers <= MaxLayers; layers++)
         {
             var peeked = new PeekedStream(stream);
             switch (KindOf(peeked.Peek()))
             {
                 case Kind.Gzip:
-                    stream = UnpackedStream.OfGzip(peeked);
+                    stream = DecompressedStream.OfGzip(peeked);
                     break;
                 case Kind.Zstandard:
-                    stream = UnpackedStream.OfZstandard(peeked);
+                    stream = DecompressedStream.OfZstandard(peeked);
                     break;
                 case Kind.Utf16:
                     stream = Encoding.CreateTranscodingStream(peeked, Encoding.Unicode, Encoding.UTF8);
@@ -36,7 +36,7 @@ internal static class PlainText
                     return peeked;
             }
         }
-        throw new UserException($"the file was compressed more than {MostLayers} times over: unpack it first");
+        throw new UserException($"the file was compressed more than {MaxLayers} times over: unpack it first");
     }
 
     private static Kind KindOf(ReadOnlySpan<byte> begin) => begin switch

@@ -6,7 +6,7 @@ namespace Skep.Acceptance.Coordination.Storms;
 /// <summary>What must not be and was, and what befell the servers, in their order.</summary>
 internal sealed class Findings
 {
-    private const int MostTold = 40;
+    private const int MaxReported = 40;
 
     private readonly long _began = Stopwatch.GetTimestamp();
     private readonly ConcurrentQueue<string> _faults = new();
@@ -20,7 +20,7 @@ internal sealed class Findings
     /// <summary>Keeps something that must not be; a storm goes on, so that it tells of everything.</summary>
     public void Fault(string what) => _faults.Enqueue(Line(what));
 
-    public void MustBeNone() => Assert.True(_faults.IsEmpty, $"{_faults.Count} findings:\n{string.Join('\n', _faults.Take(MostTold))}");
+    public void MustBeNone() => Assert.True(_faults.IsEmpty, $"{_faults.Count} findings:\n{string.Join('\n', _faults.Take(MaxReported))}");
 
     private string Line(string what) => $"{Stopwatch.GetElapsedTime(_began).TotalSeconds,7:0.00} s {what}";
 }

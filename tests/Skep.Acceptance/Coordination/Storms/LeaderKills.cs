@@ -9,10 +9,10 @@ namespace Skep.Acceptance.Coordination.Storms;
 internal sealed class LeaderKills(SkepServers servers, StormPopulation population, Random random, Findings findings)
 {
     private const int FewestKills = 2;
-    private const int MostChangesWhileDown = 30;
+    private const int MaxChangesWhileDown = 30;
     private const int FewestChangesInReign = 4;
-    private const int MostChangesInReign = 150;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private const int MaxChangesInReign = 150;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     public int Kills { get; private set; }
 
@@ -28,26 +28,26 @@ internal sealed class LeaderKills(SkepServers servers, StormPopulation populatio
             await leader.KillAsync();
             Kills++;
             findings.Note($"{leader.Name}, the leader, is killed");
-            await population.SeesAsync(random.Next(1, MostChangesWhileDown + 1));
+            await population.SeesAsync(random.Next(1, MaxChangesWhileDown + 1));
             leader.Start();
             findings.Note($"{leader.Name} is started");
             await (Kills % 4 == 0 ? OutliveASilentClientAsync(sessionTimeoutMs) : population.SeesAsync(
-                random.Next(FewestChangesInReign, MostChangesInReign + 1)));
+                random.Next(FewestChangesInReign, MaxChangesInReign + 1)));
         }
     }
 
     private async Task OutliveASilentClientAsync(int timeoutMs)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        using RawClient silent = await RawClient.ConnectAsync(servers.AddressOf(await servers.LeaderAsync()), patience.Token, timeoutMs);
+        using var timeout = new CancellationTokenSource(Timeout);
+        using RawClient silent = await RawClient.ConnectAsync(servers.AddressOf(await servers.LeaderAsync()), timeout.Token, timeoutMs);
         try
         {
-            await silent.BeSilentAsync(patience.Token);
+            await silent.BeSilentAsync(timeout.Token);
         }
         catch (OperationCanceledException e)
         {
             throw new TimeoutException(
-                $"timed out after {Patience.TotalSeconds:0} s: a session ends whose client is silent for {timeoutMs} ms", e);
+                $"timed out after {Timeout.TotalSeconds:0} s: a session ends whose client is silent for {timeoutMs} ms", e);
         }
         findings.Note("a silent client's session is over");
     }

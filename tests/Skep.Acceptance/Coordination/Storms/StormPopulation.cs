@@ -13,7 +13,7 @@ internal sealed class StormPopulation(CoordinationClientOptions options, int ses
     private const int OpenedAtOnce = 20;
     private const int BriefWorks = 20;
     private const int ChangesInLongWork = 10;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly WatchedNode[] _nodes = [.. Enumerable.Range(0, Nodes).Select(i => new WatchedNode($"/watched-{i}"))];
     private readonly GuardedResource[] _resources = [.. Enumerable.Range(0, Locks).Select(i => new GuardedResource($"lock {i}", findings))];
@@ -26,10 +26,10 @@ internal sealed class StormPopulation(CoordinationClientOptions options, int ses
     public int Refused => _resources.Sum(r => r.Refused);
 
     public string Summary =>
-        $"{_nodes.Sum(n => n.Writes)} writes of {Nodes} nodes (longest gap {_nodes.Max(n => n.LongestGap).TotalSeconds:0.0} s), "
+        $"{_nodes.Sum(n => n.Writes)} writes of {Nodes} nodes (longest gap {_nodes.Max(n => n.MaxGap).TotalSeconds:0.0} s), "
             + $"{_open.Sum(s => s.Reads) + _closedReads} reads after events, {_resources.Sum(r => r.Holders)} holders of {Locks} locks, "
             + $"{Refused} refused by their tokens, "
-            + $"{Closed} sessions closed and opened; longest without a server {_open.Max(s => s.LongestAlone).TotalSeconds:0.0} s";
+            + $"{Closed} sessions closed and opened; longest without a server {_open.Max(s => s.MaxAlone).TotalSeconds:0.0} s";
 
     /// <summary>The names of those that live.</summary>
     public IEnumerable<string> Names => _open.Select(s => s.Name);
@@ -39,7 +39,7 @@ internal sealed class StormPopulation(CoordinationClientOptions options, int ses
     {
         await using (CoordinationClient first = await CoordinationClient.ConnectAsync(options))
         {
-            await first.CreateAsync(StormSession.Folder);
+            await first.CreateAsync(StormSession.Directory);
             foreach (WatchedNode node in _nodes)
             {
                 await node.MakeAsync(first);
@@ -65,11 +65,11 @@ internal sealed class StormPopulation(CoordinationClientOptions options, int ses
     /// <summary>Completes when a watcher has seen so many changes more, each of them acknowledged by whoever leads.</summary>
     public async Task SeesAsync(int changes)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        await _open[0].SeesAsync(changes, patience.Token);
-        if (patience.IsCancellationRequested)
+        using var timeout = new CancellationTokenSource(Timeout);
+        await _open[0].SeesAsync(changes, timeout.Token);
+        if (timeout.IsCancellationRequested)
         {
-            throw new TimeoutException($"timed out after {Patience.TotalSeconds:0} s: {changes} changes are seen; {_open[0].Standing}");
+            throw new TimeoutException($"timed out after {Timeout.TotalSeconds:0} s: {changes} changes are seen; {_open[0].Standing}");
         }
     }
 
@@ -134,7 +134,7 @@ internal sealed class StormPopulation(CoordinationClientOptions options, int ses
     {
         await using CoordinationClient client = await CoordinationClient.ConnectAsync(options with { Servers = [server] });
         await client.SyncAsync("/");
-        return (await client.GetChildrenAsync(StormSession.Folder)).Children;
+        return (await client.GetChildrenAsync(StormSession.Directory)).Children;
     }
 
     private async Task OpenAsync(int place) =>

@@ -10,7 +10,7 @@ namespace Skep.Acceptance.Coordination.Storms;
 internal sealed class StormSession : IAsyncDisposable
 {
     /// <summary>Where the ephemeral nodes are.</summary>
-    public const string Folder = "/live";
+    public const string Directory = "/live";
 
     private readonly Findings _findings;
     private readonly WatchedNode _watched;
@@ -28,14 +28,14 @@ internal sealed class StormSession : IAsyncDisposable
 
     public CoordinationClient Client { get; }
 
-    /// <summary>Its ephemeral node's name below <see cref="Folder"/>.</summary>
+    /// <summary>Its ephemeral node's name below <see cref="Directory"/>.</summary>
     public string Name => $"{_number:0000}";
 
     /// <summary>How often it read the watched node.</summary>
     public int Reads { get; private set; }
 
     /// <summary>The longest time that it was without a server.</summary>
-    public TimeSpan LongestAlone { get; private set; }
+    public TimeSpan MaxAlone { get; private set; }
 
     public static async Task<StormSession> OpenAsync(CoordinationClientOptions options, int number, WatchedNode watched, Findings findings)
     {
@@ -77,7 +77,7 @@ internal sealed class StormSession : IAsyncDisposable
     /// <summary>Whether its ephemeral node is there and its own.</summary>
     public async Task CheckAsync()
     {
-        Stat? own = await Client.ExistsAsync($"{Folder}/{Name}");
+        Stat? own = await Client.ExistsAsync($"{Directory}/{Name}");
         if (own?.EphemeralOwner != Client.SessionId)
         {
             _findings.Fault(
@@ -104,7 +104,7 @@ internal sealed class StormSession : IAsyncDisposable
         {
             try
             {
-                await Client.CreateAsync($"{Folder}/{Name}", mode: CreateMode.Ephemeral);
+                await Client.CreateAsync($"{Directory}/{Name}", mode: CreateMode.Ephemeral);
                 return;
             }
             catch (ConnectionLossException)
@@ -127,7 +127,7 @@ internal sealed class StormSession : IAsyncDisposable
             await foreach (ConnectionState state in Client.StateChanges.WithCancellation(_over.Token))
             {
                 TimeSpan since = alone == 0 ? TimeSpan.Zero : Stopwatch.GetElapsedTime(alone);
-                LongestAlone = since > LongestAlone ? since : LongestAlone;
+                MaxAlone = since > MaxAlone ? since : MaxAlone;
                 alone = state == ConnectionState.Suspended ? Stopwatch.GetTimestamp() : 0;
                 if (state is ConnectionState.Expired or ConnectionState.Closed)
                 {

@@ -16,7 +16,7 @@ internal sealed class WatchedNode(string path)
     public int Writes { get; private set; }
 
     /// <summary>The longest time from one acknowledgement to the next.</summary>
-    public TimeSpan LongestGap { get; private set; }
+    public TimeSpan MaxGap { get; private set; }
 
     public Task MakeAsync(CoordinationClient client) => client.CreateAsync(path);
 
@@ -33,7 +33,7 @@ internal sealed class WatchedNode(string path)
             {
                 _acknowledgedVersion = (await writer.SetDataAsync(path, Encoding.UTF8.GetBytes($"{Writes}"), ct: stop)).Version;
                 Writes++;
-                LongestGap = TimeSpan.FromTicks(Math.Max(LongestGap.Ticks, Stopwatch.GetElapsedTime(last).Ticks));
+                MaxGap = TimeSpan.FromTicks(Math.Max(MaxGap.Ticks, Stopwatch.GetElapsedTime(last).Ticks));
                 last = Stopwatch.GetTimestamp();
                 await seen(_acknowledgedVersion).WaitAsync(stop);
             }

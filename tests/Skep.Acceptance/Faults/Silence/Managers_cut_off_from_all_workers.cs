@@ -64,7 +64,7 @@ public sealed class Managers_cut_off_from_all_workers
             c.AddIn(network.WrapperOf(i), $"node-{i + 1}",
             [
                 "--join-addr", c.Address, "--join-token", i < Managers ? manager : worker,
-                "--listen-control-api", Path.Combine(c.Folder, $"node-{i + 1}.sock"),
+                "--listen-control-api", Path.Combine(c.Directory, $"node-{i + 1}.sock"),
                 "--listen-remote-api", $"{network.AddressOf(i)}:4242", .. metrics,
             ]).Start();
         }

@@ -17,7 +17,7 @@ public sealed class Alone;
 [Collection(nameof(Alone))]
 public sealed class Managers_in_a_storm
 {
-    private static readonly TimeSpan LongestRecovery = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxRecovery = TimeSpan.FromSeconds(10);
 
     [Fact]
     public Task Nothing_acknowledged_is_lost_what_is_read_is_in_one_order_and_the_calm_after_it_works() =>
@@ -70,8 +70,8 @@ public sealed class Managers_in_a_storm
         });
         TimeSpan took = Stopwatch.GetElapsedTime(healed);
         Assert.True(
-            took < LongestRecovery,
-            $"a write was taken {took.TotalSeconds:0.0} s after the last heal; expected within {LongestRecovery.TotalSeconds} s");
+            took < MaxRecovery,
+            $"a write was taken {took.TotalSeconds:0.0} s after the last heal; expected within {MaxRecovery.TotalSeconds} s");
         return took;
     }
 

@@ -10,7 +10,7 @@ namespace Skep.Acceptance.Managers.Storms;
 internal sealed class Register(string id, string name)
 {
     // The checker takes 128; a read is part of each write, and some are under way when it is full.
-    private const int MostOperations = 90;
+    private const int MaxOperations = 90;
 
     private readonly List<Operation> _history = [];
     private int _lastValue;
@@ -29,7 +29,7 @@ internal sealed class Register(string id, string name)
         {
             lock (_history)
             {
-                return _history.Count >= MostOperations;
+                return _history.Count >= MaxOperations;
             }
         }
     }
@@ -68,7 +68,7 @@ internal sealed class StormClients(IReadOnlyList<Control.ControlClient> managers
     private const string Label = "value";
     private const int Clients = 6;
     private const int OpenRegisters = 6;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(50);
 
@@ -102,7 +102,7 @@ internal sealed class StormClients(IReadOnlyList<Control.ControlClient> managers
     {
         long began = Stopwatch.GetTimestamp();
         using AsyncUnaryCall<GetConfigResponse> call = manager.GetConfigAsync(
-            new() { ConfigId = register.Id }, deadline: DateTime.UtcNow + Patience);
+            new() { ConfigId = register.Id }, deadline: DateTime.UtcNow + Timeout);
         Config config = (await call).Config;
         if ((await call.ResponseHeadersAsync).GetValue(StaleHeader) is not null)
         {
@@ -155,7 +155,7 @@ internal sealed class StormClients(IReadOnlyList<Control.ControlClient> managers
             Annotations = new() { Name = name, Labels = { [Label] = "0" } },
             Data = Google.Protobuf.ByteString.CopyFromUtf8("register"),
         };
-        Config config = (await manager.CreateConfigAsync(new() { Spec = spec }, deadline: DateTime.UtcNow + Patience)).Config;
+        Config config = (await manager.CreateConfigAsync(new() { Spec = spec }, deadline: DateTime.UtcNow + Timeout)).Config;
         var register = new Register(config.Id, name);
         lock (_all)
         {
@@ -177,7 +177,7 @@ internal sealed class StormClients(IReadOnlyList<Control.ControlClient> managers
         try
         {
             UpdateConfigResponse written = await writer.UpdateConfigAsync(
-                new() { ConfigId = config.Id, ConfigVersion = config.Meta.Version, Spec = spec }, deadline: DateTime.UtcNow + Patience);
+                new() { ConfigId = config.Id, ConfigVersion = config.Meta.Version, Spec = spec }, deadline: DateTime.UtcNow + Timeout);
             register.Add(new Operation(true, value, began, Stopwatch.GetTimestamp()), written.Config.Meta.Version.Index);
         }
         catch (RpcException e) when (e.Status.Detail.Contains("out of sequence", StringComparison.Ordinal))

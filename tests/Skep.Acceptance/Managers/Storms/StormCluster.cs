@@ -37,7 +37,7 @@ internal sealed class StormCluster(StormNetwork network, SkepCluster cluster, in
         var storm = new StormCluster(network, cluster, small);
         try
         {
-            string disk = Path.Combine(cluster.Folder, $"node-{small + 1}");
+            string disk = Path.Combine(cluster.Directory, $"node-{small + 1}");
             Directory.CreateDirectory(disk);
             Said mounted = await Shell.RunAsync("mount", ["-t", "tmpfs", "-o", $"size={SmallDiskMb}m,mode=0700", "tmpfs", disk]);
             Assert.SkipUnless(mounted.Exit == 0, "no tmpfs can be mounted here: " + mounted.Errors.Trim());
@@ -51,7 +51,7 @@ internal sealed class StormCluster(StormNetwork network, SkepCluster cluster, in
                 cluster.AddIn(
                     network.WrapperOf(i), name, "--join-addr", cluster.Address, "--join-token", token,
                     "--listen-control-api",
-                    Path.Combine(cluster.Folder, name + ".d", "swarm.sock"),
+                    Path.Combine(cluster.Directory, name + ".d", "swarm.sock"),
                     "--listen-remote-api",
                     $"{network.AddressOf(i)}:4242").Start();
             }

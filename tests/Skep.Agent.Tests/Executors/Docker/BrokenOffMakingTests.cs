@@ -13,23 +13,23 @@ namespace Skep.Agent.Tests.Executors.Docker;
 /// <summary>A task is removed while an engine, slow enough to be caught at it, still makes its container.</summary>
 public sealed class BrokenOffMakingTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-engine-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-engine-").FullName;
     private readonly TaskCompletionSource _asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _goesOn = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isThere;
 
-    private string EngineSocket => Path.Combine(_folder, "engine.sock");
+    private string EngineSocket => Path.Combine(_directory, "engine.sock");
 
     [Fact]
     public async Task The_container_is_not_left_behind()
     {
         await using WebApplication engine = await SlowEngineAsync();
         await using var executor = new DockerExecutor(
-            new DockerExecutorOptions { Socket = EngineSocket, StateDirectory = _folder }, NullLogger<DockerExecutor>.Instance);
+            new DockerExecutorOptions { Socket = EngineSocket, StateDirectory = _directory }, NullLogger<DockerExecutor>.Instance);
         await using IController controller = executor.CreateController(NewTask(t => t.Spec.Container.PullOptions = new()), new Given());
         using var step = new CancellationTokenSource();
         Task preparing = controller.PrepareAsync(step.Token);
-        await _asked.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await _asked.Task.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
 
         await step.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => preparing);
@@ -40,7 +40,7 @@ public sealed class BrokenOffMakingTests : IDisposable
         Assert.False(_isThere);
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     private async Task<WebApplication> SlowEngineAsync()
     {

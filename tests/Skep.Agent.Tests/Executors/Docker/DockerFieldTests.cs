@@ -229,13 +229,13 @@ public sealed class DockerFieldTests(EngineFixture fixture)
         Assert.Contains("top secretsetting65534:65533 400\n", output, StringComparison.Ordinal);
         Assert.Contains("Read-only file system", output, StringComparison.Ordinal);
 
-        string folder = Path.Combine(run.StateDirectory, "worker", "files");
+        string directory = Path.Combine(run.StateDirectory, "worker", "files");
         Assert.Contains(
             File.ReadLines("/proc/self/mountinfo"),
-            l => l.Contains($" {folder} ", StringComparison.Ordinal) && l.Contains(" - tmpfs ", StringComparison.Ordinal));
-        Assert.True(Directory.Exists(Path.Combine(folder, task.Id)));
+            l => l.Contains($" {directory} ", StringComparison.Ordinal) && l.Contains(" - tmpfs ", StringComparison.Ordinal));
+        Assert.True(Directory.Exists(Path.Combine(directory, task.Id)));
         await run.Controller(task).RemoveAsync(Within());
-        Assert.False(Directory.Exists(Path.Combine(folder, task.Id)));
+        Assert.False(Directory.Exists(Path.Combine(directory, task.Id)));
     }
 
     [Fact]

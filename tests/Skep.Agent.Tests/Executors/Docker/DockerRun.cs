@@ -11,7 +11,7 @@ namespace Skep.Agent.Tests.Executors.Docker;
 /// <summary>An executor on the tests' engine with a state directory of its own, and the tasks it is given.</summary>
 internal sealed class DockerRun : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly List<IController> _controllers = [];
     private readonly bool _ownsDirectory;
@@ -33,7 +33,7 @@ internal sealed class DockerRun : IAsyncDisposable
 
     public Given Files { get; } = new();
 
-    public static CancellationToken Within(TimeSpan? patience = null) => new CancellationTokenSource(patience ?? Patience).Token;
+    public static CancellationToken Within(TimeSpan? timeout = null) => new CancellationTokenSource(timeout ?? WaitTimeout).Token;
 
     public static SwarmTask NewTask(Action<SwarmTask>? change = null, params IEnumerable<string> command)
     {

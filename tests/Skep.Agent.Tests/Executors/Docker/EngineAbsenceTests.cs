@@ -8,9 +8,9 @@ namespace Skep.Agent.Tests.Executors.Docker;
 /// <summary>What a node says of an engine that is not there, or is none.</summary>
 public sealed class EngineAbsenceTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-engine-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-engine-").FullName;
 
-    private string EngineSocket => Path.Combine(_folder, "engine.sock");
+    private string EngineSocket => Path.Combine(_directory, "engine.sock");
 
     [Fact]
     public async Task The_error_for_a_missing_socket_says_so() =>
@@ -42,12 +42,12 @@ public sealed class EngineAbsenceTests : IDisposable
         await serving;
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     private async Task<string> ReasonAsync()
     {
         await using var executor = new DockerExecutor(
-            new DockerExecutorOptions { Socket = EngineSocket, StateDirectory = _folder }, NullLogger<DockerExecutor>.Instance);
+            new DockerExecutorOptions { Socket = EngineSocket, StateDirectory = _directory }, NullLogger<DockerExecutor>.Instance);
         return (await Assert.ThrowsAsync<TaskTemporaryException>(
             () => executor.DescribeAsync(TestContext.Current.CancellationToken))).Message;
     }

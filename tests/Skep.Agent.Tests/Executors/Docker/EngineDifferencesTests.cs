@@ -125,7 +125,7 @@ public sealed class EngineDifferencesTests
         await controller.PrepareAsync(Within());
         await controller.StartAsync(Within());
         Assert.DoesNotContain(
-            "die", await engine.EventsAsked.Task.WaitAsync(Patience, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+            "die", await engine.EventsAsked.Task.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken), StringComparison.Ordinal);
         Task waiting = controller.WaitAsync(Within());
 
         engine.End(task, 0);

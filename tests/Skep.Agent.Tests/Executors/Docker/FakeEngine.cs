@@ -19,7 +19,7 @@ namespace Skep.Agent.Tests.Executors.Docker;
 /// </summary>
 internal sealed class FakeEngine : IAsyncDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-engine-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-engine-").FullName;
     private readonly string _version;
     private readonly Channel<string> _events = Channel.CreateUnbounded<string>();
     private readonly ConcurrentQueue<string> _asked = [];
@@ -60,7 +60,7 @@ internal sealed class FakeEngine : IAsyncDisposable
     public IExecutor NewLife()
     {
         var life = new DockerExecutor(
-            new DockerExecutorOptions { Socket = Path.Combine(_folder, "engine.sock"), StateDirectory = _folder },
+            new DockerExecutorOptions { Socket = Path.Combine(_directory, "engine.sock"), StateDirectory = _directory },
             NullLogger<DockerExecutor>.Instance);
         _lives.Add(life);
         return life;
@@ -88,7 +88,7 @@ internal sealed class FakeEngine : IAsyncDisposable
 
         _events.Writer.TryComplete();
         await _server!.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private void End(string name, int exitCode)
@@ -100,7 +100,7 @@ internal sealed class FakeEngine : IAsyncDisposable
     private async Task ServeAsync()
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(k => k.ListenUnixSocket(Path.Combine(_folder, "engine.sock")));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(k => k.ListenUnixSocket(Path.Combine(_directory, "engine.sock")));
         builder.Services.AddRoutingCore();
         WebApplication server = _server = builder.Build();
         server.Use(async (context, next) =>

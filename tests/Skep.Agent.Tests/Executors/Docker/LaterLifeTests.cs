@@ -64,7 +64,7 @@ public sealed class LaterLifeTests
         await first.PrepareAsync(Within());
         await first.StartAsync(Within());
         Task broken = first.ShutdownAsync(Within());
-        await stopping.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await stopping.Task.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         await engine.EndLifeAsync(life);
         await Assert.ThrowsAsync<TaskTemporaryException>(() => broken);
 
@@ -95,7 +95,7 @@ public sealed class LaterLifeTests
         await controller.StartAsync(Within());
         using var step = new CancellationTokenSource();
         Task interrupted = controller.ShutdownAsync(step.Token);
-        await stopping.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await stopping.Task.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         await step.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => interrupted);
 
@@ -144,7 +144,7 @@ public sealed class LaterLifeTests
         await using FakeEngine engine = await FakeEngine.StartAsync();
         IController controller = engine.NewLife().CreateController(_task, new Given());
         await controller.PrepareAsync(Within());
-        await engine.EventsAsked.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await engine.EventsAsked.Task.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         await controller.StartAsync(Within());
         await controller.ShutdownAsync(Within());
         Assert.Equal(143, (await controller.GetContainerStatusAsync(Within()))!.ExitCode);

@@ -83,10 +83,10 @@ public sealed class ProcessControllerTests
     public async Task A_running_task_gets_the_stop_signal_before_it_is_removed(bool byLaterLife)
     {
         await using var node = new ProcessTasks();
-        string folder = Directory.CreateTempSubdirectory("skep-stop-").FullName;
-        File.SetUnixFileMode(folder, (UnixFileMode)0x1FF);
+        string directory = Directory.CreateTempSubdirectory("skep-stop-").FullName;
+        File.SetUnixFileMode(directory, (UnixFileMode)0x1FF);
         IController controller = node.Controller(
-            Task("t", Shell($"trap 'touch {folder}/asked; exit 0' TERM; echo ready; while :; do sleep 0.01; done")));
+            Task("t", Shell($"trap 'touch {directory}/asked; exit 0' TERM; echo ready; while :; do sleep 0.01; done")));
         await controller.StartAsync(node.Ct);
         var ready = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task following = controller.LogsAsync(new LogSubscriptionOptions { Follow = true }, (_, _) =>
@@ -105,8 +105,8 @@ public sealed class ProcessControllerTests
             await controller.RemoveAsync(node.Ct);
         }
         await following;
-        Assert.True(File.Exists(folder + "/asked"));
-        Directory.Delete(folder, recursive: true);
+        Assert.True(File.Exists(directory + "/asked"));
+        Directory.Delete(directory, recursive: true);
     }
 
     [Fact]

@@ -128,7 +128,7 @@ public sealed class ProcessRequestTests
         var options = new ProcessExecutorOptions
         {
             StateDir = "/none",
-            ProgramFolder = "/opt/skep",
+            BinaryDirectory = "/opt/skep",
             Env = ["SWARM_STREAMS=127.0.0.1:9092"],
         };
         List<string> EnvOf(ProcessSpec spec) =>

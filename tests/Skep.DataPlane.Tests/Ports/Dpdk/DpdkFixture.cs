@@ -9,7 +9,7 @@ namespace Skep.DataPlane.Tests.Ports.Dpdk;
 internal static class DpdkFixture
 {
     public static readonly DpdkOptions Options = new() { HugePages = false, MemoryMb = 128 };
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Skips the test where DPDK is not installed, or does not start for want of rights.</summary>
     public static void Require()
@@ -53,11 +53,11 @@ internal static class DpdkFixture
     /// <summary>Receives until there are as many frames as are wanted.</summary>
     public static void Receive(IPort port, int wanted, List<byte[]> got, Packet[] burst)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (got.Count < wanted)
         {
             Assert.False(
-                patience.IsCancellationRequested, $"receiving on {port.Name}: of {wanted} frames {got.Count} came within {Patience}");
+                timeout.IsCancellationRequested, $"receiving on {port.Name}: of {wanted} frames {got.Count} came within {Timeout}");
             int count = port.Receive(burst);
             for (int i = 0; i < count; i++)
             {
@@ -70,10 +70,10 @@ internal static class DpdkFixture
     /// <summary>Waits for something to be so.</summary>
     public static void Until(string phase, Func<bool> isSo)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (!isSo())
         {
-            Assert.False(patience.IsCancellationRequested, $"{phase}: not within {Patience}");
+            Assert.False(timeout.IsCancellationRequested, $"{phase}: not within {Timeout}");
             Thread.Yield();
         }
     }

@@ -81,11 +81,11 @@ public sealed class DpdkLayouts
             }
         }
         string[] keys = [.. expected.Keys];
-        string folder = Directory.CreateTempSubdirectory("skep-layout").FullName;
+        string directory = Directory.CreateTempSubdirectory("skep-layout").FullName;
         try
         {
             File.WriteAllText(
-                $"{folder}/l.c",
+                $"{directory}/l.c",
                 "#include <stdio.h>\n#include <stddef.h>\n#include <rte_config.h>\n#include <rte_mbuf.h>\n#include "
                 + "<rte_mempool.h>\n#include <rte_ethdev.h>\nint main(void) {\n"
                     + string.Concat(keys.Select(static k => $"printf(\"%llu\\n\", (unsigned long long)({k}));\n")) + "return 0; }\n");
@@ -96,16 +96,16 @@ public sealed class DpdkLayouts
                     "-I/usr/include/dpdk",
                     "-I/usr/include/x86_64-linux-gnu/dpdk",
                     "-o",
-                    $"{folder}/l",
-                    $"{folder}/l.c"));
-            string[] numbers = Run($"{folder}/l")!.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+                    $"{directory}/l",
+                    $"{directory}/l.c"));
+            string[] numbers = Run($"{directory}/l")!.Split('\n', StringSplitOptions.RemoveEmptyEntries);
             Assert.Equal(
                 expected,
                 keys.Zip(numbers, static (k, n) => KeyValuePair.Create(k, ulong.Parse(n, CultureInfo.InvariantCulture))).ToDictionary());
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
     }
 

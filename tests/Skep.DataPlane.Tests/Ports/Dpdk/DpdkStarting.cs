@@ -5,11 +5,11 @@ namespace Skep.DataPlane.Tests.Ports.Dpdk;
 /// <summary>What people are told when DPDK cannot be had.</summary>
 public sealed class DpdkStarting : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("skep-dpdk").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-dpdk").FullName;
 
     private string Make(string path, string content)
     {
-        string full = Path.Combine(_folder, path);
+        string full = Path.Combine(_directory, path);
         Directory.CreateDirectory(Path.GetDirectoryName(full)!);
         File.WriteAllText(full, content);
         return full;
@@ -18,7 +18,7 @@ public sealed class DpdkStarting : IDisposable
     [Fact]
     public void A_machine_without_dpdk_is_told_what_to_install()
     {
-        IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Require("librte_skep.so.23", [_folder]));
+        IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Require("librte_skep.so.23", [_directory]));
         Assert.Equal("librte_skep.so.23 cannot be loaded: expected DPDK 22.11 (binary interface 23), found no librte_skep.so at all; "
             + "'apt-get install dpdk librte-meta-net librte-meta-mempool' installs it on Debian 12", e.Message);
     }
@@ -27,7 +27,7 @@ public sealed class DpdkStarting : IDisposable
     public void A_machine_with_another_dpdk_is_told_which()
     {
         string other = Make("librte_skep.so.24", "");
-        IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Require("librte_skep.so.23", [_folder]));
+        IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Require("librte_skep.so.23", [_directory]));
         Assert.Contains($"expected DPDK 22.11 (binary interface 23), found {other};", e.Message, StringComparison.Ordinal);
     }
 
@@ -36,16 +36,17 @@ public sealed class DpdkStarting : IDisposable
     {
         Make("hugepages-2048kB/nr_hugepages", "10\n");
         Make("hugepages-2048kB/free_hugepages", "4\n");
-        IOException e = Assert.Throws<IOException>(() => HugePages.Require(256, _folder));
+        IOException e = Assert.Throws<IOException>(() => HugePages.Require(256, _directory));
         Assert.Contains("needs 256 MiB on huge pages, but free are 4 of 10 pages of 2048 kB", e.Message, StringComparison.Ordinal);
         Assert.Contains("'echo 134 > /sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages'", e.Message, StringComparison.Ordinal);
         Assert.Contains("'nohuge' after the device", e.Message, StringComparison.Ordinal);
-        HugePages.Require(8, _folder);
+        HugePages.Require(8, _directory);
         Make("hugepages-1048576kB/nr_hugepages", "1\n");
         Make("hugepages-1048576kB/free_hugepages", "1\n");
-        HugePages.Require(256, _folder);
+        HugePages.Require(256, _directory);
         Assert.Contains(
-            "no huge pages", Assert.Throws<IOException>(() => HugePages.Require(1, _folder + "/none")).Message, StringComparison.Ordinal);
+            "no huge pages", Assert.Throws<IOException>(() => HugePages.Require(1, _directory + "/none")).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -66,11 +67,11 @@ public sealed class DpdkStarting : IDisposable
             StringComparison.Ordinal);
         Directory.Delete($"{card}/driver");
         Directory.CreateSymbolicLink($"{card}/driver", "../../drivers/vfio-pci");
-        PciCard.Require(address, _folder, Make("vfio", ""));
+        PciCard.Require(address, _directory, Make("vfio", ""));
     }
 
     private string Refused(string address) =>
-        Assert.Throws<IOException>(() => PciCard.Require(address, _folder, _folder + "/vfio")).Message;
+        Assert.Throws<IOException>(() => PciCard.Require(address, _directory, _directory + "/vfio")).Message;
 
     [Fact]
     public void The_environment_is_told_to_leave_nothing_behind_and_touch_no_other_card()
@@ -111,5 +112,5 @@ public sealed class DpdkStarting : IDisposable
             StringComparison.Ordinal);
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 }

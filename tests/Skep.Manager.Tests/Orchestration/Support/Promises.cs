@@ -80,19 +80,19 @@ internal sealed class Promises
         {
             bool global = IsGlobal(service);
             List<SwarmTask> tasks = _manager.Tasks(service.Id);
-            int most = _startedFirst.Contains(service.Id) ? 2 : 1;
+            int max = _startedFirst.Contains(service.Id) ? 2 : 1;
             // The iterations of a job have slots of their own.
             foreach (IGrouping<(ulong, string, ulong), SwarmTask> slot in tasks.GroupBy(
                 t => (t.Slot, global ? t.NodeId : "", JobTasks.IterationOf(t))))
             {
                 Require(
                     slot.Count(static t => t.IsWanted() && t.Observed() != TaskState.Complete) <= 2
-                        && slot.Count(static t => t.DesiredState is TaskState.Running or TaskState.Complete && !t.HasEnded()) <= most,
+                        && slot.Count(static t => t.DesiredState is TaskState.Running or TaskState.Complete && !t.HasEnded()) <= max,
                     $"{slot.Count(static t => t.IsWanted())} tasks are wanted in slot {slot.Key} of {service.Id}");
                 int alive = slot.Count(t => t.Observed() == TaskState.Running && !IsOutOfReach(t.NodeId));
                 // A task that a node which was lost still runs comes on top of its successors, until the node has stopped it.
                 int returned = slot.Count(t => t.Observed() == TaskState.Running && !t.IsWanted() && _wasOut.Contains(t.NodeId));
-                Require(alive <= most + returned, $"{alive} tasks run in slot {slot.Key} of {service.Id}");
+                Require(alive <= max + returned, $"{alive} tasks run in slot {slot.Key} of {service.Id}");
             }
             if (service.Spec.ReplicatedJob is { } job)
             {

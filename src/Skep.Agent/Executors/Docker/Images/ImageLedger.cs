@@ -78,7 +78,7 @@ internal sealed class ImageLedger
             _content = changed;
             try
             {
-                WholeFile.MakeOwnerOnlyFolder(Path.GetDirectoryName(_path)!);
+                WholeFile.MakeOwnerOnlyDirectory(Path.GetDirectoryName(_path)!);
                 WholeFile.Write(_path, JsonSerializer.SerializeToUtf8Bytes(changed, LedgerJson.Default.LedgerContent));
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)

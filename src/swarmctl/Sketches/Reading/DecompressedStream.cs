@@ -6,21 +6,21 @@ using Swarmctl.Output;
 namespace Swarmctl.Sketches.Reading;
 
 /// <summary>Decompresses a stream while it is read. Several members, or frames, in a row form one text.</summary>
-internal sealed class UnpackedStream : ReadOnlyStream
+internal sealed class DecompressedStream : ReadOnlyStream
 {
     private readonly Stream _inner;
     private readonly string _kind;
 
-    private UnpackedStream(Stream inner, string kind) => (_inner, _kind) = (inner, kind);
+    private DecompressedStream(Stream inner, string kind) => (_inner, _kind) = (inner, kind);
 
-    public static UnpackedStream OfGzip(Stream packed)
+    public static DecompressedStream OfGzip(Stream packed)
     {
         // Without this switch, .NET accepts a file that was cut short.
         AppContext.SetSwitch("System.IO.Compression.UseStrictValidation", true);
-        return new UnpackedStream(new GZipStream(packed, CompressionMode.Decompress), "gzip");
+        return new DecompressedStream(new GZipStream(packed, CompressionMode.Decompress), "gzip");
     }
 
-    public static UnpackedStream OfZstandard(Stream packed) => new(new DecompressionStream(packed, leaveOpen: false), "zstd");
+    public static DecompressedStream OfZstandard(Stream packed) => new(new DecompressionStream(packed, leaveOpen: false), "zstd");
 
     public override int Read(Span<byte> buffer)
     {

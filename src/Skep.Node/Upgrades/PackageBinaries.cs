@@ -5,7 +5,7 @@ using Skep.Node.Packages;
 namespace Skep.Node.Upgrades;
 
 /// <summary>Takes the programs out of a package.</summary>
-internal static class PackagePrograms
+internal static class PackageBinaries
 {
     private const UnixFileMode Executable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
@@ -19,7 +19,7 @@ internal static class PackagePrograms
 
     /// <summary>Writes the programs of a <c>.tar.gz</c> or <c>.deb</c> into a folder.</summary>
     /// <exception cref="InvalidDataException">The package lacks one of them, or cannot be read.</exception>
-    public static async Task UnpackAsync(string package, string folder, CancellationToken ct)
+    public static async Task UnpackAsync(string package, string directory, CancellationToken ct)
     {
         await using FileStream file = File.OpenRead(package);
         if (DebMember.AreIn(file))
@@ -29,13 +29,13 @@ internal static class PackagePrograms
 
         await using var plain = new GZipStream(file, CompressionMode.Decompress);
         await using var archive = new TarReader(plain);
-        var missing = OwnPrograms.Names.ToHashSet(StringComparer.Ordinal);
+        var missing = OwnBinaries.Names.ToHashSet(StringComparer.Ordinal);
         while (missing.Count > 0 && await archive.GetNextEntryAsync(copyData: false, ct) is { } entry)
         {
             if (entry.EntryType is TarEntryType.RegularFile or TarEntryType.V7RegularFile && entry.Name.Split('/') is [.., "bin", var name]
                 && missing.Remove(name))
             {
-                string path = Path.Combine(folder, name);
+                string path = Path.Combine(directory, name);
                 await entry.ExtractToFileAsync(path, overwrite: true, ct);
                 File.SetUnixFileMode(path, Executable);
             }

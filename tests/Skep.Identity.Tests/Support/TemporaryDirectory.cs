@@ -1,6 +1,6 @@
 namespace Skep.Identity.Tests.Support;
 
-internal sealed class TemporaryFolder : IDisposable
+internal sealed class TemporaryDirectory : IDisposable
 {
     public string Root { get; } = Directory.CreateTempSubdirectory("skep-identity-").FullName;
 

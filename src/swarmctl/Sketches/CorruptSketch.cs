@@ -3,7 +3,7 @@ using System.Text;
 namespace Swarmctl.Sketches;
 
 /// <summary>Recognizes saved sketches that another program has treated as text, and knows how to save them correctly.</summary>
-internal static class DamagedSketch
+internal static class CorruptSketch
 {
     private const string Remedy = "save the string's bytes with `redis-cli --raw GET KEY > FILE`";
 

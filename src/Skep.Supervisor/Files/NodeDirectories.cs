@@ -9,14 +9,14 @@ namespace Skep.Supervisor.Files;
 /// </summary>
 /// <param name="Disk">The folder for permanent files.</param>
 /// <param name="Run">The folder for the others; the same as <paramref name="Disk"/> without a tmpfs.</param>
-internal sealed record NodeFolders(string Disk, string Run)
+internal sealed record NodeDirectories(string Disk, string Run)
 {
     private const ulong TmpfsMagic = 0x01021994;
     private const uint OwnerOnly = 0x1C0;
 
     /// <param name="disk">The folder for permanent files.</param>
     /// <param name="name">The name that distinguishes this node from others on the machine.</param>
-    public static NodeFolders Open(string disk, string name)
+    public static NodeDirectories Open(string disk, string name)
     {
         Make(disk);
         foreach (string tmpfs in NodeName.Tmpfs)
@@ -24,10 +24,10 @@ internal sealed record NodeFolders(string Disk, string Run)
             string run = tmpfs + "/" + name;
             if (Libc.FileSystemOf(tmpfs) == TmpfsMagic && (Libc.MkDir(run, OwnerOnly) == 0 || IsOurs(run)))
             {
-                return new NodeFolders(disk, run);
+                return new NodeDirectories(disk, run);
             }
         }
-        return new NodeFolders(disk, disk);
+        return new NodeDirectories(disk, disk);
     }
 
     public string DiskOf(string taskId) => Disk + "/" + taskId;
@@ -35,7 +35,7 @@ internal sealed record NodeFolders(string Disk, string Run)
     public string RunOf(string taskId) => Run + "/" + taskId;
 
     /// <summary>Creates a folder that only its owner can enter; succeeds if it exists.</summary>
-    public static bool Make(string folder) => Libc.MkDir(folder, OwnerOnly) == 0 || Libc.LastError == Consts.ErrExists;
+    public static bool Make(string directory) => Libc.MkDir(directory, OwnerOnly) == 0 || Libc.LastError == Consts.ErrExists;
 
     /// <summary>The ids of all tasks with files in one of the folders.</summary>
     public IReadOnlyCollection<string> TaskIds()
@@ -43,9 +43,9 @@ internal sealed record NodeFolders(string Disk, string Run)
         var ids = new HashSet<string>(StringComparer.Ordinal);
         foreach (string parent in (string[])[Disk, Run])
         {
-            foreach (string folder in Directory.GetDirectories(parent))
+            foreach (string directory in Directory.GetDirectories(parent))
             {
-                ids.Add(Path.GetFileName(folder));
+                ids.Add(Path.GetFileName(directory));
             }
         }
         return ids;
@@ -61,9 +61,9 @@ internal sealed record NodeFolders(string Disk, string Run)
     }
 
     // Everybody can write to /dev/shm. If another user has created the folder, or if it is a symbolic link, it is not used.
-    private static bool IsOurs(string folder)
+    private static bool IsOurs(string directory)
     {
-        int fd = Libc.Open(folder, Consts.OpenReadOnly | Consts.OpenDirectory | Consts.OpenNoFollow | Consts.OpenCloseOnExec);
+        int fd = Libc.Open(directory, Consts.OpenReadOnly | Consts.OpenDirectory | Consts.OpenNoFollow | Consts.OpenCloseOnExec);
         if (fd < 0)
         {
             return false;

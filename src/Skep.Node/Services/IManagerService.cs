@@ -14,7 +14,7 @@ namespace Skep.Node.Services;
 /// A service that managers offer beside the cluster's own, such as coordination. A node makes one each time it becomes a manager, and
 /// disposes of it when it stops being one. <see cref="ManagerServices"/> calls the members in the order in which they stand here.
 /// </summary>
-internal interface INodeService : IAsyncDisposable
+internal interface IManagerService : IAsyncDisposable
 {
     /// <summary>The consensus groups of the service. Every manager opens them, also where its flags offer the service to nobody.</summary>
     IReadOnlyList<ServiceGroupPlan> Groups { get; }

@@ -6,9 +6,9 @@ using Skep.V1;
 namespace Skep.WebConsole.Auditing;
 
 /// <summary>The newest entries of the audit list, as a ring in the store.</summary>
-internal static class AuditList
+internal static class AuditLog
 {
-    public const int MostEntries = 10_000;
+    public const int MaxEntries = 10_000;
 
     private const string Newest = "newest";
 
@@ -49,5 +49,5 @@ internal static class AuditList
         return entry;
     }
 
-    private static string KeyOf(ulong number) => (number % MostEntries).ToString(CultureInfo.InvariantCulture);
+    private static string KeyOf(ulong number) => (number % MaxEntries).ToString(CultureInfo.InvariantCulture);
 }

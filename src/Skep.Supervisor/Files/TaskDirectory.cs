@@ -15,23 +15,23 @@ namespace Skep.Supervisor.Files;
 /// <param name="LogMaxBytes">The size limit of its log.</param>
 /// <param name="MemoryLimited">Whether it has a memory limit.</param>
 /// <param name="StartedAtMs">The Unix time of its start.</param>
-/// <param name="CgroupFolders">Its cgroups; the first one tracks its processes.</param>
+/// <param name="CgroupDirectories">Its cgroups; the first one tracks its processes.</param>
 internal sealed record TaskRecord(
     string TaskId, string BootId, int Pid, ulong StartTicks, uint OwnUid, int StopSignal, long StopGraceMs,
-    long LogMaxBytes, bool MemoryLimited, long StartedAtMs, IReadOnlyList<string> CgroupFolders);
+    long LogMaxBytes, bool MemoryLimited, long StartedAtMs, IReadOnlyList<string> CgroupDirectories);
 
 /// <summary>
 /// The files of a task. Temporary: `state` (its stored state), `out` and `err` (the named pipes that it writes to, so that it can survive
 /// the supervisor that reads them). Permanent: `exit` (its exit status) and its log. The files are not synced. They survive the end of any
 /// process, and after a power failure the agent has the exit status in its own synced file.
 /// </summary>
-internal static unsafe class TaskFolder
+internal static unsafe class TaskDirectory
 {
     private const uint StateVersion = 0x3150_4B53; // "SKP1"
     private const uint ExitVersion = 0x3145_4B53; // "SKE1"
     private const int PidAt = 4;
 
-    public static void WriteState(string folder, TaskRecord record)
+    public static void WriteState(string directory, TaskRecord record)
     {
         var w = new WireWriter();
         w.U32(StateVersion);
@@ -45,17 +45,17 @@ internal static unsafe class TaskFolder
         w.I64(record.LogMaxBytes);
         w.Flag(record.MemoryLimited);
         w.I64(record.StartedAtMs);
-        w.Texts(record.CgroupFolders);
-        WriteFile(folder + "/state", w.Written);
+        w.Texts(record.CgroupDirectories);
+        WriteFile(directory + "/state", w.Written);
     }
 
     /// <summary>Adds the process to a state that was written before the start.</summary>
-    public static void WritePid(string folder, int pid, ulong startTicks)
+    public static void WritePid(string directory, int pid, ulong startTicks)
     {
-        int fd = Libc.Open(folder + "/state", Consts.OpenWriteOnly | Consts.OpenCloseOnExec);
+        int fd = Libc.Open(directory + "/state", Consts.OpenWriteOnly | Consts.OpenCloseOnExec);
         if (fd < 0)
         {
-            throw new IOException($"{folder}/state: {Libc.Describe(Libc.LastError)}");
+            throw new IOException($"{directory}/state: {Libc.Describe(Libc.LastError)}");
         }
         byte* bytes = stackalloc byte[12];
         BinaryPrimitives.WriteInt32LittleEndian(new Span<byte>(bytes, 4), pid);
@@ -64,16 +64,16 @@ internal static unsafe class TaskFolder
         _ = Libc.Close(fd);
         if (written != 12)
         {
-            throw new IOException($"{folder}/state: cannot be written");
+            throw new IOException($"{directory}/state: cannot be written");
         }
     }
 
     /// <summary>Reads the state of a task; null if the file is missing or invalid.</summary>
-    public static TaskRecord? ReadState(string folder)
+    public static TaskRecord? ReadState(string directory)
     {
         try
         {
-            var r = new WireReader(File.ReadAllBytes(folder + "/state"));
+            var r = new WireReader(File.ReadAllBytes(directory + "/state"));
             if (r.U32() != StateVersion)
             {
                 return null;
@@ -87,24 +87,24 @@ internal static unsafe class TaskFolder
         }
     }
 
-    public static void WriteExit(string folder, TaskReport report)
+    public static void WriteExit(string directory, TaskReport report)
     {
-        NodeFolders.Make(folder);
+        NodeDirectories.Make(directory);
         var w = new WireWriter();
         w.U32(ExitVersion);
         report.Write(w);
-        WriteFile(folder + "/exit.new", w.Written);
-        if (Libc.Rename(folder + "/exit.new", folder + "/exit") != 0)
+        WriteFile(directory + "/exit.new", w.Written);
+        if (Libc.Rename(directory + "/exit.new", directory + "/exit") != 0)
         {
-            throw new IOException($"{folder}/exit: {Libc.Describe(Libc.LastError)}");
+            throw new IOException($"{directory}/exit: {Libc.Describe(Libc.LastError)}");
         }
     }
 
-    public static TaskReport? ReadExit(string folder)
+    public static TaskReport? ReadExit(string directory)
     {
         try
         {
-            var r = new WireReader(File.ReadAllBytes(folder + "/exit"));
+            var r = new WireReader(File.ReadAllBytes(directory + "/exit"));
             return r.U32() == ExitVersion ? TaskReport.Read(ref r) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or WireException)
@@ -113,11 +113,11 @@ internal static unsafe class TaskFolder
         }
     }
 
-    public static void Delete(string folder)
+    public static void Delete(string directory)
     {
         try
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
         catch (DirectoryNotFoundException)
         {

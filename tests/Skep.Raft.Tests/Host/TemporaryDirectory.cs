@@ -1,7 +1,7 @@
 namespace Skep.Raft.Tests.Host;
 
 /// <summary>A folder that goes away with its test.</summary>
-internal sealed class TemporaryFolder : IDisposable
+internal sealed class TemporaryDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("skep-raft-").FullName;
 

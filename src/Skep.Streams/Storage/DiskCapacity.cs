@@ -3,7 +3,7 @@ namespace Skep.Streams.Storage;
 /// <summary>The room on a broker's disk. Copies that a move brings leave some of it to clients.</summary>
 /// <param name="TotalBytes">The size of the disk.</param>
 /// <param name="FreeBytes">What is free.</param>
-internal readonly record struct DiskRoom(long TotalBytes, long FreeBytes)
+internal readonly record struct DiskCapacity(long TotalBytes, long FreeBytes)
 {
     /// <summary>
     /// The free space that records must leave to the broker's own files and to the rest of the node: 5 % of the disk, at least 128 MiB and
@@ -18,9 +18,9 @@ internal readonly record struct DiskRoom(long TotalBytes, long FreeBytes)
     public bool HasRoomFor(long bytes) => FreeBytes - bytes >= Math.Max(TotalBytes / 10, MarginBytes + (MarginBytes / 4));
 
     /// <exception cref="IOException">The disk does not answer.</exception>
-    public static DiskRoom Of(string folder)
+    public static DiskCapacity Of(string directory)
     {
-        var disk = new DriveInfo(folder);
-        return new DiskRoom(disk.TotalSize, disk.AvailableFreeSpace);
+        var disk = new DriveInfo(directory);
+        return new DiskCapacity(disk.TotalSize, disk.AvailableFreeSpace);
     }
 }

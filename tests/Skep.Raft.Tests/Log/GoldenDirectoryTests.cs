@@ -10,27 +10,27 @@ namespace Skep.Raft.Tests.Log;
 /// A folder of each format version lies under Golden/; every later build has to read it. v2 was written by commit 193a3b4. To
 /// write one for a new version run this class with SKEP_WRITE_GOLDEN naming the folder to make.
 /// </summary>
-public sealed class GoldenFolderTests
+public sealed class GoldenDirectoryTests
 {
     [Theory]
     [InlineData("v1")]
     [InlineData("v2")]
     public void The_folder_of_a_format_version_reads_as_it_was_written(string version)
     {
-        using var folder = new TemporaryFolder();
+        using var directory = new TemporaryDirectory();
         string? golden = Environment.GetEnvironmentVariable("SKEP_WRITE_GOLDEN");
         if (golden is not null)
         {
             Write(golden);
         }
 
-        Directory.CreateDirectory(folder.Log);
+        Directory.CreateDirectory(directory.Log);
         foreach (string file in Directory.GetFiles(golden ?? Path.Combine(AppContext.BaseDirectory, "Golden", version)))
         {
-            File.Copy(file, Path.Combine(folder.Log, Path.GetFileName(file)));
+            File.Copy(file, Path.Combine(directory.Log, Path.GetFileName(file)));
         }
 
-        var disk = new PosixDisk(folder.Log);
+        var disk = new PosixDisk(directory.Log);
         using var log = LogEngine.Open(disk, TestKeys.Options(8192, keepEntries: 5));
         Assert.Equal(new HardState(3, 7, 40), log.Read(1, static g => g.HardState));
         Assert.Equal((60UL, 3UL), log.Read(1, static g => (g.SnapshotIndex, g.SnapshotTerm)));
@@ -48,9 +48,9 @@ public sealed class GoldenFolderTests
         Assert.Equal([new RaftMember(9, "")], configuration.Learners);
     }
 
-    private static void Write(string folder)
+    private static void Write(string directory)
     {
-        var disk = new PosixDisk(folder);
+        var disk = new PosixDisk(directory);
         byte[] configuration = new RaftConfiguration(
             [new(7, "10.0.0.7:4242"), new(8, "10.0.0.8:4242")], [new(7, "10.0.0.7:4242")], [new(9, "")]).Encode();
         using (var log = LogEngine.Open(disk, TestKeys.Options(8192, keepEntries: 5)))

@@ -8,7 +8,7 @@ namespace Swarmctl.Coordination.Moving;
 /// Reads the files of a ZooKeeper server, which may still run: the newest intact snapshot and all transactions after it. Snapshots and logs
 /// may be in separate folders.
 /// </summary>
-internal sealed class ZooKeeperFolder
+internal sealed class ZooKeeperDirectory
 {
     private const string SnapshotPrefix = "snapshot.";
     private const string LogPrefix = "log.";
@@ -18,7 +18,7 @@ internal sealed class ZooKeeperFolder
     private readonly List<(long Zxid, string Path)> _logs = [];
     private readonly bool _snapshotIsNamed;
 
-    private ZooKeeperFolder(IReadOnlyList<string> places, Action<string> warn)
+    private ZooKeeperDirectory(IReadOnlyList<string> places, Action<string> warn)
     {
         _warn = warn;
         foreach (string place in places)
@@ -57,13 +57,13 @@ internal sealed class ZooKeeperFolder
     public StoredTree Tree { get; private set; } = StoredTree.Empty();
 
     /// <exception cref="UserException">The files hold no usable tree; the message names the file and the offset in it.</exception>
-    public static ZooKeeperFolder Read(IReadOnlyList<string> places, Action<string> warn)
+    public static ZooKeeperDirectory Read(IReadOnlyList<string> places, Action<string> warn)
     {
-        var folder = new ZooKeeperFolder(places, warn);
-        folder.ReadSnapshot(places);
-        folder.ReadLogs();
-        folder.CheckAcls();
-        return folder;
+        var directory = new ZooKeeperDirectory(places, warn);
+        directory.ReadSnapshot(places);
+        directory.ReadLogs();
+        directory.CheckAcls();
+        return directory;
     }
 
     private bool Sort(string file)

@@ -5,7 +5,7 @@ using Skep.Node.Packages;
 namespace Skep.Node.Upgrades;
 
 /// <summary>The programs that this node runs, in the folder that it was started from.</summary>
-internal sealed class NodePrograms(string folder)
+internal sealed class NodeBinaries(string directory)
 {
     // Here a program has its build id.
     private const int HeadBytes = 64 * 1024;
@@ -13,7 +13,7 @@ internal sealed class NodePrograms(string folder)
     private const int MayEnterAndWrite = 3;
 
     /// <summary>The daemon's own.</summary>
-    public string Daemon => Path.Combine(folder, "swarmd");
+    public string Daemon => Path.Combine(directory, "swarmd");
 
     /// <summary>What the daemon's program looks like: another build looks different.</summary>
     public string Mark => MarkOf(Daemon);
@@ -21,11 +21,12 @@ internal sealed class NodePrograms(string folder)
     /// <summary>Why this node cannot exchange its programs; null if it can.</summary>
     public string? WhyNot(NodeOptions options) =>
         Environment.ProcessId == 1 ? "swarmd is the first process of a container: start the container from a newer image"
-        : File.Exists(Path.Combine(folder, "swarmd.dll")) ? "it runs a development build: build it anew and restart swarmd"
+        : File.Exists(Path.Combine(directory, "swarmd.dll")) ? "it runs a development build: build it anew and restart swarmd"
         : options.ForceNewCluster || options.RestoreFrom is not null
         ? "swarmd was started with --force-new-cluster or --restore, which are for one start: restart it without them"
-        : Libc.Access(folder, MayEnterAndWrite) != 0
-        ? $"swarmd runs as {Environment.UserName}, who may not write to {folder}: exchange the programs there yourself, and restart swarmd"
+        : Libc.Access(directory, MayEnterAndWrite) != 0
+        ? $"swarmd runs as {Environment.UserName}, who may not write to {directory}: exchange the programs there "
+            + "yourself, and restart swarmd"
         : null;
 
     /// <summary>Asks a program whether it runs on this machine and takes the flags of this process.</summary>
@@ -43,10 +44,10 @@ internal sealed class NodePrograms(string folder)
     public bool IsFrom(string source) => File.Exists(Path.Combine(source, "swarmd")) && MarkOf(Path.Combine(source, "swarmd")) == Mark;
 
     /// <summary>Copies the programs elsewhere.</summary>
-    public void CopyTo(string target) => Copy(folder, target);
+    public void CopyTo(string target) => Copy(directory, target);
 
     /// <summary>Puts others in their place.</summary>
-    public void Replace(string source) => Copy(source, folder);
+    public void Replace(string source) => Copy(source, directory);
 
     /// <summary>Puts those of a package in their place: with dpkg, if they came by dpkg.</summary>
     /// <param name="package">The file of the package.</param>
@@ -60,7 +61,7 @@ internal sealed class NodePrograms(string folder)
             return;
         }
 
-        if (!PackagePrograms.IsDeb(package))
+        if (!PackageBinaries.IsDeb(package))
         {
             throw new IOException(
                 "the programs here belong to the Debian package skep: give swarmctl cluster upgrade the .deb, which other nodes take, too");
@@ -90,7 +91,7 @@ internal sealed class NodePrograms(string folder)
     // By renaming, since a program that runs cannot be written to.
     private static void Copy(string source, string target)
     {
-        foreach (string name in OwnPrograms.Names)
+        foreach (string name in OwnBinaries.Names)
         {
             string beside = Path.Combine(target, $".{name}.new");
             File.Copy(Path.Combine(source, name), beside, overwrite: true);
@@ -102,6 +103,6 @@ internal sealed class NodePrograms(string folder)
             File.Move(beside, Path.Combine(target, name), overwrite: true);
         }
 
-        WholeFile.SyncFolder(target);
+        WholeFile.SyncDirectory(target);
     }
 }

@@ -5,21 +5,21 @@ using Skep.Raft.Log;
 
 namespace Skep.Raft.Tests.Log;
 
-public sealed class FolderLockTests
+public sealed class DirectoryLockTests
 {
     [Fact]
     public void A_copy_that_a_starting_process_has_does_not_hold_it()
     {
-        DirectoryInfo folder = Directory.CreateTempSubdirectory("skep-lock-");
-        var held = FolderLock.Take(folder.FullName);
+        DirectoryInfo directory = Directory.CreateTempSubdirectory("skep-lock-");
+        var held = DirectoryLock.Take(directory.FullName);
         string own = Directory.GetFileSystemEntries("/proc/self/fd")
-            .Single(fd => new FileInfo(fd).LinkTarget == Path.Combine(folder.FullName, "lock"));
+            .Single(fd => new FileInfo(fd).LinkTarget == Path.Combine(directory.FullName, "lock"));
         using var copy = new SafeFileHandle(Dup(int.Parse(Path.GetFileName(own), CultureInfo.InvariantCulture)), ownsHandle: true);
 
-        Assert.Throws<LogLockedException>(() => FolderLock.Take(folder.FullName));
+        Assert.Throws<LogLockedException>(() => DirectoryLock.Take(directory.FullName));
         held.Dispose();
-        FolderLock.Take(folder.FullName).Dispose();
-        folder.Delete(recursive: true);
+        DirectoryLock.Take(directory.FullName).Dispose();
+        directory.Delete(recursive: true);
     }
 
     [DllImport("libc", EntryPoint = "dup")]

@@ -7,18 +7,18 @@ namespace Swarmd.Install;
 /// The programs in the place where the service starts them: <c>/usr/bin</c> if they came with the Debian package, else
 /// <c>/usr/local/bin</c>.
 /// </summary>
-internal static class InstalledPrograms
+internal static class InstalledBinaries
 {
     /// <summary>Where programs go that did not come with the Debian package.</summary>
-    public const string LocalFolder = "/usr/local/bin";
+    public const string LocalDirectory = "/usr/local/bin";
 
-    private const string PackageFolder = "/usr/bin";
+    private const string PackageDirectory = "/usr/bin";
 
     private const UnixFileMode Page = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
     private const UnixFileMode Program = Page | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     // Man pages, completions and licences, which an unpacked package has beside bin/.
-    private static readonly string[] SharedFolders = ["man", "bash-completion", "zsh", "fish", "doc"];
+    private static readonly string[] SharedDirectories = ["man", "bash-completion", "zsh", "fish", "doc"];
 
     /// <summary>The names of the programs.</summary>
     public static IReadOnlyList<string> Names { get; } = ["swarmd", "swarmctl", "swarmd-supervisor"];
@@ -26,10 +26,10 @@ internal static class InstalledPrograms
     /// <summary>Copies the programs beside this one to where the service starts them, unless they are there.</summary>
     /// <returns>The folder, and whether anything has changed in it.</returns>
     /// <exception cref="NodeStartException">These programs cannot be installed.</exception>
-    public static (string Folder, bool HasChanged) Place()
+    public static (string Directory, bool HasChanged) Place()
     {
         string from = Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory);
-        if (from is PackageFolder or LocalFolder)
+        if (from is PackageDirectory or LocalDirectory)
         {
             return (from, false);
         }
@@ -42,37 +42,37 @@ internal static class InstalledPrograms
         {
             throw new NodeStartException($"{from} lacks {missing}; unpack the whole package and run its swarmd");
         }
-        if (File.Exists(Path.Combine(PackageFolder, Names[0])))
+        if (File.Exists(Path.Combine(PackageDirectory, Names[0])))
         {
             throw new NodeStartException(
                 "this machine has Skep from its Debian package already; exchange that with: sudo apt install ./skep_….deb, or remove it "
                 + "first: sudo apt remove skep");
         }
         bool changed = false;
-        Directory.CreateDirectory(LocalFolder);
+        System.IO.Directory.CreateDirectory(LocalDirectory);
         foreach (string name in Names)
         {
-            changed |= Copy(Path.Combine(from, name), Path.Combine(LocalFolder, name));
+            changed |= Copy(Path.Combine(from, name), Path.Combine(LocalDirectory, name));
         }
-        CopyShared(Path.Combine(from, "..", "share"), Path.Combine(LocalFolder, "..", "share"));
-        return (LocalFolder, changed);
+        CopyShared(Path.Combine(from, "..", "share"), Path.Combine(LocalDirectory, "..", "share"));
+        return (LocalDirectory, changed);
     }
 
     /// <summary>Removes the programs and their pages, unless a Debian package has brought them.</summary>
     /// <returns>Whether there were any.</returns>
     public static bool Remove()
     {
-        if (!File.Exists(Path.Combine(LocalFolder, Names[0])))
+        if (!File.Exists(Path.Combine(LocalDirectory, Names[0])))
         {
             return false;
         }
         foreach (string name in Names)
         {
-            File.Delete(Path.Combine(LocalFolder, name));
+            File.Delete(Path.Combine(LocalDirectory, name));
         }
-        string shared = Path.GetFullPath(Path.Combine(LocalFolder, "..", "share"));
-        foreach (string file in SharedFolders.Select(f => Path.Combine(shared, f)).Where(Directory.Exists)
-            .SelectMany(static f => Directory.EnumerateFiles(f, "*", SearchOption.AllDirectories)).Where(IsOurs))
+        string shared = Path.GetFullPath(Path.Combine(LocalDirectory, "..", "share"));
+        foreach (string file in SharedDirectories.Select(f => Path.Combine(shared, f)).Where(System.IO.Directory.Exists)
+            .SelectMany(static f => System.IO.Directory.EnumerateFiles(f, "*", SearchOption.AllDirectories)).Where(IsOurs))
         {
             File.Delete(file);
         }
@@ -90,7 +90,7 @@ internal static class InstalledPrograms
         string beside = to + ".new";
         File.Copy(from, beside, overwrite: true);
         // Whatever the mask was of who unpacked it: everybody may use it.
-        File.SetUnixFileMode(beside, Names.Contains(Path.GetFileName(to)) && Path.GetDirectoryName(to) == LocalFolder ? Program : Page);
+        File.SetUnixFileMode(beside, Names.Contains(Path.GetFileName(to)) && Path.GetDirectoryName(to) == LocalDirectory ? Program : Page);
         using (var copy = new FileStream(beside, FileMode.Open, FileAccess.Write))
         {
             copy.Flush(flushToDisk: true);
@@ -107,11 +107,11 @@ internal static class InstalledPrograms
 
     private static void CopyShared(string from, string to)
     {
-        foreach (string file in SharedFolders.Select(f => Path.Combine(from, f)).Where(Directory.Exists)
-            .SelectMany(static f => Directory.EnumerateFiles(f, "*", SearchOption.AllDirectories)).Where(IsOurs))
+        foreach (string file in SharedDirectories.Select(f => Path.Combine(from, f)).Where(System.IO.Directory.Exists)
+            .SelectMany(static f => System.IO.Directory.EnumerateFiles(f, "*", SearchOption.AllDirectories)).Where(IsOurs))
         {
             string target = Path.Combine(to, Path.GetRelativePath(from, file));
-            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            System.IO.Directory.CreateDirectory(Path.GetDirectoryName(target)!);
             _ = Copy(file, target);
         }
     }

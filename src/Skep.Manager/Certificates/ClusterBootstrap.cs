@@ -18,7 +18,7 @@ namespace Skep.Manager.Certificates;
 /// the store. The root CA's key lies on disk only in between, so that a machine that stops there founds the same cluster
 /// when it comes back.
 /// </summary>
-public static class ClusterFounding
+public static class ClusterBootstrap
 {
     /// <summary>Makes root CA, cluster id and the first manager's certificate, and saves them.</summary>
     /// <param name="state">A state directory without an identity.</param>
@@ -53,12 +53,12 @@ public static class ClusterFounding
     /// <param name="ct">Stops before the write.</param>
     /// <exception cref="CertificateException">There is no cluster object, and the root CA's key is gone.</exception>
     public static async Task CompleteAsync(
-        ClusterStore store, StateDirectory state, NodeIdentity founder, FoundingSettings settings, CancellationToken ct)
+        ClusterStore store, StateDirectory state, NodeIdentity founder, BootstrapSettings settings, CancellationToken ct)
     {
         if (store.Read(ClusterObject.Find) is null)
         {
             RootCa root = Resume(state) ?? throw new CertificateException(
-                $"there is no cluster object in the log and no root CA key in {state.CertificatesFolder}: the state "
+                $"there is no cluster object in the log and no root CA key in {state.CertificatesDirectory}: the state "
                 + "directory is incomplete");
             await store.UpdateAsync(
                 tx =>
@@ -85,11 +85,11 @@ public static class ClusterFounding
         if (File.Exists(KeyPath(state)))
         {
             File.Delete(KeyPath(state));
-            WholeFile.SyncFolder(state.CertificatesFolder);
+            WholeFile.SyncDirectory(state.CertificatesDirectory);
         }
     }
 
-    private static string KeyPath(StateDirectory state) => Path.Combine(state.CertificatesFolder, "swarm-root-ca.key");
+    private static string KeyPath(StateDirectory state) => Path.Combine(state.CertificatesDirectory, "swarm-root-ca.key");
 
     private static RootCa NewRoot(StateDirectory state, TimeProvider time)
     {

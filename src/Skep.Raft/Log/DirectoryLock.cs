@@ -6,18 +6,18 @@ using Skep.Linux;
 namespace Skep.Raft.Log;
 
 /// <summary>Keeps a folder to one log at a time; the kernel lets go of it when the process dies, however it dies.</summary>
-internal sealed class FolderLock : IDisposable
+internal sealed class DirectoryLock : IDisposable
 {
     private const string Name = "lock";
 
     private readonly SafeFileHandle _handle;
 
-    private FolderLock(SafeFileHandle handle) => _handle = handle;
+    private DirectoryLock(SafeFileHandle handle) => _handle = handle;
 
     /// <summary>Takes the lock or refuses at once, naming who has it.</summary>
-    public static FolderLock Take(string folder)
+    public static DirectoryLock Take(string directory)
     {
-        string path = Path.Combine(folder, Name);
+        string path = Path.Combine(directory, Name);
 
         // Not by .NET's own open, which takes a lock of its own on every file.
         int fd = Libc.Open(path, Libc.OpenReadWriteCreateCloseOnExec, Libc.ModeOwnerOnly);
@@ -32,7 +32,7 @@ internal sealed class FolderLock : IDisposable
             DiskException error = Libc.Error("flock", path);
             using (handle)
             {
-                throw error.Errno == Libc.EAGAIN ? new LogLockedException(folder, Holder(handle)) : error;
+                throw error.Errno == Libc.EAGAIN ? new LogLockedException(directory, Holder(handle)) : error;
             }
         }
 
@@ -46,7 +46,7 @@ internal sealed class FolderLock : IDisposable
         {
         }
 
-        return new FolderLock(handle);
+        return new DirectoryLock(handle);
     }
 
     /// <summary>

@@ -5,7 +5,7 @@ using Skep.Linux;
 namespace Skep.Streams.Storage;
 
 /// <summary>A broker's data directory: the logs of its partitions, the journal that makes them durable, and its identity.</summary>
-internal sealed class DataFolder : IDisposable
+internal sealed class DataDirectory : IDisposable
 {
     private const string IdentityFile = "folder";
 
@@ -18,7 +18,7 @@ internal sealed class DataFolder : IDisposable
     private long _full;
     private long _checkpointed;
 
-    private DataFolder(LogContext context, StorageOptions options)
+    private DataDirectory(LogContext context, StorageOptions options)
     {
         _context = context;
         ReadIdentity(out bool isIdentityCorrupt);
@@ -36,7 +36,7 @@ internal sealed class DataFolder : IDisposable
 
         _logs = new ConcurrentDictionary<PartitionId, PartitionLog>(recovery.Logs);
         recovery.DeleteStrayFiles();
-        Disk.SyncFolder();
+        Disk.SyncDirectory();
         WritePartitions(recovery.NextJournal, hasJournal: false);
         JournalSizes sizes = options.Sizes ?? JournalSizes.For(Space.Room);
         _files = new JournalFiles(Disk, Space, recovery.NextJournal, sizes);
@@ -86,12 +86,12 @@ internal sealed class DataFolder : IDisposable
     /// <param name="onFailure">Told once when the disk has failed. It must not block.</param>
     /// <param name="options">The rest.</param>
     /// <exception cref="InvalidDataException">The directory was written in a later format.</exception>
-    public static DataFolder Open(IDisk disk, Action<Exception> onFailure, StorageOptions options)
+    public static DataDirectory Open(IDisk disk, Action<Exception> onFailure, StorageOptions options)
     {
         DiskSpace? space = null;
         var watched = new WatchedDisk(disk, () => space?.NoteFull(), onFailure);
         space = new DiskSpace(watched, () => watched.Call(options.Measure));
-        return new DataFolder(new LogContext(watched, space, options.Time), options);
+        return new DataDirectory(new LogContext(watched, space, options.Time), options);
     }
 
     /// <summary>The log of a partition; a new one if there is none.</summary>

@@ -7,7 +7,7 @@ using Skep.Linux;
 namespace Skep.Node.Preflight.Facts;
 
 /// <summary>What the machine has to spare.</summary>
-internal static class MachineRoom
+internal static class MachineCapacity
 {
     private const int Syncs = 5;
     private const int SyncSizeBytes = 4096;
@@ -22,23 +22,23 @@ internal static class MachineRoom
         CultureInfo.InvariantCulture);
 
     /// <summary>What the disk of a folder, or of the one that it will be made in, has left.</summary>
-    public static long FreeBytes(string folder) => new DriveInfo(StateFolder.ExistingParent(folder)).AvailableFreeSpace;
+    public static long FreeBytes(string directory) => new DriveInfo(StateProbe.ExistingParent(directory)).AvailableFreeSpace;
 
     /// <summary>
     /// How long it takes until a write is on the folder's disk: the middle one of several. They go to a file without a name, which is gone
     /// with this call, or with the process.
     /// </summary>
     /// <returns>The time, or why there is none.</returns>
-    public static (TimeSpan? Time, string Why) SyncTime(string folder, CancellationToken ct)
+    public static (TimeSpan? Time, string Why) SyncTime(string directory, CancellationToken ct)
     {
-        if (!Directory.Exists(folder))
+        if (!Directory.Exists(directory))
         {
-            return (null, $"{folder} is not there yet");
+            return (null, $"{directory} is not there yet");
         }
-        using var file = new SafeFileHandle(Libc.Open(folder, Libc.OpenNamelessCloseOnExec, Libc.ModeOwnerOnly), ownsHandle: true);
+        using var file = new SafeFileHandle(Libc.Open(directory, Libc.OpenNamelessCloseOnExec, Libc.ModeOwnerOnly), ownsHandle: true);
         if (file.IsInvalid)
         {
-            return (null, $"no file can be made in {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
+            return (null, $"no file can be made in {directory}: {Marshal.GetLastPInvokeErrorMessage()}");
         }
         byte[] data = new byte[SyncSizeBytes];
         var times = new List<TimeSpan>();
@@ -50,7 +50,7 @@ internal static class MachineRoom
             RandomAccess.Write(file, data, 0);
             if (Libc.DataSync(file) != 0)
             {
-                return (null, $"{folder} cannot be synced: {Marshal.GetLastPInvokeErrorMessage()}");
+                return (null, $"{directory} cannot be synced: {Marshal.GetLastPInvokeErrorMessage()}");
             }
             times.Add(Stopwatch.GetElapsedTime(began));
         }

@@ -6,16 +6,16 @@ using Skep.Linux;
 namespace Skep.Node.Preflight.Facts;
 
 /// <summary>Looks at the state directory without touching it.</summary>
-internal static class StateFolder
+internal static class StateProbe
 {
     private const int Exists = 0;
     private const int MayEnter = 1;
     private const int MayWrite = 2;
     private const int MayRead = 4;
 
-    public static StateFacts Read(string folder)
+    public static StateFacts Read(string directory)
     {
-        var state = new StateDirectory(folder);
+        var state = new StateDirectory(directory);
         string user = Environment.UserName;
         bool isReadable = Libc.Access(state.Root, Exists) != 0
             ? Libc.Access(ExistingParent(state.Root), MayEnter) == 0
@@ -29,12 +29,12 @@ internal static class StateFolder
     /// <summary>The path itself where it is a folder, else the nearest folder above it.</summary>
     public static string ExistingParent(string path)
     {
-        string folder = Path.GetFullPath(path);
-        while (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
+        string directory = Path.GetFullPath(path);
+        while (!Directory.Exists(directory) && Path.GetDirectoryName(directory) is { } parent)
         {
-            folder = parent;
+            directory = parent;
         }
-        return folder;
+        return directory;
     }
 
     // The certificate's own words: whether it is good is the daemon's matter, which may need an unlock key for that.

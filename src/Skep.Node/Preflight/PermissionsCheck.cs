@@ -1,11 +1,11 @@
 namespace Skep.Node.Preflight;
 
 /// <summary>Whether the user may write what the daemon writes.</summary>
-internal static class RightsCheck
+internal static class PermissionsCheck
 {
     public const string Name = "rights";
 
-    private const string OwnFolder = "~/.local/share/swarmd";
+    private const string OwnDirectory = "~/.local/share/swarmd";
 
     /// <param name="stateDirectory">The state directory, and whether it can be made and written.</param>
     /// <param name="controlSocket">The control socket, which only managers have, and whether it can be made.</param>
@@ -19,12 +19,12 @@ internal static class RightsCheck
         if (!stateDirectory.CanWrite)
         {
             paths.Add(stateDirectory.Path);
-            flags.Add($"--state-dir {OwnFolder}");
+            flags.Add($"--state-dir {OwnDirectory}");
         }
         if (!controlSocket.CanWrite && part != NodePart.Worker)
         {
             paths.Add(controlSocket.Path);
-            flags.Add($"--listen-control-api {OwnFolder}/swarm.sock");
+            flags.Add($"--listen-control-api {OwnDirectory}/swarm.sock");
         }
         return paths.Count == 0
             ? new(Name, CheckLevel.Ok, $"{stateDirectory.Path} and {controlSocket.Path} can be written by user {user}")

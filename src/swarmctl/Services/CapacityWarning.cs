@@ -7,9 +7,9 @@ using Swarmctl.Why;
 namespace Swarmctl.Services;
 
 /// <summary>Asks the manager whether the tasks of a service will have room, before the service is created or changed.</summary>
-internal static class RoomWarning
+internal static class CapacityWarning
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// A warning if some tasks will have no room. Null if all have, or if the manager cannot tell: Docker's cannot, and a command does not
@@ -25,8 +25,8 @@ internal static class RoomWarning
         {
             return null;
         }
-        using var patience = new CancellationTokenSource(Patience, s.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        using var timeout = new CancellationTokenSource(Timeout, s.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try
         {
             return Text(

@@ -13,7 +13,7 @@ namespace Skep.Node.Upgrades;
 /// <c>failed</c>: the request that could not be fulfilled, and why. <c>before/</c>, <c>next/</c>: the programs to go back to, and to go
 /// on to. <c>served</c>: what the swarmd looks like that last learned the node's label from a manager.
 /// </remarks>
-internal sealed class UpgradeFolder(string stateDirectory)
+internal sealed class UpgradeDirectory(string stateDirectory)
 {
     private readonly string _root = Path.Combine(stateDirectory, "upgrade");
 
@@ -65,10 +65,10 @@ internal sealed class UpgradeFolder(string stateDirectory)
     /// <summary>Empties the folders for programs.</summary>
     public void Prepare()
     {
-        foreach (string folder in (string[])[Next, Before])
+        foreach (string directory in (string[])[Next, Before])
         {
-            Remove(folder);
-            WholeFile.MakeOwnerOnlyFolder(folder);
+            Remove(directory);
+            WholeFile.MakeOwnerOnlyDirectory(directory);
         }
 
         File.Delete(PathOf("why"));
@@ -104,11 +104,11 @@ internal sealed class UpgradeFolder(string stateDirectory)
         Write("failed", $"{request}\n{why}");
     }
 
-    private static void Remove(string folder)
+    private static void Remove(string directory)
     {
-        if (Directory.Exists(folder))
+        if (Directory.Exists(directory))
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
     }
 
@@ -128,7 +128,7 @@ internal sealed class UpgradeFolder(string stateDirectory)
 
     private void Write(string name, string text)
     {
-        WholeFile.MakeOwnerOnlyFolder(_root);
+        WholeFile.MakeOwnerOnlyDirectory(_root);
         WholeFile.Write(PathOf(name), Encoding.UTF8.GetBytes(text));
     }
 

@@ -8,7 +8,7 @@ namespace Skep.Node.Packages;
 /// Packs the programs that this node runs. The same programs give the same bytes on every machine, so that all managers of one build
 /// offer one package.
 /// </summary>
-internal static class OwnPrograms
+internal static class OwnBinaries
 {
     /// <summary>What a package has in its folder bin, in the order of the archive.</summary>
     public static readonly IReadOnlyList<string> Names = ["swarmctl", "swarmd", "swarmd-supervisor"];
@@ -21,9 +21,9 @@ internal static class OwnPrograms
 
     /// <summary>Writes the archive: the programs in <c>skep/bin/</c>, as a <c>.tar.gz</c>.</summary>
     /// <exception cref="PackageException">The folder does not have programs that run on other machines.</exception>
-    public static async Task PackAsync(string folder, Stream output, CancellationToken ct)
+    public static async Task PackAsync(string directory, Stream output, CancellationToken ct)
     {
-        Check(folder);
+        Check(directory);
         await using var packed = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true);
         await using var archive = new TarWriter(packed, TarEntryFormat.Ustar, leaveOpen: true);
         foreach (string name in (string[])["skep/", "skep/bin/"])
@@ -34,7 +34,7 @@ internal static class OwnPrograms
         foreach (string name in Names)
         {
             UstarTarEntry entry = Entry(TarEntryType.RegularFile, "skep/bin/" + name);
-            await using FileStream program = File.OpenRead(Path.Combine(folder, name));
+            await using FileStream program = File.OpenRead(Path.Combine(directory, name));
             entry.DataStream = program;
             await archive.WriteEntryAsync(entry, ct);
         }
@@ -48,21 +48,21 @@ internal static class OwnPrograms
         GroupName = "root",
     };
 
-    private static void Check(string folder)
+    private static void Check(string directory)
     {
-        if (File.Exists(Path.Combine(folder, "swarmd.dll")))
+        if (File.Exists(Path.Combine(directory, "swarmd.dll")))
         {
             throw new PackageException(
                 StatusCode.FailedPrecondition,
-                $"this manager runs a development build, whose programs need the .NET runtime, from {folder}: other machines cannot be "
+                $"this manager runs a development build, whose programs need the .NET runtime, from {directory}: other machines cannot be "
                 + "given it. Build the programs with ./run --build and start the manager from bin/");
         }
 
-        if (Names.FirstOrDefault(name => !File.Exists(Path.Combine(folder, name))) is { } missing)
+        if (Names.FirstOrDefault(name => !File.Exists(Path.Combine(directory, name))) is { } missing)
         {
             throw new PackageException(
                 StatusCode.FailedPrecondition,
-                $"{missing} is missing in {folder}, where this manager's swarmd is, so other machines cannot be given its programs. Put "
+                $"{missing} is missing in {directory}, where this manager's swarmd is, so other machines cannot be given its programs. Put "
                 + $"{string.Join(", ", Names)} of one build into that folder");
         }
 
@@ -71,7 +71,7 @@ internal static class OwnPrograms
         {
             throw new PackageException(
                 StatusCode.FailedPrecondition,
-                $"the programs in {folder} were replaced since this manager started; restart it, and other machines get the new ones");
+                $"the programs in {directory} were replaced since this manager started; restart it, and other machines get the new ones");
         }
     }
 }

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Skep.WebConsole.Sockets;
 
-/// <summary>A frame from a client; docs/guide/rest-api.md explains its members.</summary>
+/// <summary>A frame from a client; docs/reference/rest-api.md explains its members.</summary>
 internal sealed partial record ClientMessage(
     string? Token, int Id, string? Watch, string? Call, JsonElement? Request, JsonElement? Send, int Ack, bool Cancel)
 {

@@ -2,7 +2,7 @@ using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Coordination;
 
-/// <summary>The five minutes of docs/guide/coordination.md.</summary>
+/// <summary>The five minutes of docs/concepts/coordination.md.</summary>
 public sealed class Tour_of_the_guide
 {
     [Fact]
@@ -11,7 +11,8 @@ public sealed class Tour_of_the_guide
         Programs.Need();
         Judges.NeedZooKeeper();
 
-        Assert.Equal(await GuideTour.ReadAsync("samples/CoordinationTour/Program.cs"), await GuideTour.ProgramInAsync("coordination.md"));
-        await GuideTour.FollowAsync("coordination.md");
+        Assert.Equal(
+            await GuideTour.ReadAsync("samples/CoordinationTour/Program.cs"), await GuideTour.ProgramInAsync("concepts/coordination.md"));
+        await GuideTour.FollowAsync("concepts/coordination.md");
     }
 }

@@ -8,7 +8,7 @@ internal static partial class GuideTour
     private const string EndOfFence = "=== end of fence";
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
-    public static Task<string> ReadAsync(string path) => File.ReadAllTextAsync(Path.Combine(Programs.Repository, "docs/guide", path));
+    public static Task<string> ReadAsync(string path) => File.ReadAllTextAsync(Path.Combine(Programs.Repository, "docs", path));
 
     /// <summary>The one fence of C# in the five minutes of a guide, or in a page that has no such section.</summary>
     public static async Task<string> ProgramInAsync(string page) =>

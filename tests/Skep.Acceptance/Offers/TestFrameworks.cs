@@ -10,7 +10,7 @@ internal static class TestFrameworks
 
     private static readonly string Clients = Path.Combine(Programs.Repository, "tests/Skep.Acceptance/Offers/clients");
     private static readonly string Sample =
-        Path.Combine(Programs.Repository, "docs/guide/samples/BatchFramework/bin/Release/net10.0/BatchFramework");
+        Path.Combine(Programs.Repository, "docs/samples/BatchFramework/bin/Release/net10.0/BatchFramework");
 
     /// <summary>The flag for a port of the loopback that nobody has.</summary>
     public static string[] Port() => ["--offers", $"{SkepCluster.FreePort()}"];

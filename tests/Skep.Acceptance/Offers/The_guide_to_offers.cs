@@ -10,10 +10,11 @@ public sealed class The_guide_to_offers
     public Task Takes_a_newcomer_to_a_running_framework()
     {
         Programs.Need();
-        return GuideTour.FollowAsync("offers.md");
+        return GuideTour.FollowAsync("concepts/offers.md");
     }
 
     [Fact]
     public async Task Shows_the_sample_as_it_is() =>
-        Assert.Equal(await GuideTour.ReadAsync("samples/BatchFramework/Program.cs"), await GuideTour.ProgramInAsync("offers-sample.md"));
+        Assert.Equal(
+            await GuideTour.ReadAsync("samples/BatchFramework/Program.cs"), await GuideTour.ProgramInAsync("concepts/offers-sample.md"));
 }

@@ -2,7 +2,7 @@ using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Refusals;
 
-/// <summary>A task on a manager calls that manager's own ports and sockets, as docs/guide/task-access.md lists them.</summary>
+/// <summary>A task on a manager calls that manager's own ports and sockets, as docs/operating/task-access.md lists them.</summary>
 public sealed class What_a_process_task_reaches
 {
     private const string Subscribe =

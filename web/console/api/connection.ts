@@ -1,4 +1,4 @@
-// The tab's one WebSocket; docs/guide/rest-api.md describes its frames.
+// The tab's one WebSocket; docs/reference/rest-api.md describes its frames.
 import type { ConsoleHello } from "@contracts";
 import { Cell } from "./cell";
 import type { Refusal } from "./errors";

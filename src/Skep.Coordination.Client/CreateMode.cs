@@ -47,7 +47,7 @@ internal static class CreateModes
     {
         if (mode.Operation() == OpCode.CreateTtl != ttl.HasValue)
         {
-            throw new ArgumentException($"a node of mode {mode} {(ttl.HasValue ? "has no" : "needs a")} time to live", nameof(ttl));
+            throw new ArgumentException($"a node of mode {mode} {(ttl.HasValue ? "cannot have" : "requires")} a TTL", nameof(ttl));
         }
     }
 }

@@ -18,12 +18,12 @@ internal sealed class CoordinationMeter : IDisposable
             _meter.CreateObservableGauge(
                 name, () => member.Look(read) is { } figure ? [new(figure)] : Array.Empty<Measurement<double>>(), null, description);
         }
-        Counter("watches_fired", "Events that this member told its clients.", static v => v.Figures.WatchesFired);
+        Counter("watches_fired", "Watch events sent by this member.", static v => v.Figures.WatchesFired);
         Counter(
             "bad_frames",
-            "Connections closed since a frame was longer than is taken, or no request at all.",
+            "Connections closed because of an oversized or malformed frame.",
             static v => v.Figures.BadFrames);
-        Counter("quota_exceeded", "Writes beyond a quota, done or refused, while this member led.", static v => v.Figures.OverQuotas);
+        Counter("quota_exceeded", "Writes over a quota, applied or rejected, on this leader.", static v => v.Figures.OverQuotas);
 
         void Counter(string name, string description, Func<MemberView, long> read) =>
             _meter.CreateObservableCounter(name, () => member.Look(read), null, description);

@@ -29,13 +29,13 @@ public sealed record ClientHello(bool IsBigEndian, string AuthName, ReadOnlyMemo
     {
         if (header[0] is not ((byte)'l' or (byte)'B'))
         {
-            throw new DisplayException("a program connected to the display and did not speak X11");
+            throw new DisplayException("a program connected to the display but is not an X11 client");
         }
         var order = new ByteOrder(header[0] == (byte)'B');
         (int name, int data) = (order.Read16(header[6..]), order.Read16(header[8..]));
         return order.Read16(header[2..]) == MajorVersion && name <= MaxAuthBytes && data <= MaxAuthBytes
             ? HeaderBytes + Padded(name) + Padded(data)
-            : throw new DisplayException("a program connected to the display and did not speak version 11 of X");
+            : throw new DisplayException("a program connected to the display with an X protocol version other than 11");
     }
 
     /// <summary>Reads a message of the length that <see cref="LengthOf"/> gives.</summary>

@@ -35,11 +35,11 @@ public sealed record ServerHello(string? Refusal, uint IdBase, uint IdMask, IRea
         }
         catch (ArgumentOutOfRangeException)
         {
-            throw new DisplayException("the X server's answer to a new connection is incomplete");
+            throw new DisplayException("the X server's connection setup reply is incomplete");
         }
         catch (IndexOutOfRangeException)
         {
-            throw new DisplayException("the X server's answer to a new connection is incomplete");
+            throw new DisplayException("the X server's connection setup reply is incomplete");
         }
     }
 

@@ -12,10 +12,10 @@ internal static class CatalogueWriter
         code.AppendLine("#nullable enable");
         code.AppendLine("namespace Skep.Kafka;");
         code.AppendLine();
-        code.AppendLine("/// <summary>The calls of the protocol, by the schema text.</summary>");
+        code.AppendLine("/// <summary>The APIs that the schemas define.</summary>");
         code.AppendLine("public static class KafkaApis");
         code.AppendLine("{");
-        code.AppendLine("    /// <summary>All of them, by their keys.</summary>");
+        code.AppendLine("    /// <summary>All APIs, ordered by key.</summary>");
         code.AppendLine("    public static readonly System.Collections.Generic.IReadOnlyList<KafkaApi> All =");
         code.AppendLine("    [");
         foreach (Api api in apis)
@@ -26,7 +26,7 @@ internal static class CatalogueWriter
         code.AppendLine("    ];");
         code.AppendLine("}");
         code.AppendLine();
-        code.AppendLine("/// <summary>The numbers of the calls.</summary>");
+        code.AppendLine("/// <summary>The API keys.</summary>");
         code.AppendLine("public static class ApiKeys");
         code.AppendLine("{");
         foreach (Api api in apis)

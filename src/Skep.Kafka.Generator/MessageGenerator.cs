@@ -13,7 +13,7 @@ namespace Skep.Kafka.Generator;
 public sealed class MessageGenerator : IIncrementalGenerator
 {
     private static readonly DiagnosticDescriptor Wrong = new(
-        "SKAFKA1", "Schema text cannot be read", "{0}: {1}", "Schemas", DiagnosticSeverity.Error, isEnabledByDefault: true);
+        "SKAFKA1", "Cannot parse the schema", "{0}: {1}", "Schemas", DiagnosticSeverity.Error, isEnabledByDefault: true);
 
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {

@@ -17,7 +17,7 @@ internal sealed class MessageWriter
     public static string Of(Api api)
     {
         var writer = new MessageWriter(api);
-        writer.Line("// Made from the schema text.");
+        writer.Line("// Generated from the schemas.");
         writer.Line("#nullable enable");
         writer.Line("#pragma warning disable CS1591");
         writer.Line("using System;");

@@ -51,15 +51,15 @@ public ref struct KafkaReader(ReadOnlyMemory<byte> message)
             value |= (ulong)(next & 0x7f) << shift;
             if (next < 0x80)
             {
-                return value <= uint.MaxValue ? (uint)value : throw Error("a number has more than 32 bits");
+                return value <= uint.MaxValue ? (uint)value : throw Error("a varint has more than 32 bits");
             }
         }
 
-        throw Error("a number has more than 5 bytes");
+        throw Error("a varint has more than 5 bytes");
     }
 
     /// <summary>Reads a text.</summary>
-    public string Text(bool isFlexible) => NullableText(isFlexible) ?? throw Error("a text is null that must not be");
+    public string Text(bool isFlexible) => NullableText(isFlexible) ?? throw Error("a non-nullable string is null");
 
     /// <summary>Reads a text that may be null.</summary>
     public string? NullableText(bool isFlexible)
@@ -69,7 +69,7 @@ public ref struct KafkaReader(ReadOnlyMemory<byte> message)
     }
 
     /// <summary>Reads bytes.</summary>
-    public ReadOnlyMemory<byte> Bytes(bool isFlexible) => NullableBytes(isFlexible) ?? throw Error("bytes are null that must not be");
+    public ReadOnlyMemory<byte> Bytes(bool isFlexible) => NullableBytes(isFlexible) ?? throw Error("non-nullable bytes are null");
 
     /// <summary>Reads bytes that may be null.</summary>
     public ReadOnlyMemory<byte>? NullableBytes(bool isFlexible)
@@ -88,7 +88,7 @@ public ref struct KafkaReader(ReadOnlyMemory<byte> message)
     /// <summary>Reads an array.</summary>
     /// <typeparam name="T">The type of its elements.</typeparam>
     public T[] Array<T>(bool isFlexible, short version, ItemReader<T> read) =>
-        NullableArray(isFlexible, version, read) ?? throw Error("an array is null that must not be");
+        NullableArray(isFlexible, version, read) ?? throw Error("a non-nullable array is null");
 
     /// <summary>Reads an array that may be null.</summary>
     /// <typeparam name="T">The type of its elements.</typeparam>
@@ -130,7 +130,7 @@ public ref struct KafkaReader(ReadOnlyMemory<byte> message)
     }
 
     /// <summary>Ends a tagged field: skips what is not known of it.</summary>
-    public void EndTag(int end) => _at = _at <= end ? end : throw Error("a tagged field is longer than it says");
+    public void EndTag(int end) => _at = _at <= end ? end : throw Error("a tagged field is longer than its declared size");
 
     /// <summary>The error for a message that breaks a rule here.</summary>
     public readonly KafkaFormatException Error(string what) => new($"{what}, at byte {_at} of {_bytes.Length}");

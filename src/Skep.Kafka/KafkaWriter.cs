@@ -58,7 +58,7 @@ public sealed class KafkaWriter
         }
         else
         {
-            Int16(length <= short.MaxValue ? (short)length : throw new KafkaFormatException($"a text of {length} bytes is too long"));
+            Int16(length <= short.MaxValue ? (short)length : throw new KafkaFormatException($"a string of {length} bytes is too long"));
         }
 
         if (length > 0)

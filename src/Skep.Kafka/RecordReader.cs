@@ -62,7 +62,7 @@ public ref struct RecordReader(ReadOnlySpan<byte> records)
 
         if (headers < 0 || !record.IsEmpty || offsetDelta is < 0 or > int.MaxValue)
         {
-            throw new KafkaFormatException("a record is longer than its parts, or has an impossible offset");
+            throw new KafkaFormatException("a record is longer than its fields, or has an invalid offset");
         }
 
         Current = new KafkaRecord
@@ -105,7 +105,7 @@ public ref struct RecordReader(ReadOnlySpan<byte> records)
         {
             if (i == from.Length)
             {
-                throw new KafkaFormatException("a record ends within a number");
+                throw new KafkaFormatException("a record ends within a varint");
             }
 
             value |= (ulong)(from[i] & 0x7f) << (7 * i);
@@ -116,6 +116,6 @@ public ref struct RecordReader(ReadOnlySpan<byte> records)
             }
         }
 
-        throw new KafkaFormatException("a number in a record has more than 10 bytes");
+        throw new KafkaFormatException("a varint in a record has more than 10 bytes");
     }
 }

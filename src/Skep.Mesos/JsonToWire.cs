@@ -51,7 +51,7 @@ internal sealed class JsonToWire
         return decimal.TryParse(NumberText(value), NumberStyles.Float, CultureInfo.InvariantCulture, out decimal number)
             && decimal.IsInteger(number) && number >= min && number <= max
             ? number < 0 ? (ulong)(long)number : (ulong)number
-            : throw Wrong(field.Name, $"a whole number from {min} to {max}");
+            : throw Wrong(field.Name, $"an integer from {min} to {max}");
     }
 
     private void AddFields(MessageDescriptor type, JsonElement message)

@@ -41,7 +41,7 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
     {
         Framework framework = Find(master, request.Framework);
         master.Teardown(
-            framework.IsRemoved ? throw new CallRefusedException(409, $"framework {framework.Id} is removed already") : framework);
+            framework.IsRemoved ? throw new CallRefusedException(409, $"framework {framework.Id} is already removed") : framework);
         return RowOf(framework);
     });
 
@@ -62,7 +62,7 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
         {
             [var one] => one,
             [] => throw new CallRefusedException(404, $"framework {UserText.Short(wanted)} not found"),
-            _ => throw new CallRefusedException(400, $"{found.Length} frameworks are meant by {UserText.Short(wanted)}: give a whole id"),
+            _ => throw new CallRefusedException(400, $"{UserText.Short(wanted)} matches {found.Length} frameworks: use the full id"),
         };
     }
 

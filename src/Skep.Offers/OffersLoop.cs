@@ -42,7 +42,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
         var call = new Call(master => answer = ask(master));
         if (_leading?.Calls.Writer.TryWrite(call) != true)
         {
-            throw new CallRefusedException(503, "the leader is starting, or has too many calls to answer: try again");
+            throw new CallRefusedException(503, "the leader is starting, or has too many pending calls: try again");
         }
         Wake();
         await call.Done.Task;

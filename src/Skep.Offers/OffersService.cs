@@ -38,7 +38,7 @@ public sealed class OffersService : IAsyncDisposable
             ? [_loop, new MasterZnode(coordination, () => _loop.Books?.Options.Info, time, logger)]
             : [_loop];
         _server = options.Listen is null ? null : new OffersServer(options, new MasterSite(_loop, options, logins, time), logs);
-        _meter.CreateObservableGauge("skep.offers.open", () => _loop.Books?.Allocator.OfferCount ?? 0, description: "Offers that are out");
+        _meter.CreateObservableGauge("skep.offers.open", () => _loop.Books?.Allocator.OfferCount ?? 0, description: "Outstanding offers");
         _meter.CreateObservableCounter(
             "skep.offers.launched_tasks", () => _loop.Books?.LaunchedTasks ?? 0, description: "Tasks launched at this leader");
         _meter.CreateObservableCounter(

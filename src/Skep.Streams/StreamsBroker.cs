@@ -185,7 +185,7 @@ public sealed class StreamsBroker : IAsyncDisposable
         catch (AuthenticationException e)
         {
             await secured.DisposeAsync();
-            throw new KafkaFormatException($"its TLS handshake failed ({e.GetBaseException().Message}); this port is served by TLS");
+            throw new KafkaFormatException($"its TLS handshake failed ({e.GetBaseException().Message}); this port requires TLS");
         }
     }
 

@@ -57,7 +57,7 @@ public sealed class Operations_on_znodes(ServerFixture fixture) : ServerTest(fix
         CoordinationException refused = await Assert.ThrowsAsync<CoordinationException>(() => client.SetDataAsync("/a", Bytes("three"), 0));
         Assert.Equal(ErrorCode.BadVersion, refused.ErrorCode);
         Assert.Equal("/a", refused.Path);
-        Assert.Equal("SetData /a: the version given is not the node's", refused.Message);
+        Assert.Equal("SetData /a: the expected version does not match the node's version", refused.Message);
         await client.DeleteAsync("/a", 1);
         Assert.Null(await client.ExistsAsync("/a"));
     }
@@ -103,7 +103,7 @@ public sealed class Operations_on_znodes(ServerFixture fixture) : ServerTest(fix
         CoordinationClient client = await ConnectAsync();
         await client.CreateAsync("/a");
         Assert.Equal(
-            "Create2 /a: the node exists already",
+            "Create2 /a: the node already exists",
             (await Assert.ThrowsAsync<CoordinationException>(() => client.CreateAsync("/a"))).Message);
         Assert.Equal(
             "Create2 /b/c: the parent does not exist",

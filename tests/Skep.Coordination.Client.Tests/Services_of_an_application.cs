@@ -30,7 +30,7 @@ public sealed class Services_of_an_application
 
     [Theory]
     [InlineData("ConnectString", "", "names no server")]
-    [InlineData("SessionTimeoutMs", "10s", "Coordination:SessionTimeoutMs is '10s'; expected a whole number above 0")]
+    [InlineData("SessionTimeoutMs", "10s", "Coordination:SessionTimeoutMs is '10s'; expected a positive integer")]
     [InlineData("RetryReads", "yes", "expected true or false")]
     [InlineData("SessionTimeout", "10", "unknown key Coordination:SessionTimeout; the client knows ConnectString")]
     [InlineData("Auth:0", "hunter2", "Coordination:Auth:0 is not valid")]
@@ -49,7 +49,8 @@ public sealed class Services_of_an_application
         CoordinationClient client = services.GetRequiredService<CoordinationClient>();
         Assert.Same(client, services.GetRequiredService<ICoordinationClient>());
         Assert.Equal(
-            (HealthStatus.Unhealthy, "no coordination service is connected: the client's state is Connecting"), await HealthAsync(client));
+            (HealthStatus.Unhealthy, "not connected to the coordination service: the client's state is Connecting"),
+            await HealthAsync(client));
     }
 
     [Fact]

@@ -91,7 +91,7 @@ public sealed class Sessions_over_reconnects(ServerFixture fixture) : ServerTest
         await arrives.Changed.Within("the write is done at the server");
         Proxy.Cut();
         ConnectionLossException lost = await Assert.ThrowsAsync<ConnectionLossException>(() => write.Within("write fails"));
-        Assert.Equal("Create2 /a: the connection was lost before the answer came; whether it was done is not known", lost.Message);
+        Assert.Equal("Create2 /a: the connection was lost before the response arrived; whether it was executed is not known", lost.Message);
         Assert.Equal("/a", lost.Path);
         Assert.False(read.IsCompleted);
         Proxy.Release();
@@ -192,7 +192,7 @@ public sealed class Sessions_over_reconnects(ServerFixture fixture) : ServerTest
         Proxy.Cut();
         ConnectionLossException none = await Assert.ThrowsAsync<ConnectionLossException>(
             () => ConnectByProxyAsync(o => o with { ConnectTimeout = TimeSpan.FromMilliseconds(300) }));
-        Assert.Contains($"none of {Proxy.Address} took a session within 0.3 s", none.Message, StringComparison.Ordinal);
+        Assert.Contains($"none of {Proxy.Address} accepted a session within 0.3 s", none.Message, StringComparison.Ordinal);
     }
 
     [Fact]

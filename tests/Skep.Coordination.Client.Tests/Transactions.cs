@@ -33,7 +33,8 @@ public sealed class Transactions(ServerFixture fixture) : ServerTest(fixture)
         Assert.Equal(1, failed.FailedIndex);
         Assert.Equal(OpCode.Check, failed.FailedOperation);
         Assert.Equal(ErrorCode.BadVersion, failed.ErrorCode);
-        Assert.Equal("nothing of the transaction was done: operation 1: Check /a: the version given is not the node's", failed.Message);
+        Assert.Equal(
+            "the transaction was aborted: operation 1: Check /a: the expected version does not match the node's version", failed.Message);
         Assert.Null(await client.ExistsAsync("/a"));
     }
 

@@ -169,10 +169,10 @@ public sealed class A_members_clients
         Assert.Equal(
             over == 0
                 ? []
-                : ["Warning: The coordination client at 10.0.0.1:1 was turned away: a request of 2001 bytes came, and at "
-                    + "most 2000 are taken; "
-                    + "send less at once, or start all managers with a higher --coordination-max-buffer-bytes and the clients with "
-                    + "as much jute.maxbuffer"],
+                : ["Warning: The coordination client at 10.0.0.1:1 was rejected: its request has 2001 bytes, and "
+                    + "the limit is 2000; "
+                    + "send smaller requests, or raise --coordination-max-buffer-bytes on all managers and "
+                    + "jute.maxbuffer on the clients"],
             group.Log.Lines);
     }
 

@@ -46,7 +46,8 @@ public sealed class Clients_of_a_port_with_TLS : IAsyncDisposable
         await client.GetStream().WriteAsync(Convert.FromHexString(bytes), _timeout.Token);
         await _group.Log.First.WaitAsync(_timeout.Token);
         Assert.Matches(
-            @"^Warning: The coordination client at 127\.0\.0\.1:\d+ was turned away: it speaks without TLS, and this port is served by TLS; have it use TLS ",
+            @"^Warning: The coordination client at 127\.0\.0\.1:\d+ was rejected: it uses plaintext, but this port requires TLS; "
+                + "enable TLS in the client ",
             Assert.Single(_group.Log.Lines));
     }
 
@@ -62,7 +63,7 @@ public sealed class Clients_of_a_port_with_TLS : IAsyncDisposable
         await client.GetStream().WriteAsync((byte[])[0x16, 3, 1, 0, 5, .. "hello"u8], _timeout.Token);
         await _group.Log.First.WaitAsync(_timeout.Token);
         Assert.Matches(
-            @"was turned away: its TLS handshake failed \(.+\); have it speak TLS 1\.2 or 1\.3$", Assert.Single(_group.Log.Lines));
+            @"was rejected: its TLS handshake failed \(.+\); use TLS 1\.2 or 1\.3$", Assert.Single(_group.Log.Lines));
     }
 
     private async Task<TcpClient> ConnectAsync()

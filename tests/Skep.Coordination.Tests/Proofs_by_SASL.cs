@@ -59,8 +59,8 @@ public sealed class Proofs_by_SASL
 
     public static TheoryData<string, Func<string, string>> Wrong => new()
     {
-        { "bee is nobody here, or has another password", static nonce => Answer(nonce, "bee", "wax") },
-        { "wasp is nobody here, or has another password", static nonce => Answer(nonce, "wasp", "") },
+        { "unknown user bee, or wrong password", static nonce => Answer(nonce, "bee", "wax") },
+        { "unknown user wasp, or wrong password", static nonce => Answer(nonce, "wasp", "") },
         { "nonce is \"old\"", static _ => Answer("old", "bee", "honey") },
         { "nc is \"00000002\"", static nonce => Answer(nonce, "bee", "honey").Replace(
             "nc=00000001", "nc=00000002", StringComparison.Ordinal) },
@@ -70,13 +70,13 @@ public sealed class Proofs_by_SASL
             "realm=\"zk-sasl-md5\"", "realm=\"elsewhere\"", StringComparison.Ordinal) },
         { "digest-uri is \"imap/zk-sasl-md5\"", static nonce => Answer(nonce, "bee", "honey").Replace(
             "zookeeper/", "imap/", StringComparison.Ordinal) },
-        { "bee asks to be queen", static nonce => Answer(nonce, "bee", "honey") + ",authzid=\"queen\"" },
-        { "the answer has no cnonce", static nonce => Answer(nonce, "bee", "honey").Replace("cnonce", "c", StringComparison.Ordinal) },
-        { "username is said twice", static nonce => Answer(nonce, "bee", "honey") + ",username=\"queen\"" },
-        { "a quote that does not end", static _ => "username=\"bee" },
-        { "a directive without a value", static _ => "bee" },
-        { "something follows the value of realm", static _ => "realm=\"a\"b" },
-        { "4097 bytes; at most 4096", static _ => new string('a', 4097) },
+        { "bee cannot act as queen", static nonce => Answer(nonce, "bee", "honey") + ",authzid=\"queen\"" },
+        { "the response has no cnonce", static nonce => Answer(nonce, "bee", "honey").Replace("cnonce", "c", StringComparison.Ordinal) },
+        { "username appears twice", static nonce => Answer(nonce, "bee", "honey") + ",username=\"queen\"" },
+        { "unterminated quote", static _ => "username=\"bee" },
+        { "a directive has no value", static _ => "bee" },
+        { "unexpected text after the value of realm", static _ => "realm=\"a\"b" },
+        { "4097 bytes; the limit is 4096", static _ => new string('a', 4097) },
         { "more than 32 directives", static _ => string.Join(',', Enumerable.Range(0, 33).Select(static i => $"a{i}=1")) },
     };
 

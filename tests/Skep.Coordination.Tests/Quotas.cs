@@ -111,8 +111,8 @@ public sealed class Quotas
         Assert.Equal([0, 0, 0, 0, -125, -125], group.Read(client).Select(static h => h.Err));
         Assert.Equal(2, group.Member.Look(static v => v.Figures.OverQuotas));
         Assert.Equal(
-            ["Warning: The quota of /a is exceeded: a write makes 2 count, the hard limit is 1; it was refused (0 such writes "
-            + "since this was last said)"],
+            ["Warning: The quota of /a is exceeded: a write results in 2 count, the hard limit is 1; it was rejected (0 such writes "
+            + "since the last message)"],
             group.Log.Lines);
     }
 

@@ -46,14 +46,14 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
         Assert.Equal("", await AskAsync("127.0.0.1"));
         Assert.Equal(2, _group.Member.Look(static v => v.Figures.ConnectionsRefused));
         const string Line =
-            "Warning: The coordination client at 127.0.0.1:# was turned away: its address has 2 connections already, which is as "
-            + "many as one may have; "
-                + "have the programs there share connections, or start swarmd with a higher "
-                + "--coordination-max-connections-per-address (0 for any number)";
+            "Warning: The coordination client at 127.0.0.1:# was rejected: its address already has 2 connections, "
+            + "the limit for one address; "
+                + "share connections between the clients there, or start swarmd with a higher "
+                + "--coordination-max-connections-per-address (0 for no limit)";
         Assert.Equal([Line], TurnedAway);
         _group.NowMs += 60_000;
         Assert.Equal("", await AskAsync("127.0.0.1"));
-        Assert.Equal([Line, Line + " (1 more since this was last said)"], TurnedAway);
+        Assert.Equal([Line, Line + " (1 more since the last message)"], TurnedAway);
         Assert.Equal("imok", await AskAsync("127.0.0.2"));
 
         first.Dispose();
@@ -84,8 +84,8 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
         Assert.Equal("", await HeardAsync(silent));
         Assert.Equal("", await HeardAsync(slow));
         Assert.Equal(
-            ["Warning: The coordination client at 127.0.0.1:# was turned away: it did not ask for a session within 15 s; close "
-            + "connections that are not used"],
+            ["Warning: The coordination client at 127.0.0.1:# was rejected: it did not request a session within 15 s; close "
+            + "unused connections"],
             TurnedAway);
         Assert.Equal(ConnectionState.Open, client.State);
     }

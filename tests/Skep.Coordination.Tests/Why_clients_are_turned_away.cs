@@ -7,16 +7,16 @@ namespace Skep.Coordination.Tests;
 /// <summary>A line in the log for each fault: what was wrong, what was expected, how to mend it.</summary>
 public sealed class Why_clients_are_turned_away
 {
-    private const string Client = "Warning: The coordination client at 10.0.0.1:1 was turned away: ";
+    private const string Client = "Warning: The coordination client at 10.0.0.1:1 was rejected: ";
     private readonly FakeGroup _group = new() { GroupStatus = new GroupStatus(1, 1, Leads: true, 1) };
 
     [Theory]
     [InlineData(
         "160301020001000100",
-        "it speaks TLS, and this port is served without; connect without TLS, or start swarmd with --coordination-tls")]
+        "it uses TLS, but this port is plaintext; connect without TLS, or start swarmd with --coordination-tls")]
     [InlineData(
         "474554202f20485454502f312e310d0a",
-        "it speaks HTTP, and this port serves ZooKeeper's protocol; ask for metrics where swarmd's --listen-metrics says")]
+        "it sent HTTP, but this port serves ZooKeeper's protocol; get metrics from swarmd's --listen-metrics address")]
     [InlineData(
         "fffffffe00", "a frame has a length of -2 bytes; expected 0 to 1048575 (jute.maxbuffer); use a client of ZooKeeper 3.4 or later")]
     public void What_is_not_ZooKeepers_protocol_is_called_by_its_name(string bytes, string why)
@@ -37,7 +37,7 @@ public sealed class Why_clients_are_turned_away
         }
         string line = Assert.Single(_group.Log.Lines);
         _group.Send(_group.Accept(), "GET / HTTP/1.1"u8.ToArray());
-        Assert.Equal([line, line + " (2 more since this was last said)"], _group.Log.Lines);
+        Assert.Equal([line, line + " (2 more since the last message)"], _group.Log.Lines);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class Why_clients_are_turned_away
         _group.ApplyAll();
         Assert.Equal(ConnectionState.Closing, connection.State);
         Assert.Matches(
-            @"it has seen zxid 0x7777, and there is none above 0x\w+ here: .*; start the client anew", Assert.Single(_group.Log.Lines));
+            @"it has seen zxid 0x7777, but the last zxid here is 0x\w+: .*; restart the client", Assert.Single(_group.Log.Lines));
     }
 
     [Fact]
@@ -77,8 +77,8 @@ public sealed class Why_clients_are_turned_away
         group.Ask(client, -4, OpCode.Auth, new AuthPacket(0, "digest", "bee:honey"u8.ToArray()));
         Assert.Equal(
             [Client
-                + "it sent a password over a connection that can be overheard; connect by TLS, or start swarmd with "
-                + "--coordination-insecure where the network is trusted"],
+                + "it sent a password over an unencrypted connection; connect with TLS, or start swarmd with "
+                + "--coordination-insecure on a trusted network"],
             group.Log.Lines);
     }
 
@@ -91,7 +91,8 @@ public sealed class Why_clients_are_turned_away
             _group.Accept(), JuteFrame.Make(static o => JuteFrame.Put(o, new ConnectRequest(0, 0, 10_000, 0, new byte[16], false))));
         _group.Tick(15_001);
         Assert.Equal(
-            [Client + "no majority of the managers agreed to its session within 15 s; see that most managers run and reach each other"],
+            [Client + "its session was not committed by a quorum of managers within 15 s; "
+                + "check that a majority of the managers are running and can reach each other"],
             _group.Log.Lines);
     }
 }

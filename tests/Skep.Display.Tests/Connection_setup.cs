@@ -24,7 +24,7 @@ public sealed class Connection_setup
 
     [Fact]
     public void Refuses_what_is_not_X11() =>
-        Assert.Contains("did not speak X11", Assert.Throws<DisplayException>(() => ClientHello.LengthOf("GET / HTTP/1"u8)).Message);
+        Assert.Contains("is not an X11 client", Assert.Throws<DisplayException>(() => ClientHello.LengthOf("GET / HTTP/1"u8)).Message);
 
     [Fact]
     public void Carries_the_reason_of_a_refusal()

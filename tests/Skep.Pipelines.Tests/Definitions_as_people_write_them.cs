@@ -33,20 +33,20 @@ public sealed class Definitions_as_people_write_them
     }
 
     [Theory]
-    [InlineData("window = 1m", "window = soon", "line 4: window = soon: expected a time from 1s to 24h0m0s, such as 30s, 1m or 1h30m")]
-    [InlineData("window = 1m", "window = 0s", "line 4: window = 0s: expected a time from 1s")]
-    [InlineData("window = 1m", "", "window is missing: say how long each result counts, for instance window = 1m")]
+    [InlineData("window = 1m", "window = soon", "line 4: window = soon: expected a duration from 1s to 24h0m0s, such as 30s, 1m or 1h30m")]
+    [InlineData("window = 1m", "window = 0s", "line 4: window = 0s: expected a duration from 1s")]
+    [InlineData("window = 1m", "", "window is missing: specify the length of a window, for instance window = 1m")]
     [InlineData("window = 1m", "windw = 1m", "line 4: windw = 1m: there is no such key; did you mean window?")]
     [InlineData("window = 1m", "window = 1m\nwindow = 2m", "line 5: window = 2m: line 4 has this key, too: keep one of them")]
-    [InlineData("window = 1m", "[window]", "line 4: \"[window]\" is no setting: expected key = value")]
-    [InlineData("distinct", "median", "line 3: sketch = median: \"median\" is no sketch: expected distinct, top 10 or count")]
+    [InlineData("window = 1m", "[window]", "line 4: \"[window]\" is not a setting: expected key = value")]
+    [InlineData("distinct", "median", "line 3: sketch = median: \"median\" is not a sketch: expected distinct, top 10 or count")]
     [InlineData("distinct", "top 5000", "line 3: sketch = top 5000: \"top 5000\": expected a number from 1 to 1000 after top")]
-    [InlineData("target = visitors", "target = requests", "line 5: target = requests: is the source, too")]
+    [InlineData("target = visitors", "target = requests", "line 5: target = requests: is also the source")]
     [InlineData("target = visitors", "target = my visitors", "a topic has at most 249 letters, digits, dots, - and _")]
     [InlineData("field = user.id", "filter = status >= high", "status >= high: expected a number after >=")]
     [InlineData("field = user.id", "tasks = none", "line 2: tasks = none: expected a number from 1 to 1000")]
     [InlineData("field = user.id", "memory = lots", "line 2: memory = lots: invalid size")]
-    [InlineData("field = user.id", "name = a b", "line 2: \"a b\" is no name of a pipeline")]
+    [InlineData("field = user.id", "name = a b", "line 2: \"a b\" is not a valid pipeline name")]
     public void Say_in_which_line_they_are_wrong_and_how_to_mend_it(string line, string wrong, string error)
     {
         DefinitionException e = Assert.Throws<DefinitionException>(

@@ -142,7 +142,7 @@ public sealed class Windows_of_a_partition
             (counter.Tally[RecordFate.Counted], counter.Tally[RecordFate.NotJson], counter.Tally[RecordFate.NoField],
                 counter.Tally[RecordFate.UnknownCodec], counter.Tally[RecordFate.Damaged]));
         Assert.Equal(
-            "2 no JSON object, 2 without the field, 3 compressed by an unknown codec, 2 in a damaged batch",
+            "2 no JSON object, 2 without the field, 3 compressed by an unknown codec, 2 in a corrupt batch",
             string.Join(", ", counter.Tally.Explain()));
     }
 

@@ -6,7 +6,7 @@ namespace Skep.Coordination.Client;
 public class CoordinationException : Exception
 {
     /// <summary>Creates the exception without a reason.</summary>
-    public CoordinationException() : this("the request was not done") { }
+    public CoordinationException() : this("the request failed") { }
 
     /// <param name="message">What was wrong.</param>
     public CoordinationException(string message) : this(ErrorCode.SystemError, "", message) { }

@@ -18,16 +18,16 @@ internal static class ErrorSentences
         {
             ErrorCode.NoNode when operation is OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl => "the parent does not exist",
             ErrorCode.NoNode => "the node does not exist",
-            ErrorCode.NodeExists => "the node exists already",
+            ErrorCode.NodeExists => "the node already exists",
             ErrorCode.NotEmpty => "the node has children",
-            ErrorCode.BadVersion => "the version given is not the node's",
-            ErrorCode.NoAuth => "the permission is missing for all identities of this session",
+            ErrorCode.BadVersion => "the expected version does not match the node's version",
+            ErrorCode.NoAuth => "permission denied for all identities of this session",
             ErrorCode.NoChildrenForEphemerals => "the parent is ephemeral and can have no children",
             ErrorCode.InvalidAcl => "the ACL is empty or contains an invalid identity",
             ErrorCode.AuthFailed => "the credentials were refused",
             ErrorCode.BadArguments => "the server considers the path or another argument invalid",
             ErrorCode.Unimplemented => "the server does not support this operation, or it is not enabled there",
-            ErrorCode.NotReadOnly => "the server has lost its quorum and answers only reads",
+            ErrorCode.NotReadOnly => "the server has lost its quorum and is read-only",
             ErrorCode.SessionMoved => "the session has moved to another server",
             ErrorCode.QuotaExceeded => "the quota is exceeded",
             ErrorCode.ThrottledOp when operation == OpCode.RaiseSequence =>
@@ -35,7 +35,7 @@ internal static class ErrorSentences
             ErrorCode.ThrottledOp => "the server is overloaded",
             ErrorCode.NoWatcher => "there is no watch for this path",
             ErrorCode.ConnectionLoss => "the connection was lost",
-            _ => $"the server answered with the error {error} ({(int)error})",
+            _ => $"the server returned error {error} ({(int)error})",
         };
         return path.Length == 0 ? $"{operation}: {reason}" : $"{operation} {path}: {reason}";
     }

@@ -24,7 +24,7 @@ public sealed class MultiException : CoordinationException
         : base(
             error,
             path,
-            $"nothing of the transaction was done: operation {failedIndex}: "
+            $"the transaction was aborted: operation {failedIndex}: "
             + $"{cause?.Message ?? ErrorSentences.For(error, failedOperation, path)}",
             cause)
     {

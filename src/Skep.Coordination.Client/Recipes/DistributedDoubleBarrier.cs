@@ -37,7 +37,7 @@ public sealed class DistributedDoubleBarrier(CoordinationClient client, string p
             if (!ready.Changed.IsCompleted)
             {
                 throw new SessionExpiredException(
-                    $"{path}: the session ended, and with it the member's place at the barrier; the others wait until it enters again");
+                    $"{path}: the session ended, which removed this member from the barrier; the others wait until it enters again");
             }
         }
         catch (OperationCanceledException)

@@ -63,7 +63,7 @@ internal sealed class OutcomeMarker(CoordinationClient client, string directory)
         catch (CoordinationException e) when (e.ErrorCode == ErrorCode.NoNode)
         {
             throw new SessionExpiredException(
-                "the session expired before the answer arrived; it is not known whether the request was executed", e);
+                "the session expired before the response arrived; it is not known whether the request was executed", e);
         }
     }
 }

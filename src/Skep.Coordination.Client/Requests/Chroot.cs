@@ -5,7 +5,7 @@ internal readonly record struct Chroot(string Prefix)
 {
     /// <summary>What is wrong with a chroot; null if it is valid.</summary>
     public static string? FaultOf(string chroot) =>
-        chroot.Length > 0 && chroot[0] != '/' ? $"the chroot '{chroot}' does not begin with a slash"
+        chroot.Length > 0 && chroot[0] != '/' ? $"the chroot '{chroot}' does not start with a slash"
         : chroot.EndsWith('/') || chroot.Contains("//", StringComparison.Ordinal)
             ? $"the chroot '{chroot}' is not a path: it must not end with a slash or contain two in a row"
         : null;
@@ -14,7 +14,7 @@ internal readonly record struct Chroot(string Prefix)
     {
         if (!path.StartsWith('/'))
         {
-            throw new ArgumentException($"the path '{path}' does not begin with a slash", nameof(path));
+            throw new ArgumentException($"the path '{path}' does not start with a slash", nameof(path));
         }
         return Prefix.Length == 0 ? path : path.Length == 1 ? Prefix : Prefix + path;
     }

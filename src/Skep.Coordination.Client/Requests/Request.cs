@@ -73,7 +73,7 @@ internal sealed class Request<T>(
         {
             // If an answer cannot be read, the stream is out of step, so the connection ends, too.
             _done.TrySetException(
-                new CoordinationException(ErrorCode.MarshallingError, Path, $"{Op} {Path}: the answer cannot be read: {e.Message}", e));
+                new CoordinationException(ErrorCode.MarshallingError, Path, $"{Op} {Path}: cannot parse the response: {e.Message}", e));
             throw;
         }
         _done.TrySetResult(result);

@@ -42,7 +42,7 @@ internal static class ConfiguredOptions
     private static int Number(IConfigurationSection setting) =>
         int.TryParse(setting.Value, NumberStyles.None, CultureInfo.InvariantCulture, out int number) && number > 0
             ? number
-            : throw new FormatException($"{setting.Path} is '{setting.Value}'; expected a whole number above 0");
+            : throw new FormatException($"{setting.Path} is '{setting.Value}'; expected a positive integer");
 
     private static bool Flag(IConfigurationSection setting) =>
         bool.TryParse(setting.Value, out bool flag)

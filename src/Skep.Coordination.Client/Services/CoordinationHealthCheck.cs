@@ -20,22 +20,22 @@ public sealed class CoordinationHealthCheck(ICoordinationClient client) : IHealt
         {
             // Without a connection, a request would wait for one.
             return new HealthCheckResult(
-                context.Registration.FailureStatus, $"no coordination service is connected: the client's state is {state}");
+                context.Registration.FailureStatus, $"not connected to the coordination service: the client's state is {state}");
         }
         try
         {
             if (await client.ExistsAsync("/", cancellationToken).WaitAsync(Timeout, cancellationToken).ConfigureAwait(false) is null)
             {
                 return new HealthCheckResult(
-                    context.Registration.FailureStatus, "the coordination service answers, but the client's chroot does not exist");
+                    context.Registration.FailureStatus, "the coordination service is reachable, but the client's chroot does not exist");
             }
         }
         catch (Exception e) when (e is CoordinationException or TimeoutException)
         {
-            return new HealthCheckResult(context.Registration.FailureStatus, $"the coordination service does not answer: {e.Message}", e);
+            return new HealthCheckResult(context.Registration.FailureStatus, $"the coordination service does not respond: {e.Message}", e);
         }
         return state == ConnectionState.Connected
-            ? HealthCheckResult.Healthy("the coordination service answers")
-            : HealthCheckResult.Degraded("the coordination service has lost its quorum, and answers only reads");
+            ? HealthCheckResult.Healthy("the coordination service is reachable")
+            : HealthCheckResult.Degraded("the coordination service has lost its quorum and is read-only");
     }
 }

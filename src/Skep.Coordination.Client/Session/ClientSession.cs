@@ -66,8 +66,8 @@ internal sealed partial class ClientSession : IAsyncDisposable
         catch (TimeoutException)
         {
             throw new ConnectionLossException(
-                $"none of {string.Join(", ", _options.Servers)} took a session within {_options.ConnectTimeout.TotalSeconds:0.#} s: "
-                + $"{_lastFailure?.Message ?? "no answer"}", _lastFailure);
+                $"none of {string.Join(", ", _options.Servers)} accepted a session within {_options.ConnectTimeout.TotalSeconds:0.#} s: "
+                + $"{_lastFailure?.Message ?? "no response"}", _lastFailure);
         }
     }
 
@@ -148,7 +148,7 @@ internal sealed partial class ClientSession : IAsyncDisposable
         }
         catch (OperationCanceledException e) when (late.IsCancellationRequested)
         {
-            throw new TimeoutException($"{server} did not answer within {timeout.TotalMilliseconds:0} ms", e);
+            throw new TimeoutException($"{server} did not respond within {timeout.TotalMilliseconds:0} ms", e);
         }
     }
 
@@ -212,7 +212,7 @@ internal sealed partial class ClientSession : IAsyncDisposable
             }
             request.Fail(new ConnectionLossException(
                 request.Path,
-                $"{request.Op} {request.Path}: the connection was lost before the answer came; whether it was done "
+                $"{request.Op} {request.Path}: the connection was lost before the response arrived; whether it was executed "
                 + "is not known",
                 cause));
             Ended(request);

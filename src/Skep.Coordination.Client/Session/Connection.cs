@@ -131,7 +131,7 @@ internal sealed class Connection(
         {
             next.Fail(
                 new CoordinationException(
-                    ErrorCode.MarshallingError, next.Path, $"{next.Op} {next.Path}: the answer cannot be read: {reason.Message}", reason));
+                    ErrorCode.MarshallingError, next.Path, $"{next.Op} {next.Path}: cannot parse the response: {reason.Message}", reason));
             onEnded(next);
         }
     }
@@ -157,7 +157,7 @@ internal sealed class Connection(
             if (!queue.TryPeek(out Request? next) || next.Xid != header.Xid)
             {
                 throw new JuteFormatException(
-                    $"the server answered request {header.Xid} instead of {(next is null ? "none" : next.Xid)}");
+                    $"the server responded to request {header.Xid} instead of {(next is null ? "none" : next.Xid)}");
             }
             request = queue.Dequeue();
         }
@@ -181,7 +181,7 @@ internal sealed class Connection(
                 time.GetElapsedTime(Volatile.Read(ref _sentAt)), time.GetElapsedTime(Volatile.Read(ref _answeredAt)), proof.Timeout);
             if (step == KeepAlive.Step.GiveUp)
             {
-                throw new TimeoutException($"the server has not answered for two thirds of the session timeout of {proof.TimeoutMs} ms");
+                throw new TimeoutException($"the server has not responded for two thirds of the session timeout of {proof.TimeoutMs} ms");
             }
             if (step == KeepAlive.Step.Ping)
             {

@@ -43,7 +43,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes)
         return length is >= 0 and <= MaxGreetingBytes
             ? await ReadBodyAsync(length, ct).ConfigureAwait(false)
             : throw new JuteFormatException(
-                $"the first answer claims to have {length} bytes: the server does not speak ZooKeeper's protocol");
+                $"the first response claims to have {length} bytes: the server does not speak ZooKeeper's protocol");
     }
 
     // The reader mostly waits here, so a pooled task avoids allocations.

@@ -10,10 +10,10 @@ internal static partial class SessionMessages
     [LoggerMessage(2, LogLevel.Warning, "session {Session:x} lost its connection: {Reason}")]
     public static partial void Lost(ILogger logger, long session, string reason);
 
-    [LoggerMessage(3, LogLevel.Debug, "a server did not take the session: {Reason}")]
+    [LoggerMessage(3, LogLevel.Debug, "a server did not accept the session: {Reason}")]
     public static partial void ServerFailed(ILogger logger, string reason);
 
-    [LoggerMessage(5, LogLevel.Warning, "session {Session:x} has expired, and what was held by it is lost; a new one begins")]
+    [LoggerMessage(5, LogLevel.Warning, "session {Session:x} has expired with its ephemeral nodes; opening a new one")]
     public static partial void Renewing(ILogger logger, long session);
 
     [LoggerMessage(4, LogLevel.Warning, "session {Session:x} has expired")]

@@ -19,7 +19,7 @@ internal static class Instruments
         new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
 
     public static readonly Counter<long> Lost = Meter.CreateCounter<long>(
-        "skep.coordination.client.connections.lost", "{connection}", "Connections that were lost while a session was on them.");
+        "skep.coordination.client.connections.lost", "{connection}", "Connections lost during a session.");
 
     public static readonly Counter<long> Expired = Meter.CreateCounter<long>(
         "skep.coordination.client.sessions.expired", "{session}", "Sessions that have expired, with their ephemeral nodes.");

@@ -34,10 +34,10 @@ internal static class DigestMd5
     {
         if (token.Length > MaxTokenBytes)
         {
-            throw new SaslRefusedException($"an answer of {token.Length} bytes; at most {MaxTokenBytes} are looked at");
+            throw new SaslRefusedException($"the response has {token.Length} bytes; the limit is {MaxTokenBytes}");
         }
         Dictionary<string, string> said = SaslDirectives.Read(token);
-        string Said(string name) => said.GetValueOrDefault(name) ?? throw new SaslRefusedException($"the answer has no {name}");
+        string Said(string name) => said.GetValueOrDefault(name) ?? throw new SaslRefusedException($"the response has no {name}");
         bool isUtf8 = said.TryGetValue("charset", out string? charset) && charset == "utf-8";
         string user = Text(Said("username"), isUtf8);
         Require("realm", Text(said.GetValueOrDefault("realm", ""), isUtf8), Realm);
@@ -48,7 +48,7 @@ internal static class DigestMd5
         string? authorized = said.TryGetValue("authzid", out string? other) ? Text(other, isUtf8) : null;
         if (authorized is { Length: > 0 } && authorized != user)
         {
-            throw new SaslRefusedException($"{user} asks to be {authorized}, which nobody may");
+            throw new SaslRefusedException($"{user} cannot act as {authorized}: impersonation is not supported");
         }
 
         // As much is done for a user that there is not, so that the time taken does not tell.
@@ -60,7 +60,7 @@ internal static class DigestMd5
             Encoding.ASCII.GetBytes(Response("AUTHENTICATE")), Encoding.Latin1.GetBytes(Said("response")));
         return isRight && password is not null
             ? (user, Encoding.ASCII.GetBytes("rspauth=" + Response("")))
-            : throw new SaslRefusedException($"{user} is nobody here, or has another password");
+            : throw new SaslRefusedException($"unknown user {user}, or wrong password");
     }
 
     /// <summary>H(user:realm:password).</summary>
@@ -91,7 +91,7 @@ internal static class DigestMd5
     private static byte[] Bytes(string text, bool isUtf8) =>
         text.All(static c => c <= 0xFF) ? Encoding.Latin1.GetBytes(text)
         : isUtf8 ? Encoding.UTF8.GetBytes(text)
-        : throw new SaslRefusedException("the password has letters beyond Latin-1, and the client does not speak UTF-8");
+        : throw new SaslRefusedException("the password has characters outside Latin-1, and the client does not support UTF-8");
 
     private static string Hex(byte[] bytes) => Convert.ToHexStringLower(bytes);
 

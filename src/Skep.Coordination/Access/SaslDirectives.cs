@@ -18,7 +18,7 @@ internal static class SaslDirectives
             int end = rest.IndexOf((byte)'=');
             if (end <= 0)
             {
-                throw new SaslRefusedException("a directive without a value");
+                throw new SaslRefusedException("a directive has no value");
             }
             string name = Encoding.Latin1.GetString(rest[..end].Trim(" \t\r\n"u8));
             rest = rest[(end + 1)..].TrimStart(" \t\r\n"u8);
@@ -26,12 +26,12 @@ internal static class SaslDirectives
             if (found.Count == MaxDirectives || !found.TryAdd(name, value))
             {
                 throw new SaslRefusedException(
-                    found.Count == MaxDirectives ? $"more than {MaxDirectives} directives" : $"{name} is said twice");
+                    found.Count == MaxDirectives ? $"more than {MaxDirectives} directives" : $"{name} appears twice");
             }
             rest = rest.TrimStart(" \t\r\n"u8);
             if (!rest.IsEmpty && rest[0] != (byte)',')
             {
-                throw new SaslRefusedException($"something follows the value of {name}");
+                throw new SaslRefusedException($"unexpected text after the value of {name}");
             }
             rest = rest.TrimStart(" \t\r\n,"u8);
         }
@@ -59,6 +59,6 @@ internal static class SaslDirectives
             i += rest[i] == (byte)'\\' && i + 1 < rest.Length ? 1 : 0;
             value.Append((char)rest[i]);
         }
-        throw new SaslRefusedException("a quote that does not end");
+        throw new SaslRefusedException("unterminated quote");
     }
 }

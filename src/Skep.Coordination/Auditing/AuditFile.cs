@@ -115,6 +115,6 @@ internal sealed partial class AuditFile : IAsyncDisposable
     [LoggerMessage(
         EventId = 2407,
         Level = LogLevel.Error,
-        Message = "The audit log {File} cannot be written to: {Reason}; {Lost} lines are lost so far, which it will say once it can be")]
+        Message = "Cannot write the audit log {File}: {Reason}; {Lost} lines lost so far. The log records the gap when it recovers")]
     private static partial void LogLost(ILogger logger, string file, string reason, long lost);
 }

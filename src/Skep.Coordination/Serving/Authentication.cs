@@ -64,7 +64,7 @@ internal sealed class Authentication(
         {
             if (!connection.Peer.MayProveByPassword)
             {
-                throw new SaslRefusedException("the connection can be overheard: SASL is spoken over TLS or on the loopback");
+                throw new SaslRefusedException("the connection is not encrypted: SASL requires TLS or the loopback");
             }
             if (nonce is null)
             {

@@ -62,13 +62,13 @@ internal sealed class ConnectionCloser(
         (string wrong, string remedy) = spoken switch
         {
             Spoken.Tls =>
-                ("it speaks TLS, and this port is served without", "connect without TLS, or start swarmd with --coordination-tls"),
+                ("it uses TLS, but this port is plaintext", "connect without TLS, or start swarmd with --coordination-tls"),
             Spoken.Http =>
-                ("it speaks HTTP, and this port serves ZooKeeper's protocol", "ask for metrics where swarmd's --listen-metrics says"),
+                ("it sent HTTP, but this port serves ZooKeeper's protocol", "get metrics from swarmd's --listen-metrics address"),
             _ when BinaryPrimitives.ReadInt32BigEndian(length) is var bytes && bytes > options.MaxFrameBytes =>
-                ($"a request of {bytes} bytes came, and at most {options.MaxFrameBytes} are taken",
-                    "send less at once, or start all managers with a higher --coordination-max-buffer-bytes and the clients with "
-                    + "as much jute.maxbuffer"),
+                ($"its request has {bytes} bytes, and the limit is {options.MaxFrameBytes}",
+                    "send smaller requests, or raise --coordination-max-buffer-bytes on all managers and "
+                    + "jute.maxbuffer on the clients"),
             _ => (why, "use a client of ZooKeeper 3.4 or later"),
         };
         TurnAway(connection, wrong, remedy);
@@ -77,43 +77,43 @@ internal sealed class ConnectionCloser(
     /// <summary>Closes the connection of a client that has seen a later zxid than this cluster has.</summary>
     public void TurnAwayOfAnotherCluster(Connection connection, long lastZxid) => TurnAway(
         connection,
-        $"it has seen zxid 0x{connection.Asked.LastZxidSeen:x}, and there is none above 0x{lastZxid:x} here: it was a client of "
+        $"it has seen zxid 0x{connection.Asked.LastZxidSeen:x}, but the last zxid here is 0x{lastZxid:x}: it was a client of "
         + "another cluster, or of this one before a backup was restored",
-        "start the client anew, so that it asks for a new session");
+        "restart the client to open a new session");
 
     /// <summary>Closes a connection that has no session after <see cref="HandshakeMs"/>.</summary>
     public void TurnAwayWithoutSession(Connection connection)
     {
         if (connection.State == ConnectionState.New)
         {
-            TurnAway(connection, $"it did not ask for a session within {HandshakeMs / 1_000} s", "close connections that are not used");
+            TurnAway(connection, $"it did not request a session within {HandshakeMs / 1_000} s", "close unused connections");
         }
         else
         {
             TurnAway(
                 connection,
-                $"no majority of the managers agreed to its session within {HandshakeMs / 1_000} s",
-                "see that most managers run and reach each other");
+                $"its session was not committed by a quorum of managers within {HandshakeMs / 1_000} s",
+                "check that a majority of the managers are running and can reach each other");
         }
     }
 
     /// <summary>Closes the connection of a client that reads so little that more than <see cref="MaxOutBytes"/> wait for it.</summary>
     public void TurnAwayNotReading(Connection connection) => TurnAway(
         connection,
-        $"{MaxOutBytes / 1024 / 1024} MiB wait for it that it does not read",
-        "see whether the client hangs, or have it watch less");
+        $"it has {MaxOutBytes / 1024 / 1024} MiB of unread responses and events",
+        "check whether the client hangs, or set fewer watches");
 
     /// <summary>Closes the connection of a client that tried to prove who it is in a way that is not taken.</summary>
     public void TurnAwayUnproved(Connection connection, string scheme)
     {
         figures.ProofsFailed++;
         (string wrong, string remedy) = scheme != "digest"
-            ? ("it wants to prove who it is by a scheme that is not known here", "use digest, SASL or a certificate")
+            ? ("it uses an unknown authentication scheme", "use digest, SASL or a certificate")
             : connection.Peer.MayProveByPassword
-            ? ($"a name with its password has {MaxProofLength} characters at most, and it sent more", "use a shorter password")
+            ? ($"its user name and password exceed {MaxProofLength} characters", "use a shorter password")
             : (
-                "it sent a password over a connection that can be overheard",
-                "connect by TLS, or start swarmd with --coordination-insecure where the network is trusted");
+                "it sent a password over an unencrypted connection",
+                "connect with TLS, or start swarmd with --coordination-insecure on a trusted network");
         TurnAway(connection, wrong, remedy);
     }
 
@@ -123,8 +123,8 @@ internal sealed class ConnectionCloser(
         figures.ProofsFailed++;
         TurnAway(
             connection,
-            $"it did not prove by SASL who it is: {why}",
-            "see to the user and password that it has, and to the file of --coordination-sasl-users");
+            $"SASL authentication failed: {why}",
+            "check its user name and password, and the --coordination-sasl-users file");
     }
 
     private void TurnAway(Connection connection, string wrong, string remedy)

@@ -431,7 +431,7 @@ internal sealed class Member : IOutcomes
         {
             if (connection.State != ConnectionState.New)
             {
-                throw new JuteFormatException("a request came before the session was there");
+                throw new JuteFormatException("a request arrived before the session was established");
             }
             _sessions.Begin(connection, ConnectRequest.Read(ref reader), IsCutOff(nowMs), nowMs);
             return;

@@ -12,39 +12,39 @@ internal static class NamedFigures
     /// </summary>
     public static readonly IReadOnlyList<(string Name, string Description, Func<MemberView, double?> Read)> All =
     [
-        ("quorum_size", "Members that vote.", static v => v.GroupStatus.Members),
-        ("learners", "Other members that are connected to this one, which leads.", static v => OfLeader(v, v.Learners.Connected)),
+        ("quorum_size", "Voting members.", static v => v.GroupStatus.Members),
+        ("learners", "Members connected to this leader.", static v => OfLeader(v, v.Learners.Connected)),
         // The name that versions before 3.6 have for it, and that many checks still ask for.
-        ("followers", "Other members that are connected to this one, which leads.", static v => OfLeader(v, v.Learners.Connected)),
-        ("synced_followers", "Followers that vote and have what the leader has.", static v => OfLeader(v, v.Learners.SyncedFollowers)),
-        ("synced_non_voting_followers", "Followers that are about to vote; here they are observers until they do.", static v =>
+        ("followers", "Members connected to this leader.", static v => OfLeader(v, v.Learners.Connected)),
+        ("synced_followers", "Voting followers in sync with the leader.", static v => OfLeader(v, v.Learners.SyncedFollowers)),
+        ("synced_non_voting_followers", "Always 0: members count as observers until they vote.", static v =>
             OfLeader(v, 0)),
-        ("synced_observers", "Observers that have what the leader has.", static v => OfLeader(v, v.Learners.SyncedObservers)),
-        ("pending_syncs", "Reads that wait until this member, which leads, is sure to lead still.", static v => OfLeader(
+        ("synced_observers", "Observers in sync with the leader.", static v => OfLeader(v, v.Learners.SyncedObservers)),
+        ("pending_syncs", "Reads waiting for this leader to confirm its leadership.", static v => OfLeader(
             v, v.Connections.Sum(static c => c.HeldReads))),
-        ("leader_uptime", "Milliseconds since this member leads.", static v => OfLeader(v, v.LeadingMs)),
+        ("leader_uptime", "Milliseconds since this member became leader.", static v => OfLeader(v, v.LeadingMs)),
         ("uptime", "Milliseconds since this member started.", static v => v.UptimeMs),
-        ("looking_count", "Times that this member knew of no leader any more.", static v => v.Figures.LeadersLost),
-        ("avg_latency", "Milliseconds that an answer took, on average.", static v => v.Figures.Latencies.AverageMs),
-        ("max_latency", "Milliseconds that the slowest answer took.", static v => v.Figures.Latencies.MaxMs),
-        ("min_latency", "Milliseconds that the fastest answer took.", static v => v.Figures.Latencies.MinMs),
-        ("packets_received", "Requests that came to this member.", static v => v.Figures.Received),
-        ("packets_sent", "Answers and events that this member sent.", static v => v.Figures.Sent),
+        ("looking_count", "Times this member lost its leader.", static v => v.Figures.LeadersLost),
+        ("avg_latency", "Average request latency in milliseconds.", static v => v.Figures.Latencies.AverageMs),
+        ("max_latency", "Maximum request latency in milliseconds.", static v => v.Figures.Latencies.MaxMs),
+        ("min_latency", "Minimum request latency in milliseconds.", static v => v.Figures.Latencies.MinMs),
+        ("packets_received", "Requests received by this member.", static v => v.Figures.Received),
+        ("packets_sent", "Responses and events sent by this member.", static v => v.Figures.Sent),
         ("num_alive_connections", "Clients connected to this member.", static v => v.Connections.Count),
-        ("outstanding_requests", "Requests that wait for their answer at this member.", static v => v.Figures.Outstanding),
-        ("znode_count", "Znodes there are.", static v => v.Tree.Count),
+        ("outstanding_requests", "Requests in flight on this member.", static v => v.Figures.Outstanding),
+        ("znode_count", "Number of znodes.", static v => v.Tree.Count),
         ("watch_count", "Watches set at this member.", static v => v.Watches.Count),
-        ("ephemerals_count", "Znodes that go with their sessions.", static v => v.Tree.Sessions.Sum(static s => s.Value.Ephemerals.Count)),
+        ("ephemerals_count", "Ephemeral znodes.", static v => v.Tree.Sessions.Sum(static s => s.Value.Ephemerals.Count)),
         ("approximate_data_size", "Bytes of all names and data.", static v => v.Tree.SizeBytes),
-        ("global_sessions", "Sessions there are, at all members.", static v => v.Tree.Sessions.Count),
-        ("local_sessions", "Sessions that one member alone knows; here all members know all.", static _ => 0),
-        ("connection_rejected", "Connections that were not taken in, since there were as many as there may be.", static v =>
+        ("global_sessions", "Sessions on all members.", static v => v.Tree.Sessions.Count),
+        ("local_sessions", "Always 0: all sessions are global.", static _ => 0),
+        ("connection_rejected", "Connections rejected because of a connection limit.", static v =>
             v.Figures.ConnectionsRefused),
-        ("auth_failed_count", "Clients that did not prove who they said they were.", static v => v.Figures.ProofsFailed),
-        ("stale_sessions_expired", "Sessions that this member, as leader, ended since their clients were silent.", static v =>
+        ("auth_failed_count", "Failed authentications.", static v => v.Figures.ProofsFailed),
+        ("stale_sessions_expired", "Sessions that this member expired as leader.", static v =>
             v.Figures.ExpiredSessions),
-        ("open_file_descriptor_count", "Files and connections that this process has open.", static v => v.OpenFiles.Count),
-        ("max_file_descriptor_count", "Files and connections that this process may have open.", static v => v.OpenFiles.Max),
+        ("open_file_descriptor_count", "Open file descriptors.", static v => v.OpenFiles.Count),
+        ("max_file_descriptor_count", "Limit on open file descriptors.", static v => v.OpenFiles.Max),
     ];
 
     private static double? OfLeader(MemberView view, double figure) => view.GroupStatus.Leads && !view.IsAlone ? figure : null;

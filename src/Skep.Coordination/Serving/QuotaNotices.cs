@@ -21,15 +21,15 @@ internal sealed partial class QuotaNotices(MemberFigures figures, Outbox outbox)
         long unsaid = figures.OverQuotas - _countAtNotice - 1;
         (_noticeMs, _countAtNotice) = (nowMs, figures.OverQuotas);
         string kind = over.IsHard ? "hard" : "soft";
-        string outcome = over.IsRefused ? "refused" : "done all the same";
+        string outcome = over.IsRefused ? "rejected" : "applied anyway";
         outbox.AddNotice(log => LogOverQuota(log, over.Path, over.Wanted, over.Of, kind, over.Limit, outcome, unsaid));
     }
 
     [LoggerMessage(
         EventId = 2405,
         Level = LogLevel.Warning,
-        Message = "The quota of {Path} is exceeded: a write makes {Wanted} {Of}, the {Kind} limit is {Limit}; it was {Outcome} "
-            + "({Unsaid} such writes since this was last said)")]
+        Message = "The quota of {Path} is exceeded: a write results in {Wanted} {Of}, the {Kind} limit is {Limit}; it was {Outcome} "
+            + "({Unsaid} such writes since the last message)")]
     private static partial void LogOverQuota(
         ILogger logger, string path, long wanted, string of, string kind, long limit, string outcome, long unsaid);
 }

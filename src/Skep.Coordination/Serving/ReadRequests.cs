@@ -124,8 +124,8 @@ internal sealed class ReadRequests(
                     4 => WatchKinds.Persistent,
                     5 => WatchKinds.Recursive,
                     _ => throw new JuteFormatException(
-                        $"watches of type {typed.Type}; there are 1, children, 2, data, 3, any, 4, persistent, and 5, "
-                        + "persistent and recursive"),
+                        $"unknown watch type {typed.Type}; expected 1 (children), 2 (data), 3 (any), 4 (persistent) or "
+                        + "5 (persistent recursive)"),
                 };
                 bool had = op == OpCode.RemoveWatches
                     ? watches.Remove(connection.SessionId, typed.Path, kinds)
@@ -176,7 +176,7 @@ internal sealed class ReadRequests(
     {
         if (request.Mode is not (0 or 1))
         {
-            throw new JuteFormatException($"a watch of mode {request.Mode}; there are 0, persistent, and 1, persistent and recursive");
+            throw new JuteFormatException($"unknown watch mode {request.Mode}; expected 0 (persistent) or 1 (persistent recursive)");
         }
         watches.Add(connection.SessionId, request.Path, request.Mode == 0 ? WatchKinds.Persistent : WatchKinds.Recursive);
         // An error number follows the header, as ZooKeeper's ErrorResponse has it.
@@ -193,7 +193,7 @@ internal sealed class ReadRequests(
         }
         if (part.Type != OpCode.GetChildren)
         {
-            throw new JuteFormatException($"a multiRead holds an operation of type {part.Type}; it can hold getData and getChildren");
+            throw new JuteFormatException($"a multiRead contains an operation of type {part.Type}; expected getData or getChildren");
         }
         ErrorCode listed = Tree.GetChildren(caller, part.Path, out GetChildren2Response children);
         return listed == ErrorCode.Ok ? done with { Children = children.Children } : MultiResult.Failed(listed);

@@ -39,7 +39,7 @@ internal sealed partial class Refusals(ILogger log, Func<long> nowMs)
             }
             _told[(address, remedy)] = (now, 0);
         }
-        LogTurnedAway(log, endpoint, wrong, remedy, last.Untold == 0 ? "" : $" ({last.Untold} more since this was last said)");
+        LogTurnedAway(log, endpoint, wrong, remedy, last.Untold == 0 ? "" : $" ({last.Untold} more since the last message)");
     }
 
     private bool HasRoom(long now)
@@ -60,6 +60,6 @@ internal sealed partial class Refusals(ILogger log, Func<long> nowMs)
     [LoggerMessage(
         EventId = 2404,
         Level = LogLevel.Warning,
-        Message = "The coordination client at {Endpoint} was turned away: {Wrong}; {Remedy}{Untold}")]
+        Message = "The coordination client at {Endpoint} was rejected: {Wrong}; {Remedy}{Untold}")]
     private static partial void LogTurnedAway(ILogger logger, string endpoint, string wrong, string remedy, string untold);
 }

@@ -57,7 +57,7 @@ internal static class SnapshotChunks
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         if (!Take(Head.Length).Span.SequenceEqual(Head))
         {
-            throw new SnapshotFormatException("this is no snapshot of format 1: it does not begin with SKEPZNOD and the number 1");
+            throw new SnapshotFormatException("not a format 1 snapshot: it does not start with SKEPZNOD and the number 1");
         }
         for (int length = Length(); length != 0; length = Length())
         {
@@ -67,7 +67,7 @@ internal static class SnapshotChunks
         byte[] found = new byte[expected.Length];
         if (input.ReadAtLeast(found, found.Length, throwOnEndOfStream: false) < found.Length || !found.AsSpan().SequenceEqual(expected))
         {
-            throw new SnapshotFormatException("the snapshot's checksum is not that of its content: it was damaged or cut short");
+            throw new SnapshotFormatException("the snapshot's checksum does not match: it is corrupt or truncated");
         }
 
         int Length()
@@ -75,7 +75,7 @@ internal static class SnapshotChunks
             int length = BinaryPrimitives.ReadInt32BigEndian(Take(4).Span);
             return length is >= 0 and <= MaxChunkBytes ? length
                 : throw new SnapshotFormatException(
-                    $"a chunk of the snapshot says it has {length} bytes; at most {MaxChunkBytes} are taken");
+                    $"a snapshot chunk claims {length} bytes; the limit is {MaxChunkBytes}");
         }
 
         ReadOnlyMemory<byte> Take(int count)
@@ -83,7 +83,7 @@ internal static class SnapshotChunks
             Memory<byte> bytes = memory(count);
             if (input.ReadAtLeast(bytes.Span, count, throwOnEndOfStream: false) < count)
             {
-                throw new SnapshotFormatException("the snapshot ends before its end mark: it was cut short");
+                throw new SnapshotFormatException("the snapshot ends before its end marker: it is truncated");
             }
             hash.AppendData(bytes.Span);
             return bytes;

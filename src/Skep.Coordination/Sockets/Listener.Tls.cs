@@ -26,20 +26,20 @@ internal sealed partial class Listener
             if (await socket.ReceiveAsync(first, SocketFlags.Peek, timeout.Token) == 0)
             {
                 // The client connected and hung up, as health checks do.
-                throw new IOException("the client closed the connection and said nothing");
+                throw new IOException("the client closed the connection without sending data");
             }
             if (FirstByte.Tells(first[0]) != Spoken.Tls)
             {
                 throw new TurnedAwayException(
-                    "it speaks without TLS, and this port is served by TLS",
-                    "have it use TLS (in Java zookeeper.client.secure=true, in kazoo use_ssl=True)");
+                    "it uses plaintext, but this port requires TLS",
+                    "enable TLS in the client (in Java zookeeper.client.secure=true, in kazoo use_ssl=True)");
             }
             await secured.AuthenticateAsServerAsync(tls(Plain((socket.LocalEndPoint as IPEndPoint)?.Address)), timeout.Token);
         }
         catch (OperationCanceledException e) when (!_stop.IsCancellationRequested)
         {
             throw new TurnedAwayException(
-                $"its TLS handshake was not over within {HandshakeTimeout.TotalSeconds:0} s", "see whether the network loses packets", e);
+                $"its TLS handshake did not finish within {HandshakeTimeout.TotalSeconds:0} s", "check the network for packet loss", e);
         }
         catch (AuthenticationException e)
         {
@@ -64,15 +64,15 @@ internal sealed partial class Listener
         return cause == e
             ? new TurnedAwayException(
                 // A check that only says no leaves .NET's word for it, which names a callback.
-                "its certificate is refused: "
-                + (e.Message.Contains("Callback", StringComparison.Ordinal) ? "it leads to none of the roots that count here" : e.Message),
-                "have it show one that is good here, or none", e)
+                "its certificate was rejected: "
+                + (e.Message.Contains("Callback", StringComparison.Ordinal) ? "it is not signed by a trusted CA" : e.Message),
+                "use a valid client certificate, or none", e)
             : said.Contains("alert", StringComparison.Ordinal)
             ? new TurnedAwayException(
-                $"it ended the TLS handshake ({said})",
-                "have it trust the root of the certificate that is served here, and connect by a name or address that "
-                + "this certificate holds",
+                $"it aborted the TLS handshake ({said})",
+                "add the server certificate's CA to the client's trust store, and connect to a name or address that "
+                + "the certificate lists",
                 e)
-            : new TurnedAwayException($"its TLS handshake failed ({said})", "have it speak TLS 1.2 or 1.3", e);
+            : new TurnedAwayException($"its TLS handshake failed ({said})", "use TLS 1.2 or 1.3", e);
     }
 }

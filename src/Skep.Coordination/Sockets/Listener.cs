@@ -146,10 +146,10 @@ internal sealed partial class Listener : IAsyncDisposable
         }
         Uncount(address);
         return all > MaxConnections
-            ? ($"{MaxConnections} clients are connected, which is as many as one manager serves", "connect to another manager")
-            : ($"its address has {max} connections already, which is as many as one may have",
-                "have the programs there share connections, or start swarmd with a higher "
-                + "--coordination-max-connections-per-address (0 for any number)");
+            ? ($"{MaxConnections} clients are connected, the limit for one manager", "connect to another manager")
+            : ($"its address already has {max} connections, the limit for one address",
+                "share connections between the clients there, or start swarmd with a higher "
+                + "--coordination-max-connections-per-address (0 for no limit)");
     }
 
     private void Uncount(IPAddress address)
@@ -169,7 +169,7 @@ internal sealed partial class Listener : IAsyncDisposable
     private static IPAddress Plain(IPAddress? address) =>
         address is null ? IPAddress.None : address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 
-    [LoggerMessage(EventId = 2401, Level = LogLevel.Warning, Message = "A coordination client could not be taken in: {Reason}")]
+    [LoggerMessage(EventId = 2401, Level = LogLevel.Warning, Message = "Cannot accept a coordination client: {Reason}")]
     private static partial void LogNotAccepted(ILogger logger, string reason);
 
     [LoggerMessage(EventId = 2403, Level = LogLevel.Error, Message = "The connection of the coordination client at {Address} failed")]

@@ -84,7 +84,7 @@ internal sealed class TreeSnapshot(
         }
         catch (Exception e) when (e is JuteFormatException or KeyNotFoundException or ArgumentException or IndexOutOfRangeException)
         {
-            throw new SnapshotFormatException("a record in the snapshot is not whole: " + e.Message, e);
+            throw new SnapshotFormatException("a record in the snapshot is incomplete: " + e.Message, e);
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed class TreeSnapshot(
                 loader.Add(reader.ReadInt(), ReadNode(ref reader), reader.ReadBuffer().GetValueOrDefault().Span, reader.ReadBuffer());
                 break;
             default:
-                throw new SnapshotFormatException($"the snapshot holds a record of kind {(int)kind}, which format 1 does not have");
+                throw new SnapshotFormatException($"the snapshot contains a record of kind {(int)kind}, which is not in format 1");
         }
     }
 

@@ -41,7 +41,7 @@ internal sealed partial class ZnodeTree
             // Memory is allocated as nodes come, so that a damaged node count does not take all of it.
             if (id <= 0 || id >= _end)
             {
-                throw new ArgumentException($"node {id} lies outside of 1 to {_end - 1}");
+                throw new ArgumentException($"node {id} is outside 1 to {_end - 1}");
             }
             if (id >= ManyNodes && _ahead is null)
             {
@@ -73,7 +73,7 @@ internal sealed partial class ZnodeTree
             nodes.Ahead = null;
             if (nodes.End <= Root || nodes[Root].Blob.IsNone)
             {
-                throw new ArgumentException("the root is not there");
+                throw new ArgumentException("the root is missing");
             }
             _tree._index.Fill(Root + 1, nodes.End);
             _tree.Count = 1;
@@ -85,7 +85,7 @@ internal sealed partial class ZnodeTree
                 }
                 if (nodes[id].Parent <= 0 || nodes[id].Parent >= nodes.End || nodes[nodes[id].Parent].Blob.IsNone)
                 {
-                    throw new ArgumentException($"node {id} has the parent {nodes[id].Parent}, which is not there");
+                    throw new ArgumentException($"node {id} has the parent {nodes[id].Parent}, which is missing");
                 }
                 _tree.Chain(id);
             }

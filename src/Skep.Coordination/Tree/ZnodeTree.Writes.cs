@@ -297,7 +297,7 @@ internal sealed partial class ZnodeTree
             int again = _nodes.Allocate();
             if (again != id)
             {
-                throw new InvalidOperationException($"node {id} comes back as {again}, and its name and data say that they are {id}'s");
+                throw new InvalidOperationException($"node {id} was restored as {again}, but its name and data belong to {id}");
             }
             gone.AclId = _acls.Add(acl);
             _nodes.Blobs.TakeBack(gone.Blob);

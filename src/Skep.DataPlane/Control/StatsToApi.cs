@@ -110,7 +110,7 @@ public static class StatsToApi
             },
             Why = health is { Why.Length: > 0 } ? health.Value.Why
                 : backend.NextHop.IsKnown ? ""
-                : $"{backend.NextHop.Address} does not answer on {engine.Ports[backend.NextHop.Port].Name}: its "
+                : $"{backend.NextHop.Address} does not respond on {engine.Ports[backend.NextHop.Port].Name}: its "
                 + "Ethernet address is unknown",
             Packets = (ulong)(packets - backend.PacketsBefore),
             Bytes = (ulong)(bytes - backend.BytesBefore),

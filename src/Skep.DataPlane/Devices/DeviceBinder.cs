@@ -88,7 +88,7 @@ public sealed class DeviceBinder(DeviceTree tree, Action<string, string>? write 
             throw new DeviceRefusedException(
                 $"{device.Address} is {string.Join(", ", device.Routed)}, which is used by "
                 + $"{(device.CarriesDefaultRoute ? "the default route: this machine may lose its network connection" : "a route")}; "
-                + "--force binds it nevertheless");
+                + "--force binds it anyway");
         }
     }
 

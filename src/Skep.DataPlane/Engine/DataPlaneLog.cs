@@ -6,7 +6,7 @@ namespace Skep.DataPlane.Engine;
 internal static partial class DataPlaneLog
 {
     [LoggerMessage(
-        EventId = 6001, Level = LogLevel.Information, Message = "Table {Version} is in force: {Services} services, {Backends} backends")]
+        EventId = 6001, Level = LogLevel.Information, Message = "Table {Version} is active: {Services} services, {Backends} backends")]
     public static partial void Applied(ILogger logger, ulong version, int services, int backends);
 
     [LoggerMessage(EventId = 6002, Level = LogLevel.Warning, Message = "Backend {Address} port {Port} is down: {Why}")]

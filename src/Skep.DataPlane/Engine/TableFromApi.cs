@@ -88,7 +88,7 @@ internal static class TableFromApi
         string path = c.Path.Length == 0 ? "/" : c.Path;
         if (path[0] != '/' || path.Any(static ch => ch is <= ' ' or > '~'))
         {
-            throw new BalancerConfigException($"{which} has path '{path}': expected one that begins with / and contains no spaces");
+            throw new BalancerConfigException($"{which} has path '{path}': expected one that starts with / and contains no spaces");
         }
         return new HealthCheckConfig(
             c.Kind == HealthCheck.Types.Kind.Http ? HealthCheckKind.Http : HealthCheckKind.Tcp,

@@ -33,7 +33,7 @@ internal sealed class HealthProbe : IDisposable
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            return $"no answer from {at} within {check.Timeout.TotalMilliseconds:0} ms";
+            return $"no response from {at} within {check.Timeout.TotalMilliseconds:0} ms";
         }
         catch (Exception e) when (e is SocketException or HttpRequestException or IOException)
         {
@@ -55,6 +55,6 @@ internal sealed class HealthProbe : IDisposable
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{at}{check.Path}"));
         request.Headers.Host = check.Host.Length > 0 ? check.Host : null;
         using HttpResponseMessage answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
-        return (int)answer.StatusCode is >= 200 and < 400 ? null : $"http://{at}{check.Path} answers {(int)answer.StatusCode}";
+        return (int)answer.StatusCode is >= 200 and < 400 ? null : $"http://{at}{check.Path} returned {(int)answer.StatusCode}";
     }
 }

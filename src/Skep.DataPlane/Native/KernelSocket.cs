@@ -15,7 +15,7 @@ internal readonly struct KernelSocket : IDisposable
         Descriptor = Libc.Socket(family, DatagramCloseOnExec, 0);
         if (Descriptor < 0)
         {
-            throw Libc.Failed("no socket can be opened");
+            throw Libc.Failed("cannot open a socket");
         }
     }
 

@@ -34,7 +34,7 @@ public sealed class PcapReader : IDisposable
         if (magic is not (Microseconds or Nanoseconds))
         {
             throw new InvalidDataException(
-                $"not a pcap file: it begins with {magic:x8}; expected a1b2c3d4 or a1b23c4d (convert pcapng first)");
+                $"not a pcap file: it starts with {magic:x8}; expected a1b2c3d4 or a1b23c4d (convert pcapng first)");
         }
         _unitNanoseconds = magic == Microseconds ? 1000 : 1;
         uint link = Read32(header.AsSpan(20)) & 0x0FFF_FFFF;

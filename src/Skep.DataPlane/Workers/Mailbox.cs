@@ -32,7 +32,7 @@ internal sealed unsafe class Mailbox : IDisposable
         _bell = Libc.EventFd(0, nonBlockingCloseOnExec);
         if (_bell < 0)
         {
-            throw Libc.Failed("no eventfd can be created to wake a worker");
+            throw Libc.Failed("cannot create an eventfd to wake a worker");
         }
         _rings = [.. Enumerable.Range(0, senders).Select(_ => new FrameRing(RingFrames, frameBytes))];
     }

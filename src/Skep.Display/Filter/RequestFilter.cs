@@ -169,7 +169,7 @@ public sealed class RequestFilter
         long longUnits = _order.Read32(head[UnitBytes..]);
         return longUnits >= 2
             ? longUnits * UnitBytes
-            : throw new DisplayException("the program sent a request that is shorter than its beginning; its connection is closed");
+            : throw new DisplayException("the program sent a request that is shorter than its header; its connection is closed");
     }
 
     private void Decide(ReadOnlySpan<byte> head, long length, IBufferWriter<byte> output)

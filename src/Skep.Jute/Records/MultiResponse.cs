@@ -60,7 +60,7 @@ public readonly record struct MultiResponse(IReadOnlyList<MultiResult> Results) 
             case OpCode.Error:
                 return MultiResult.Failed((ErrorCode)reader.ReadInt());
             default:
-                throw new JuteFormatException($"the answer to a multi contains a result of type {(int)type}, which a multi cannot have");
+                throw new JuteFormatException($"the response to a multi contains a result of type {(int)type}, which a multi cannot have");
         }
     }
 
@@ -89,7 +89,7 @@ public readonly record struct MultiResponse(IReadOnlyList<MultiResult> Results) 
                 writer.WriteInt((int)result.Err);
                 break;
             default:
-                throw new ArgumentException($"the answer to a multi cannot contain a result of type {result.Type}", nameof(result));
+                throw new ArgumentException($"the response to a multi cannot contain a result of type {result.Type}", nameof(result));
         }
     }
 }

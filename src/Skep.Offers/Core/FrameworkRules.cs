@@ -22,14 +22,14 @@ internal static class FrameworkRules
         IReadOnlyList<string> roles = Framework.RolesOf(info);
         return info switch
         {
-            _ when info.CalculateSize() > LargestInfoBytes => $"framework_info may have {LargestInfoBytes} bytes",
-            _ when roles.Count > MaxRoles => $"a framework may have {MaxRoles} roles",
+            _ when info.CalculateSize() > LargestInfoBytes => $"framework_info may have at most {LargestInfoBytes} bytes",
+            _ when roles.Count > MaxRoles => $"a framework may have at most {MaxRoles} roles",
             { Id.Value.Length: > 0 } when MesosIds.Fault(info.Id.Value) is { } fault => fault,
             { HasRole: true } when info.Has(Capability.MultiRole) && info.Role != RolePaths.OfFrameworks =>
-                "a framework with the capability MULTI_ROLE names `roles`, not `role`",
+                "a framework with the capability MULTI_ROLE must set `roles`, not `role`",
             { Roles.Count: > 0 } when !info.Has(Capability.MultiRole) => "`roles` needs the capability MULTI_ROLE",
             _ when roles.Select(RolePaths.Fault).OfType<string>().FirstOrDefault() is { } fault => fault,
-            _ when roles.Distinct().Count() < roles.Count => "`roles` names a role twice",
+            _ when roles.Distinct().Count() < roles.Count => "`roles` lists a role twice",
             _ when call.SuppressedRoles.Except(roles).FirstOrDefault() is { } other =>
                 $"the suppressed role '{UserText.Short(other)}' is not among the framework's roles",
             { FailoverTimeout: not (>= 0 and <= MaxTimeoutSeconds) } =>

@@ -88,7 +88,7 @@ internal sealed class Master
                 _subscriptions.Update(framework, call.UpdateFramework, caller);
                 return 200;
             case Kind.Unknown:
-                throw new CallRefusedException(501, "the type UNKNOWN is no call");
+                throw new CallRefusedException(501, "UNKNOWN is not a valid call type");
             default:
                 // The others concern executors, inverse offers and the feedback of operations, of which Skep has none. Mesos too
                 // answers 202 to a call about what it does not know.

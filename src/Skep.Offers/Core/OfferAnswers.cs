@@ -31,9 +31,9 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
     public void Accept(Framework framework, Accept call, Caller caller)
     {
         List<OpenOffer> offers = Close(framework, call.OfferIds);
-        string? fault = call.OfferIds.Count == 0 ? "the call names no offer"
-            : offers.Count < call.OfferIds.Count ? "an offer is named twice, is another framework's, or has ended"
-            : offers.Exists(o => o.Client != offers[0].Client || o.Agent != offers[0].Agent) ? "the offers are of several agents or roles"
+        string? fault = call.OfferIds.Count == 0 ? "the call has no offer ids"
+            : offers.Count < call.OfferIds.Count ? "an offer is listed twice, belongs to another framework, or is no longer valid"
+            : offers.Exists(o => o.Client != offers[0].Client || o.Agent != offers[0].Agent) ? "the offers span several agents or roles"
             : null;
         if (fault is not null)
         {
@@ -104,7 +104,7 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
             Operation.Types.Type.Launch or Operation.Types.Type.LaunchGroup => null,
             Operation.Types.Type.Reserve => ChangeReservation(accepted, operation.Reserve, reserves: true),
             Operation.Types.Type.Unreserve => ChangeReservation(accepted, operation.Unreserve, reserves: false),
-            _ => "Skep knows the operations LAUNCH, RESERVE and UNRESERVE",
+            _ => "Skep supports only the operations LAUNCH, RESERVE and UNRESERVE",
         };
         if (fault is not null && !accepted.HasDropped)
         {
@@ -153,9 +153,9 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
     {
         (Framework framework, Client client, NodeBook node, Launcher launcher) = accepted;
         Bundle resources = TaskRules.Check(info, node.Agent.Id, client.Role);
-        string? fault = IsUnderWay(framework, info) ? "the framework has a task with this id: an id can come again after its last update"
+        string? fault = IsUnderWay(framework, info) ? "the framework has a task with this id: an id can be reused after its terminal update"
             : !accepted.Left.Contains(resources) ? $"it uses more resources ({resources}) than available ({accepted.Left})"
-            : framework.Tasks.Count >= MaxTasks ? $"the framework has {MaxTasks} tasks that run, or whose end it has not acknowledged"
+            : framework.Tasks.Count >= MaxTasks ? $"the framework has {MaxTasks} running or unacknowledged tasks"
             : null;
         SwarmTask task = fault is null ? TaskSpecs.Translate(info, resources, launcher) : throw new LaunchRefusedException(fault);
         (task.Id, task.NodeId, task.Slot) = (Ids.New(books.Random), node.Agent.Id, framework.LastSlot + 1);
@@ -184,14 +184,14 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
             || !fleet.Roles.RoomFor(task.Role).Contains(task.Resources.Unreserved.Quantities))
         {
             return new(
-                "the offer was taken back: its resources are not free any more", StatusReason.ReasonInvalidOffers, RunState.TaskDropped);
+                "the offer was rescinded: its resources are not free any more", StatusReason.ReasonInvalidOffers, RunState.TaskDropped);
         }
         var asked = TaskRequirements.Of(task.Stored);
         if (Feasibility.FirstFailure(asked, state, FeasibilityFilters.NodeOnly) is not FeasibilityFilters.None and var failure)
         {
             return new(
                 $"{node.Facts.Hostname} cannot run it: {NoSuitableNode.Of(failure)}. The attributes skep.containers and skep.processes "
-                + "of an offer say what its node runs",
+                + "of an offer show what its node can run",
                 StatusReason.ReasonContainerLaunchFailed,
                 RunState.TaskFailed);
         }

@@ -151,8 +151,8 @@ internal sealed class Offering(Books books)
         { Total.Gpus: > 0 } when !client.TakesGpus => "with GPUs, which need the capability GPU_RESOURCES",
         _ when Round.OfferOf(agent, client, Round.RoomOn(agent, client.Role, roles)) is { } offer =>
             (agent.Refusals.KeepsBackUntilMs(client, offer, books.NowMs) > 0 ? "declined by it" : "about to be offered")
-            + (offer.Unreserved.Equals(agent.Unoffered.Unreserved) ? "" : ", cut down to what its role may still have"),
-        { IsAwaited: true } => "kept for a service that waits",
+            + (offer.Unreserved.Equals(agent.Unoffered.Unreserved) ? "" : ", reduced to its role's remaining quota"),
+        { IsAwaited: true } => "held for a pending service",
         { Offers.Count: > 0 } => "offered to other frameworks",
         _ => "nothing free for this role",
     };

@@ -28,7 +28,7 @@ internal static partial class OffersLog
     public static partial void Unreadable(this ILogger logger, string task, string id);
 
     [LoggerMessage(
-        EventId = 9506, Level = LogLevel.Warning, Message = "Frameworks cannot find this leader by zk://: {Why}. It tries again")]
+        EventId = 9506, Level = LogLevel.Warning, Message = "Frameworks cannot find this leader through zk://: {Why}. Retrying")]
     public static partial void NotPublished(this ILogger logger, string why);
 
     [LoggerMessage(

@@ -54,7 +54,7 @@ internal sealed class OperatorChanges(Books books, Subscriptions subscriptions, 
                 NodeOf(gone.AgentId).Tasks.ToList().ForEach(task => tasks.End(task, Ending.GoneByOperator));
                 return Set(gone.AgentId, Availability.Drain);
             default:
-                throw new CallRefusedException(400, "the part that `type` names is missing");
+                throw new CallRefusedException(400, "the field for this `type` is missing");
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class OperatorChanges(Books books, Subscriptions subscriptions, 
     {
         if (settings.Count > StoredShares.MaxRoles)
         {
-            throw new CallRefusedException(400, $"a call may name {StoredShares.MaxRoles} roles");
+            throw new CallRefusedException(400, $"a call may list at most {StoredShares.MaxRoles} roles");
         }
         int count = books.Roles.Keys.Union(settings.Select(static s => s.Name)).Count();
         if (settings.Select(s => StoredShares.Fault(s, count)).OfType<string>().FirstOrDefault() is { } fault)

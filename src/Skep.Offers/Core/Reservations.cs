@@ -43,7 +43,7 @@ internal sealed class Reservations(Books books)
         Bundle after = node.Reserved + wanted;
         string? fault = !node.Free.Unreserved.Contains(wanted.Whole) ? $"{node.Facts.Hostname} has only {node.Free.Unreserved} free"
             : after.Reserved.Count > MaxPerNode || after.Whole.Ports.Count > ResourceMessages.MaxPorts
-            ? $"a node may have {MaxPerNode} reservations with {ResourceMessages.MaxPorts} ports"
+            ? $"a node may have at most {MaxPerNode} reservations with {ResourceMessages.MaxPorts} ports"
             : wanted.Reserved.Select(r => fleet.Roles.Shortage(r.Key.Role, wanted.Whole.Quantities)?.Summary)
                 .OfType<string>().FirstOrDefault();
         if (fault is null)
@@ -59,7 +59,7 @@ internal sealed class Reservations(Books books)
     {
         if (!(node.Reserved - node.Used).Contains(unwanted))
         {
-            return $"{node.Facts.Hostname} has no such reservation that tasks do not use; it has {node.Reserved - node.Used}";
+            return $"{node.Facts.Hostname} has no such reservation that is unused; it has {node.Reserved - node.Used}";
         }
         Change(node, node.Reserved - unwanted, unwanted);
         return null;

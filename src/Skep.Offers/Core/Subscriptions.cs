@@ -193,9 +193,9 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
             { IsRemoved: true } => $"Framework has been removed: {known.Stored.RemovedBecause}. Subscribe without an id",
             not null when known.Info.Principal != call.FrameworkInfo.Principal || !IsOwner(caller, known) =>
                 "the framework has another principal",
-            null when books.Frameworks.Count - _removed.Count >= MaxClients => $"the cluster has {MaxClients} frameworks",
+            null when books.Frameworks.Count - _removed.Count >= MaxClients => $"the limit of {MaxClients} frameworks is reached",
             _ when books.Allocator.ClientCount - (known?.Clients.Count ?? 0) + roles.Count > MaxClients =>
-                $"all frameworks together may have {MaxClients} roles",
+                $"all frameworks together may have at most {MaxClients} roles",
             _ => null,
         };
     }

@@ -69,7 +69,7 @@ internal static class ResourceMessages
             Portion portion = PortionOf(resource);
             if (!portion.Ports.IsEmpty && !(sum.Whole.Ports - portion.Ports).Equals(sum.Whole.Ports))
             {
-                throw new FormatException($"some of the ports {portion.Ports} are named twice");
+                throw new FormatException($"some of the ports {portion.Ports} are listed twice");
             }
             sum += Bundle.Of(KeyOf(resource), portion);
         }
@@ -87,7 +87,7 @@ internal static class ResourceMessages
             : name == Cpus ? MesosUnits.NanoCpus(value)
             : name != Gpus ? MesosUnits.Bytes(value)
             : double.IsInteger(value) ? (long)value
-            : throw new FormatException($"gpus is {value}: expected a whole number");
+            : throw new FormatException($"gpus is {value}: expected an integer");
     }
 
     private static IEnumerable<AgentResource> Unmarked(Portion portion)
@@ -133,7 +133,7 @@ internal static class ResourceMessages
         if (resource is { Name: Ports, Type: ValueKind.Ranges, Ranges: { } ranges })
         {
             return ranges.Range.FirstOrDefault(static r => r.Begin > r.End || r.End > PortSet.LastPort) is { } wrong
-                ? throw new FormatException($"{wrong.Begin}-{wrong.End} is no range of ports")
+                ? throw new FormatException($"{wrong.Begin}-{wrong.End} is not a valid port range")
                 : new(default, PortSet.Of(ranges.Range.Select(static r => new PortSpan((int)r.Begin, (int)r.End))));
         }
         if (resource is not { Name: Cpus or Memory or Disk or Gpus, Type: ValueKind.Scalar, Scalar: { } scalar })
@@ -163,7 +163,7 @@ internal static class ResourceMessages
         var key = new ReservedFor(role, info?.Principal ?? "", info?.Labels?.ToByteString() ?? ByteString.Empty);
         return RolePaths.Fault(role) is { } fault ? throw new FormatException(fault)
             : System.Text.Encoding.UTF8.GetByteCount(key.Principal) + key.Labels.Length > LargestKeyBytes
-            ? throw new FormatException($"the principal and labels of a reservation may have {LargestKeyBytes} bytes")
+            ? throw new FormatException($"the principal and labels of a reservation may have at most {LargestKeyBytes} bytes")
             : key;
     }
 }

@@ -30,7 +30,7 @@ internal static class Bodies
         }
         catch (FormatException e)
         {
-            throw new CallRefusedException(400, $"the body is no call: {e.Message}");
+            throw new CallRefusedException(400, $"the body is not a valid call: {e.Message}");
         }
     }
 
@@ -54,7 +54,7 @@ internal static class Bodies
         }
         catch (BadHttpRequestException e)
         {
-            throw new CallRefusedException(e.StatusCode, e.StatusCode == 413 ? $"a call may have {LargestRequestBytes} bytes" : e.Message);
+            throw new CallRefusedException(e.StatusCode, e.StatusCode == 413 ? $"a call is limited to {LargestRequestBytes} bytes" : e.Message);
         }
     }
 

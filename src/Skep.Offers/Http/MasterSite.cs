@@ -44,11 +44,11 @@ internal sealed class MasterSite
         string host = request.Host.Host;
         if (request.Headers.Origin.Count > 0)
         {
-            throw new CallRefusedException(403, "requests of web pages are refused: leave out the header Origin");
+            throw new CallRefusedException(403, "requests from web pages are rejected: omit the Origin header");
         }
         if (_options.IsLoopback && host is not ("" or "localhost") && !IPAddress.TryParse(host, out _))
         {
-            throw new CallRefusedException(403, "a loopback port is asked by its address or as localhost");
+            throw new CallRefusedException(403, "on a loopback port, the Host header must be its address or localhost");
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class MasterSite
                 throw new CallRefusedException(501, "Skep does not run custom executors: give tasks a command"),
             ["api", "v1", ..] => _operators.AnswerAsync(http),
             [var message, ..] when message.StartsWith("mesos.", StringComparison.Ordinal) => throw new CallRefusedException(
-                501, "Skep does not speak the v0 protocol of libmesos: use a framework that speaks the v1 HTTP API"),
+                501, "Skep does not support the v0 protocol of libmesos: use a framework that uses the v1 HTTP API"),
             ["teardown", ..] => _operators.TeardownAsync(http),
             _ => _operators.AnswerOldAsync(http, path.FirstOrDefault() ?? ""),
         };

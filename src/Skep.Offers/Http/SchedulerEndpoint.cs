@@ -42,19 +42,19 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
         return call switch
         {
             _ when !call.HasType || !Enum.IsDefined(call.Type) => "`type` is missing or unknown",
-            _ when PartOf(call) is null => "the part that `type` names is missing",
+            _ when PartOf(call) is null => "the field for this `type` is missing",
             { Type: not Kind.Subscribe, FrameworkId: null } => "`framework_id` is missing",
             _ when info is not null && (info.Id?.Value ?? "") != (call.FrameworkId?.Value ?? "") =>
                 "`framework_id` differs from `framework_info.id`",
             { Type: Kind.Acknowledge, Acknowledge.Uuid.Length: not Updates.UuidBytes } => $"`uuid` must have {Updates.UuidBytes} bytes",
             { Type: Kind.Accept, Accept.Operations: var operations }
                 when operations.Count > MaxOperations || operations.SelectMany(OfferAnswers.TasksOf).Count() > MaxTasks =>
-                $"an ACCEPT may have {MaxOperations} operations with {MaxTasks} tasks",
+                $"an ACCEPT may have at most {MaxOperations} operations with {MaxTasks} tasks",
             _ when NamedTasks(call).Any(static t => MesosIds.IsTooLong(t.TaskId.Value) || MesosIds.IsTooLong(t.AgentId?.Value ?? "")) =>
-                $"an id may have {MesosIds.MaxBytes} bytes",
+                $"an id may have at most {MesosIds.MaxBytes} bytes",
             _ when caller.Person is not null && info is { Principal.Length: > 0 }
                 && !info.Principal.Equals(caller.Name, StringComparison.OrdinalIgnoreCase) =>
-                $"`principal` is not {caller.Name}, who has logged in",
+                $"`principal` is not {caller.Name}, the authenticated user",
             _ => null,
         };
     }

@@ -20,11 +20,11 @@ internal static class ContainerSpecs
         DockerInfo docker = (isDocker ? info.Container.Docker : null) ?? new() { Image = info.Container.Mesos?.Image?.Docker?.Name ?? "" };
         if (!ImageReference.TryParse(docker.Image, out _))
         {
-            throw new LaunchRefusedException($"'{UserText.Short(docker.Image)}' is no name of a Docker image");
+            throw new LaunchRefusedException($"'{UserText.Short(docker.Image)}' is not a valid Docker image name");
         }
         if (docker.Privileged)
         {
-            throw new LaunchRefusedException("Skep does not run privileged containers: name capabilities by the parameter cap-add");
+            throw new LaunchRefusedException("Skep does not run privileged containers: add capabilities with the parameter cap-add");
         }
         ContainerSpec container = task.Spec.Container = new()
         {
@@ -80,7 +80,7 @@ internal static class ContainerSpecs
                 break;
             default:
                 throw new LaunchRefusedException(
-                    $"Skep does not take the parameter '{UserText.Short(parameter.Key)}' in this form: expected env (NAME=VALUE), label, "
+                    $"Skep does not accept the parameter '{UserText.Short(parameter.Key)}' in this form: expected env (NAME=VALUE), label, "
                     + "user, hostname, workdir, cap-add or cap-drop");
         }
     }
@@ -169,7 +169,7 @@ internal static class ContainerSpecs
             {
                 "" or "tcp" => PortConfig.Types.Protocol.Tcp,
                 "udp" => PortConfig.Types.Protocol.Udp,
-                _ => throw new LaunchRefusedException($"'{UserText.Short(mapping.Protocol)}' is no protocol: expected tcp or udp"),
+                _ => throw new LaunchRefusedException($"'{UserText.Short(mapping.Protocol)}' is not a valid protocol: expected tcp or udp"),
             },
         };
 }

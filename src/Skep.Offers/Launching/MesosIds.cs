@@ -13,6 +13,6 @@ internal static class MesosIds
     /// <summary>What is wrong with an id; null if nothing is.</summary>
     public static string? Fault(string id) =>
         id is "" or "." or ".." || IsTooLong(id) || id.Any(static c => c is '/' or '\\' || char.IsControl(c))
-            ? $"'{UserText.Short(id)}' is no id: expected 1 to {MaxBytes} bytes without slashes and control characters, not . or .."
+            ? $"'{UserText.Short(id)}' is not a valid id: expected 1 to {MaxBytes} bytes, no slashes or control characters, not . or .."
             : null;
 }

@@ -69,7 +69,7 @@ internal static class TaskSpecs
     public static IEnumerable<string> EnvironmentOf(CommandInfo command) => (command.Environment?.Variables_ ?? []).Select(static v =>
         v.Secret is not null ? throw new LaunchRefusedException($"Skep does not read the secret of the variable {UserText.Short(v.Name)}")
         : v.Name.Length == 0 || v.Name.Contains('=', StringComparison.Ordinal)
-        ? throw new LaunchRefusedException($"'{UserText.Short(v.Name)}' is no name of a variable")
+        ? throw new LaunchRefusedException($"'{UserText.Short(v.Name)}' is not a valid variable name")
         : $"{v.Name}={Literal(v.Value)}");
 
     /// <summary>The program and its arguments. Without a shell, Mesos's arguments begin with the program's name.</summary>
@@ -118,7 +118,7 @@ internal static class TaskSpecs
             long amount = double.IsPositiveInfinity(limit.Value) ? 0 : ResourceMessages.Amount(name, limit.Value);
             if (double.IsFinite(limit.Value) && amount < min)
             {
-                throw new LaunchRefusedException($"its limit of {name} is below what it asks for");
+                throw new LaunchRefusedException($"its limit of {name} is below its request");
             }
             (limits.NanoCpus, limits.MemoryBytes) =
                 name == ResourceMessages.Cpus ? (amount, limits.MemoryBytes) : (limits.NanoCpus, amount);

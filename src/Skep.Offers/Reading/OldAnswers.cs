@@ -207,7 +207,7 @@ internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func
 
     private int Number(string parameter, int usual) => query(parameter) is not { } text ? usual
         : int.TryParse(text, CultureInfo.InvariantCulture, out int number) ? number < 0 && parameter == "limit" ? int.MaxValue : number
-        : throw new CallRefusedException(400, $"{parameter}: expected a whole number");
+        : throw new CallRefusedException(400, $"{parameter}: expected an integer");
 
     private void Resources(string name, Quantities quantities) => Resources(name, new Portion(quantities, default));
 

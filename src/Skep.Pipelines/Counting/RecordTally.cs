@@ -43,7 +43,7 @@ public sealed class RecordTally
         (RecordFate.NoField, "no_field", "without the field"),
         (RecordFate.KeyTooLong, "key_too_long", "with a value that is too long"),
         (RecordFate.UnknownCodec, "unknown_codec", "compressed by an unknown codec"),
-        (RecordFate.Damaged, "damaged", "in a damaged batch"),
+        (RecordFate.Damaged, "damaged", "in a corrupt batch"),
         (RecordFate.Deleted, "deleted", "deleted before they were counted"),
     ];
 

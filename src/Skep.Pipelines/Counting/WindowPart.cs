@@ -25,7 +25,7 @@ public sealed record WindowPart(int Partition, long Start, long First, long End,
         if (value.Length < head || value[0] != Format)
         {
             throw new InvalidDataException(
-                "the pipeline's topic for parts has a record that is not from its tasks: remove the pipeline, and create it again");
+                "the pipeline's internal topic has a record that is not from its tasks: remove the pipeline, and create it again");
         }
 
         ReadOnlySpan<byte> at = value[(1 + sizeof(int))..];

@@ -33,7 +33,7 @@ internal static class DefinitionLines
             yield return separator > 0
                 ? new DefinitionLine(i + 1, line[..separator].Trim().ToLowerInvariant(), Unquoted(line[(separator + 1)..].Trim()))
                 : throw new DefinitionException(
-                    $"line {i + 1}: \"{line}\" is no setting: expected key = value, for instance source = requests");
+                    $"line {i + 1}: \"{line}\" is not a setting: expected key = value, for instance source = requests");
         }
     }
 
@@ -45,7 +45,7 @@ internal static class DefinitionLines
         }
         catch (DecoderFallbackException e)
         {
-            throw new DefinitionException($"the file is no UTF-8: byte {e.Index + 1} begins no character; save it as UTF-8");
+            throw new DefinitionException($"the file is not valid UTF-8 at byte {e.Index + 1}; save it as UTF-8");
         }
     }
 

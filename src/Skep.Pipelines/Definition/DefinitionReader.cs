@@ -48,7 +48,7 @@ public static class DefinitionReader
             Source = Needed(given, "source", "the topic to read, for instance source = requests", Topic),
             Sketch = Needed(given, "sketch", "what to count: sketch = distinct, sketch = top 10 or sketch = count", MeasureChoice.Parse),
             Window = Needed(
-                given, "window", "how long each result counts, for instance window = 1m",
+                given, "window", "the length of a window, for instance window = 1m",
                 static v => Time(v, ShortestWindow, MaxWindow)),
             Target = Needed(given, "target", "the topic for the results, for instance target = visitors", Topic),
             Filter = Optional(given, "filter", static v => v.Length == 0 ? null : RecordFilter.Parse(v), null),
@@ -60,7 +60,7 @@ public static class DefinitionReader
         };
         return definition.Source != definition.Target
             ? definition
-            : throw Wrong(given["target"], "is the source, too: results would be counted again; name another topic");
+            : throw Wrong(given["target"], "is also the source: results would be counted again; choose another topic");
     }
 
     private static string NameOf(Dictionary<string, DefinitionLine> given, string? defaultName)
@@ -69,14 +69,14 @@ public static class DefinitionReader
         bool isRight = name.Length is > 0 and <= MaxNameLength && char.IsAsciiLetterOrDigit(name[^1])
             && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
         return isRight ? name : throw new DefinitionException(
-            $"{(line.Number > 0 ? $"line {line.Number}: " : "")}\"{name}\" is no name of a pipeline: expected at most "
-            + $"{MaxNameLength} letters, digits, - and _, with a letter or digit at the end; give one with name = visitors");
+            $"{(line.Number > 0 ? $"line {line.Number}: " : "")}\"{name}\" is not a valid pipeline name: expected at most "
+            + $"{MaxNameLength} letters, digits, - and _, with a letter or digit at the end; set one with name = visitors");
     }
 
     private static T Needed<T>(Dictionary<string, DefinitionLine> given, string key, string what, Func<string, T> read) =>
         given.TryGetValue(key, out DefinitionLine line) && line.Value.Length > 0
             ? Read(line, read)
-            : throw new DefinitionException($"{(line.Number > 0 ? $"line {line.Number}: " : "")}{key} is missing: say {what}");
+            : throw new DefinitionException($"{(line.Number > 0 ? $"line {line.Number}: " : "")}{key} is missing: specify {what}");
 
     [return: NotNullIfNotNull(nameof(otherwise))]
     private static T? Optional<T>(Dictionary<string, DefinitionLine> given, string key, Func<string, T> read, T? otherwise) =>
@@ -109,7 +109,7 @@ public static class DefinitionReader
             && time.ToTimeSpan() is var span && span >= min && span <= max && span.Ticks % TimeSpan.TicksPerMillisecond == 0
             ? span
             : throw new FormatException(
-                $"expected a time from {GoDuration.Format(min)} to {GoDuration.Format(max)}, such as 30s, 1m or 1h30m");
+                $"expected a duration from {GoDuration.Format(min)} to {GoDuration.Format(max)}, such as 30s, 1m or 1h30m");
 
     private static int Count(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count is > 0 and <= MaxTasks

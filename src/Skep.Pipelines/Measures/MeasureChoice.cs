@@ -32,7 +32,7 @@ public sealed class MeasureChoice
             [Top, var keys] when int.TryParse(keys, NumberStyles.None, CultureInfo.InvariantCulture, out int count)
                 && count is > 0 and <= TopMeasure.MaxKeys => new MeasureChoice(Top, count),
             [Top, var keys] => throw new FormatException($"\"top {keys}\": expected a number from 1 to {TopMeasure.MaxKeys} after top"),
-            _ => throw new FormatException($"\"{text}\" is no sketch: expected distinct, top 10 or count"),
+            _ => throw new FormatException($"\"{text}\" is not a sketch: expected distinct, top 10 or count"),
         };
     }
 

@@ -69,7 +69,7 @@ internal sealed partial class FilterCondition
         if (field.Length == 0 || comparison.Length == 0)
         {
             throw new FormatException(
-                $"\"{whole}\" is no condition: expected a field, a comparison (= != < <= > >=, starts with, ends with, contains) and a "
+                $"\"{whole}\" is not a condition: expected a field, a comparison (= != < <= > >=, starts with, ends with, contains) and a "
                 + "value, for instance status >= 500 and path starts with /shop");
         }
 
@@ -126,7 +126,7 @@ internal sealed partial class FilterCondition
         string? advice = IsEquality && OtherList().IsMatch(value) ? "write a list as 500, 502 or as \"GET\", \"POST\""
             : IsEquality && RangeOrWildcard().IsMatch(value) ? "there are no ranges or wildcards: use <, >, starts with or ends with"
             : null;
-        return advice is null ? null : $"{value} would be compared as one text; {advice}. For this very text, write \"{value}\"";
+        return advice is null ? null : $"{value} would be compared as one string; {advice}. To match it literally, write \"{value}\"";
     }
 
     private bool Holds(ReadOnlySpan<byte> value)
@@ -203,7 +203,7 @@ internal sealed partial class FilterCondition
 
         if (value.Length == 0)
         {
-            throw new FormatException($"\"{whole}\": a value is missing; write \"\" for an empty text");
+            throw new FormatException($"\"{whole}\": a value is missing; write \"\" for an empty string");
         }
 
         string? unknown = value[0] is '=' or '<' or '>' or '!' or '~'
@@ -211,7 +211,7 @@ internal sealed partial class FilterCondition
             : Array.Find(Unknown, u => value.Contains(u, StringComparison.OrdinalIgnoreCase))?.Trim();
         return unknown is null ? value : throw new FormatException(
             $"\"{whole}\": a filter has no \"{unknown}\" here: join conditions with \"and\", compare with = != < <= > >=, starts with, "
-            + $"ends with or contains, and put a value that holds \"{unknown}\" in quotes");
+            + $"ends with or contains, and put a value that contains \"{unknown}\" in quotes");
     }
 
     private static string? Quoted(ref ReadOnlySpan<char> text)

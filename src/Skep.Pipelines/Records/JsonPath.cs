@@ -57,7 +57,7 @@ public readonly struct JsonPath
 
         Text = path;
         _steps = PathSteps.Parse(path, out string? problem);
-        Problem = problem is null ? null : $"{path} selects no value: {problem}. For a field with this very name, write [\"{path}\"]";
+        Problem = problem is null ? null : $"{path} selects no value: {problem}. For a field with exactly this name, write [\"{path}\"]";
         _joined = [.. Enumerable.Range(0, names.Length).Select(i =>
             (byte[][])[.. Enumerable.Range(1, names.Length - i).Select(
                 n => Encoding.UTF8.GetBytes(string.Join('.', names.Skip(i).Take(n))))])];

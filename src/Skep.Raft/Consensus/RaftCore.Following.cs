@@ -90,7 +90,7 @@ internal sealed partial class RaftCore
                 if (entry.Index <= Commit)
                 {
                     throw new InvalidOperationException(
-                        $"member {Id:x}: entry {entry.Index} is committed, and leader {Leader:x} has another in its place");
+                        $"member {Id:x}: entry {entry.Index} is committed, and leader {Leader:x} has a conflicting entry");
                 }
 
                 _log.TruncateFrom(entry.Index);

@@ -30,38 +30,38 @@ internal sealed partial class RaftCore
     {
         if (Role != Role.Leader)
         {
-            return $"member {Id:x} does not lead; ask the leader";
+            return $"member {Id:x} is not the leader; send the request to the leader";
         }
 
         if (_transferTarget != 0)
         {
-            return $"leadership is being handed to {_transferTarget:x}; ask again when that has ended";
+            return $"leadership is being transferred to {_transferTarget:x}; try again afterwards";
         }
 
         if (current.IsJoint() || _log.ConfigurationIndex > Commit)
         {
-            return "a change of members is under way; ask again when it has ended";
+            return "a membership change is in progress; try again afterwards";
         }
 
         if (Commit < _termStart)
         {
-            return "the leader is new and has not committed anything yet; ask again";
+            return "the leader is new and has not committed anything yet; try again";
         }
 
         if (voters.Count is 0 or > MaxVoters)
         {
-            return $"{voters.Count} voters were asked for, expected 1 to {MaxVoters}";
+            return $"{voters.Count} voters were requested, expected 1 to {MaxVoters}";
         }
 
         if (learners.Count > MaxLearners)
         {
-            return $"{learners.Count} learners were asked for, expected at most {MaxLearners}";
+            return $"{learners.Count} learners were requested, expected at most {MaxLearners}";
         }
 
         var ids = voters.Concat(learners).Select(m => m.Id).ToList();
         if (ids.Contains(0) || ids.Distinct().Count() != ids.Count)
         {
-            return "every member needs an id of its own other than 0, and is voter or learner";
+            return "every member needs a unique non-zero id, and is either a voter or a learner";
         }
 
         foreach (RaftMember? voter in voters.Where(v => !current.IsVoter(v.Id)))
@@ -73,7 +73,7 @@ internal sealed partial class RaftCore
 
             if (!IsCaughtUp(progress))
             {
-                return $"learner {voter.Id:x} holds the log up to {progress.Match} of {_log.LastIndex}: ask again when it has caught up";
+                return $"learner {voter.Id:x} has the log up to {progress.Match} of {_log.LastIndex}: try again when it has caught up";
             }
         }
 

@@ -19,23 +19,23 @@ internal sealed partial class RaftCore
     {
         if (Role != Role.Leader)
         {
-            return $"member {Id:x} does not lead; ask the leader";
+            return $"member {Id:x} is not the leader; send the request to the leader";
         }
 
         if (target == Id)
         {
-            return $"member {Id:x} leads already";
+            return $"member {Id:x} is already the leader";
         }
 
         if (!_log.Configuration.Voters.Any(v => v.Id == target))
         {
-            return $"member {target:x} is no voter; leadership goes to one of "
+            return $"member {target:x} is not a voter; expected one of "
                 + $"{string.Join(", ", _log.Configuration.Voters.Select(v => v.Id.ToString("x")))}";
         }
 
         if (_transferTarget != 0)
         {
-            return $"leadership is being handed to {_transferTarget:x} already; wait for that to end";
+            return $"leadership is already being transferred to {_transferTarget:x}; wait for the transfer to finish";
         }
 
         _transferTarget = target;

@@ -9,7 +9,7 @@ public sealed class LogFailedException : RaftLogException
 {
     internal LogFailedException(string directory, Exception inner)
         : base(
-            $"the raft log in {directory} failed and takes no more writes: {inner.Message}; check the disk, then start the process again",
+            $"the raft log in {directory} failed and accepts no more writes: {inner.Message}; check the disk, then restart the process",
             inner)
     {
     }

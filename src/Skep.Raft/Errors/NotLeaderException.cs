@@ -6,7 +6,7 @@ public sealed class NotLeaderException : Exception
     /// <param name="leader">Who leads as far as known; null when nobody is known to.</param>
     public NotLeaderException(RaftMember? leader)
         : base(leader is null
-        ? "no member is known to lead the group: fewer than a majority may be up"
+        ? "the group has no known leader: fewer than a majority may be up"
         : $"member {leader.Id:x} at {leader.Address} leads the group")
         => LeaderId = leader?.Id ?? 0;
 

@@ -4,7 +4,7 @@ namespace Skep.Raft;
 public sealed class WrongDataKeyException : RaftLogException
 {
     internal WrongDataKeyException(string file)
-        : base($"{file} was encrypted with another data key than the one given: give the data key this state directory was made with")
+        : base($"{file} was encrypted with a different data key: use the key that this state directory was created with")
     {
         File = file;
     }

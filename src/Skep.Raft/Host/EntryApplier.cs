@@ -28,7 +28,7 @@ internal sealed class EntryApplier(ulong group, RaftCore core, IStateMachine mac
             IReadOnlyList<LogRecord> entries = core.ReadEntries(_applied + 1, upTo, BatchSizeBytes);
             if (entries.Count == 0)
             {
-                throw new InvalidOperationException($"entry {_applied + 1} of raft group {group} is committed and not held");
+                throw new InvalidOperationException($"entry {_applied + 1} of raft group {group} is committed but missing from the log");
             }
 
             if (IsTooMuch(entries, work.MaxApplied))

@@ -10,7 +10,7 @@ internal static partial class GroupMessages
         "raft group {Group} opened: term {Term}, {Records} records read, last entry {LastIndex}, snapshot {SnapshotIndex}")]
     public static partial void Opened(ILogger logger, ulong group, ulong term, long records, ulong lastIndex, ulong snapshotIndex);
 
-    [LoggerMessage(2, LogLevel.Warning, "the raft log in {Directory} ended in a torn record, which was never acknowledged; it was cut")]
+    [LoggerMessage(2, LogLevel.Warning, "the raft log in {Directory} ended in a torn, unacknowledged record and was truncated")]
     public static partial void TornTail(ILogger logger, string directory);
 
     [LoggerMessage(3, LogLevel.Information, "raft group {Group}: snapshot {Index} written, {Segments} log files left")]
@@ -22,10 +22,10 @@ internal static partial class GroupMessages
         "raft group {Group}: snapshot {Index} could not be written, the log is kept; next attempt after some more entries")]
     public static partial void SnapshotFailed(ILogger logger, ulong group, ulong index, Exception error);
 
-    [LoggerMessage(5, LogLevel.Error, "raft group {Group}: disk full, proposals are refused until there is room: {Reason}")]
+    [LoggerMessage(5, LogLevel.Error, "raft group {Group}: disk full, proposals are rejected until there is free space: {Reason}")]
     public static partial void Full(ILogger logger, ulong group, string reason);
 
-    [LoggerMessage(6, LogLevel.Information, "raft group {Group}: there is room again, proposals are taken")]
+    [LoggerMessage(6, LogLevel.Information, "raft group {Group}: the disk has free space again, accepting proposals")]
     public static partial void RoomAgain(ILogger logger, ulong group);
 
     [LoggerMessage(7, LogLevel.Critical, "raft group {Group} stops")]

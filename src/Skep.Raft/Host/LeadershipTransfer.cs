@@ -36,7 +36,7 @@ internal sealed class LeadershipTransfer(RaftCore core)
         else
         {
             asked.Done.TrySetException(new InvalidOperationException(
-                $"member {asked.Target:x} did not take the lead in time; member {core.Leader:x} leads, and may hand it over again"));
+                $"the leadership transfer to member {asked.Target:x} timed out; member {core.Leader:x} is the leader, try again"));
         }
     }
 

@@ -122,7 +122,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
         if (leadingTerm != _leadingTerm)
         {
             _leadingTerm = leadingTerm;
-            FailInLog("the member that was to have it taken lost the lead");
+            FailInLog("the leader changed before it was committed");
         }
     }
 

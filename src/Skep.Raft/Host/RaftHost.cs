@@ -122,7 +122,7 @@ public sealed class RaftHost : IAsyncDisposable
         {
             // An idle leader skips up to four heartbeats, and steps down when it has heard nothing for an election time-out.
             throw new ArgumentException(
-                $"the election time-out of {options.ElectionTimeoutMs} ms is to be at least six heartbeats, {6L * options.HeartbeatMs} ms",
+                $"the election timeout of {options.ElectionTimeoutMs} ms must be at least six heartbeats, {6L * options.HeartbeatMs} ms",
                 nameof(options));
         }
 

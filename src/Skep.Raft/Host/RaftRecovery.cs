@@ -110,7 +110,7 @@ public static class RaftRecovery
         {
             throw new InvalidOperationException(
                 last == 0 ? $"the log in {options.Directory} is empty: this member had not heard from its group yet"
-                : $"member {self:x} has no part in the group of {options.Directory}, whose members are "
+                : $"member {self:x} is not in the group of {options.Directory}, whose members are "
                 + $"{string.Join(", ", others.Select(static m => $"{m.Id:x} ({m.Address})"))}");
         }
 
@@ -170,7 +170,7 @@ public static class RaftRecovery
         ArgumentOutOfRangeException.ThrowIfZero(term);
         if (HasLog(options.Directory))
         {
-            throw new InvalidOperationException($"there is a log in {options.Directory} already");
+            throw new InvalidOperationException($"{options.Directory} already contains a log");
         }
 
         using RaftLog log = await OpenAsync(options, ct);

@@ -185,7 +185,7 @@ public sealed partial class ReplicaGroup
         ulong leader = _core.Leader;
         return new(
             leader == 0 ? null : _core.Configuration.Voters.Concat(_core.Configuration.OutgoingVoters).FirstOrDefault(m => m.Id == leader)
-                ?? new RaftMember(leader, "an address not known here"));
+                ?? new RaftMember(leader, "an unknown address"));
     }
 
     // Called on any thread. The turn that follows is the last one.

@@ -89,7 +89,7 @@ internal sealed class GroupLog(ulong id)
             case RecordType.Close:
                 return null;
             default:
-                return $"a record of type {(byte)record.Type} does not belong into the log";
+                return $"a record of type {(byte)record.Type} does not belong in the log";
         }
     }
 

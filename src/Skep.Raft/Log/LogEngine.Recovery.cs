@@ -187,7 +187,7 @@ internal sealed partial class LogEngine
             string path = Path.Combine(Directory, FileNames.Snapshot(group, named));
             if (named > 0 && !_disk.List().Contains(FileNames.Snapshot(group, named)))
             {
-                throw new LogCorruptException(path, 0, "the log names this snapshot, and it is missing");
+                throw new LogCorruptException(path, 0, "the log refers to this snapshot, but it is missing");
             }
 
             GroupLog log = Group(group);

@@ -83,7 +83,7 @@ internal sealed partial class LogEngine : IDisposable
             LogRecord record = records[i];
             if (record.Payload.Length > LogFormat.MaxPayloadSizeBytes)
             {
-                return $"a record has {record.Payload.Length} bytes, at most {LogFormat.MaxPayloadSizeBytes} are possible: split it";
+                return $"a record has {record.Payload.Length} bytes, the limit is {LogFormat.MaxPayloadSizeBytes}: split it";
             }
 
             if (!record.IsEntry)

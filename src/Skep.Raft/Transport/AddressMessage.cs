@@ -48,7 +48,7 @@ internal static class AddressMessage
     {
         if (payload.Length < 3 || payload[2] > MaxMembers)
         {
-            throw new InvalidDataException($"a peer tells of more than {MaxMembers} members' addresses, or of none");
+            throw new InvalidDataException($"a peer's address message lists no members, or more than {MaxMembers}");
         }
 
         var members = new List<RaftMember>(payload[2]);
@@ -57,7 +57,7 @@ internal static class AddressMessage
         {
             if (rest.Length < 9 || rest.Length < 9 + rest[8])
             {
-                throw new InvalidDataException("what a peer tells of addresses ends too early");
+                throw new InvalidDataException("a peer's address message is truncated");
             }
 
             members.Add(new RaftMember(BinaryPrimitives.ReadUInt64LittleEndian(rest), StreamKind.ReadAddress(rest.Slice(9, rest[8]))));

@@ -22,7 +22,7 @@ internal static class Frames
         int length = BinaryPrimitives.ReadInt32LittleEndian(head);
         return length is >= 0 and <= MaxSizeBytes
             ? length
-            : throw new InvalidDataException($"a peer's frame claims {length} bytes; at most {MaxSizeBytes} are sent");
+            : throw new InvalidDataException($"a peer's frame claims {length} bytes; the limit is {MaxSizeBytes}");
     }
 
     /// <summary>Reads the next frame into memory of its own.</summary>

@@ -111,7 +111,7 @@ internal static class MessageCodec
         if (head[0] != Version || head[1] is < (byte)MessageType.PreVote or > (byte)MessageType.Commit || head[2] > 7)
         {
             throw new InvalidDataException(
-                $"a raft message of version {head[0]} and type {head[1]} came; this build reads version {Version}");
+                $"received a raft message of version {head[0]} and type {head[1]}; this build reads version {Version}");
         }
 
         ulong Number(int i) => BinaryPrimitives.ReadUInt64LittleEndian(bytes.Span[(4 + (8 * i))..]);
@@ -123,7 +123,7 @@ internal static class MessageCodec
         LogRecord[] entries = ReadEntries(group, index, count, ref rest);
         if (rest.Length > 0)
         {
-            throw new InvalidDataException($"a raft message has {rest.Length} bytes behind its end");
+            throw new InvalidDataException($"a raft message has {rest.Length} trailing bytes");
         }
 
         return new Message

@@ -277,7 +277,7 @@ internal sealed class PeerSender : IAsyncDisposable
         {
             int read = await connection.Stream.ReadAsync(new byte[1], _stop.Token);
             connection.Broken.TrySetException(
-                new IOException(read == 0 ? "the peer ended the stream" : "the peer spoke on a stream that it is to listen to"));
+                new IOException(read == 0 ? "the peer ended the stream" : "the peer sent data on a one-way stream"));
         }
         catch (Exception e)
         {

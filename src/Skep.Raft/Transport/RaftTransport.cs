@@ -376,7 +376,7 @@ internal sealed class RaftTransport(
         Message message = MessageCodec.Read(group, payload);
         CheckSender(message, from);
         return message.Type == MessageType.Snapshot
-            ? throw new InvalidDataException($"member {from:x} sent the message of a snapshot without the snapshot")
+            ? throw new InvalidDataException($"member {from:x} sent a snapshot message without a snapshot")
             : message;
     }
 

@@ -69,7 +69,7 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
         RaftTransport.CheckSender(message, from);
         if (message is not { Type: MessageType.Snapshot, Snapshot: { } snapshot })
         {
-            throw new InvalidDataException($"a stream for a snapshot began with a message of type {message.Type}");
+            throw new InvalidDataException($"a snapshot stream started with a message of type {message.Type}");
         }
 
         bool arrived = groups(group) is { } inbox
@@ -126,7 +126,7 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
 
             if (size is < 0 or > ChunkSizeBytes)
             {
-                throw new InvalidDataException($"a chunk of a snapshot claims {size} bytes; at most {ChunkSizeBytes} are sent");
+                throw new InvalidDataException($"a snapshot chunk claims {size} bytes; the limit is {ChunkSizeBytes}");
             }
 
             await Deadline.KeepAsync(t => from.ReadExactlyAsync(chunk.AsMemory(0, size), t), Silence, time, ct);

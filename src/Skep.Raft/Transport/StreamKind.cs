@@ -29,7 +29,7 @@ internal static class StreamKind
 
         if (head[0] is not (Messages or Snapshot))
         {
-            throw new InvalidDataException($"a peer began a stream of kind {head[0]}; known are {Messages} and {Snapshot}");
+            throw new InvalidDataException($"a peer opened a stream of kind {head[0]}; expected {Messages} or {Snapshot}");
         }
 
         byte[] address = new byte[head[1]];
@@ -42,6 +42,6 @@ internal static class StreamKind
 
     /// <exception cref="InvalidDataException">It can be no address.</exception>
     public static string ReadAddress(ReadOnlySpan<byte> address) => address.ContainsAnyExceptInRange((byte)'!', (byte)'~')
-        ? throw new InvalidDataException("a peer told an address that is none: expected host:port")
+        ? throw new InvalidDataException("a peer sent an invalid address: expected host:port")
         : Encoding.ASCII.GetString(address);
 }

@@ -4,7 +4,7 @@ namespace Skep.Raft.Transport;
 
 internal static partial class TransportMessages
 {
-    [LoggerMessage(EventId = 3301, Level = LogLevel.Information, Message = "raft member {Member:x} at {Address} is reached again")]
+    [LoggerMessage(EventId = 3301, Level = LogLevel.Information, Message = "raft member {Member:x} at {Address} is reachable again")]
     public static partial void Connected(ILogger logger, ulong member, string address);
 
     [LoggerMessage(EventId = 3302, Level = LogLevel.Warning, Message = "raft member {Member:x} cannot be reached: {Reason}")]

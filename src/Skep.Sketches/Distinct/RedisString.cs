@@ -50,7 +50,7 @@ internal static class RedisString
     {
         if (bytes.Length < HeaderBytes || !Is(bytes))
         {
-            throw new SketchFormatException("not a HyperLogLog of Redis: it does not begin with \"HYLL\" and a complete header");
+            throw new SketchFormatException("not a Redis HyperLogLog: it does not start with \"HYLL\" and a complete header");
         }
         ReadOnlySpan<byte> body = bytes[HeaderBytes..];
         switch (bytes[4])
@@ -59,7 +59,7 @@ internal static class RedisString
                 ReadDense(body, registers);
                 break;
             case Dense:
-                throw new SketchFormatException($"a dense HyperLogLog of Redis has {DenseBytes} bytes, this one {bytes.Length}");
+                throw new SketchFormatException($"a dense Redis HyperLogLog has {DenseBytes} bytes, this one {bytes.Length}");
             case Sparse:
                 ReadSparse(body, registers);
                 break;
@@ -152,7 +152,7 @@ internal static class RedisString
             }
             else
             {
-                throw new SketchFormatException("the last run of the sparse registers is cut short");
+                throw new SketchFormatException("the last run of the sparse registers is truncated");
             }
             if (run > registers.Length - filled)
             {

@@ -112,7 +112,7 @@ public sealed unsafe class BloomFilter
     {
         if (found.Length < keys.Length)
         {
-            throw new ArgumentException($"there is room for {found.Length} results, but there are {keys.Length} keys", nameof(found));
+            throw new ArgumentException($"the span holds {found.Length} results, but there are {keys.Length} keys", nameof(found));
         }
         Span<ulong> hashes = stackalloc ulong[BatchKeys];
         int sum = 0;
@@ -202,7 +202,7 @@ public sealed unsafe class BloomFilter
     public byte[] ToParquetBytes() => Seed is null
         ? [.. ParquetHeader.Write(checked((int)SizeBytes)), .. _blocks.Bytes]
         : throw new InvalidOperationException(
-            "readers of Parquet do not know the hash function of a keyed filter; create one without a seed");
+            "Parquet readers do not know the hash function of a keyed filter; create one without a seed");
 
     /// <summary>Reads a filter in the form in which Parquet files contain it.</summary>
     /// <exception cref="SketchFormatException">

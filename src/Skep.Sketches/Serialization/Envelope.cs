@@ -63,7 +63,7 @@ internal static class Envelope
     {
         if (bytes.Length < HeaderBytes + ChecksumBytes || !bytes[..4].SequenceEqual(Magic))
         {
-            throw new SketchFormatException("not a saved sketch: it does not begin with \"SKSK\" and a complete header");
+            throw new SketchFormatException("not a saved sketch: it does not start with \"SKSK\" and a complete header");
         }
         if (bytes[4] != Version)
         {
@@ -73,7 +73,7 @@ internal static class Envelope
         ulong checksum = BinaryPrimitives.ReadUInt64LittleEndian(bytes[^ChecksumBytes..]);
         if (checksum != XxHash64.Hash(bytes[..^ChecksumBytes]))
         {
-            throw new SketchFormatException("the checksum does not match: the bytes were damaged or cut short");
+            throw new SketchFormatException("the checksum does not match: the data is corrupt or truncated");
         }
         if (bytes[5] != (byte)kind)
         {

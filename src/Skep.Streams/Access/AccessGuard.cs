@@ -76,7 +76,7 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
     private static string Name(Caller caller) => caller.User.Length > 0 ? caller.User : "a client that has not logged in";
 
     [LoggerMessage(EventId = 2624, Level = LogLevel.Warning,
-        Message = "Refused: {User} at {Host} has no right to {Operation} for the {Resource} {Name} (swarmctl streams allow gives it)")]
+        Message = "Denied: {User} at {Host} lacks the {Operation} permission on the {Resource} {Name} (see swarmctl streams allow)")]
     private static partial void LogRefused(
         ILogger logger, string user, string host, StreamsOperation operation, StreamsResource resource, string name);
 

@@ -33,7 +33,7 @@ internal static class BatchCheck
         {
             if (!RecordBatch.TryRead(records, out batch) || batch.Bytes.Length != records.Length)
             {
-                return (KafkaError.InvalidRecord, "expected exactly one whole batch for each partition");
+                return (KafkaError.InvalidRecord, "expected exactly one complete batch for each partition");
             }
         }
         catch (KafkaFormatException e)
@@ -71,15 +71,15 @@ internal static class BatchCheck
 
     private static (short Error, string? Message) CheckHeader(in RecordBatch batch, short version, TopicSettings settings) =>
         batch.Compression == KafkaCompression.Zstd && version < FirstVersionWithZstd
-            ? (KafkaError.UnsupportedCompression, "zstd needs version 7 of Produce")
-        : batch.BaseOffset != 0 ? (KafkaError.InvalidRecord, "a producer's batch must begin with offset 0")
+            ? (KafkaError.UnsupportedCompression, "zstd requires Produce version 7")
+        : batch.BaseOffset != 0 ? (KafkaError.InvalidRecord, "a producer's batch must start at offset 0")
         : batch.Bytes.Length > settings.MaxBatchBytes
             ? (KafkaError.MessageTooLarge,
                 $"a batch has {batch.Bytes.Length} bytes, and max.message.bytes of the topic is {settings.MaxBatchBytes}")
         : !batch.IsIntact ? (KafkaError.CorruptMessage, "the checksum is wrong")
         : batch.Count <= 0 || batch.Count != batch.LastOffsetDelta + 1 ? WrongCount(batch)
         : batch.IsControl || (batch.ProducerId >= 0 && batch.BaseSequence < 0)
-            ? (KafkaError.InvalidRecord, "a client's batch must not be a control batch, and a numbered one must have a sequence")
+            ? (KafkaError.InvalidRecord, "a client's batch must not be a control batch, and an idempotent one must have a sequence number")
         : batch.Compression > KafkaCompression.Zstd ? (KafkaError.Unknown, $"the codec {(int)batch.Compression} is unknown")
         : default;
 

@@ -110,7 +110,7 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
         }
     }
 
-    [LoggerMessage(EventId = 2621, Level = LogLevel.Warning, Message = "A connection could not be taken in: {Reason}")]
+    [LoggerMessage(EventId = 2621, Level = LogLevel.Warning, Message = "Cannot accept a connection: {Reason}")]
     private static partial void LogNotAccepted(ILogger logger, string reason);
 
     [LoggerMessage(EventId = 2622, Level = LogLevel.Warning,

@@ -38,7 +38,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes) : IDisposable
                 length = Length;
                 if (length < 0 || length > maxBytes)
                 {
-                    throw new KafkaFormatException($"a frame of {length} bytes; at most {maxBytes} are taken");
+                    throw new KafkaFormatException($"a frame has {length} bytes; the limit is {maxBytes}");
                 }
 
                 if (HasNext)

@@ -270,6 +270,6 @@ internal sealed partial class LocalBroker
     }
 
     [LoggerMessage(EventId = 2654, Level = LogLevel.Error,
-        Message = "The disk of {Directory} does not respond: this broker sends no heartbeats until it does, so that others lead")]
+        Message = "The disk of {Directory} does not respond: this broker sends no heartbeats until it does, so that others take over")]
     private static partial void LogStuck(ILogger logger, string directory);
 }

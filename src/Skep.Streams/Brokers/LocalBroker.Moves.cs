@@ -54,6 +54,6 @@ internal sealed partial class LocalBroker
 
     [LoggerMessage(
         EventId = 2641, Level = LogLevel.Information,
-        Message = "Other brokers have {Count} partitions instead of this one, {Partition} among them: their records are deleted here")]
+        Message = "{Count} partitions, including {Partition}, were reassigned to other brokers: deleting the local replicas")]
     private static partial void LogGivenAway(ILogger logger, int count, string partition);
 }

@@ -405,6 +405,6 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         Level = LogLevel.Warning,
         Message =
             "{Directory} has {Count} partitions of topics that the cluster does not know, the first one {Partition}. Their files are kept; "
-            + "delete those that begin with its name if nobody needs them")]
+            + "delete those that start with its name if they are not needed")]
     private static partial void LogUnknown(ILogger logger, string directory, int count, PartitionId partition);
 }

@@ -306,6 +306,6 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     }
 
     [LoggerMessage(EventId = 2612, Level = LogLevel.Information,
-        Message = "The broker has no connection to the managers, and connects again: {Reason}")]
+        Message = "The broker is disconnected from the managers, and is reconnecting: {Reason}")]
     private static partial void LogBroken(ILogger logger, string reason);
 }

@@ -59,7 +59,7 @@ internal static class PeerMessages
         if (version is not (1 or 2) || cluster != clusterId)
         {
             throw new KafkaFormatException(
-                $"broker {broker} speaks version {version} in cluster {cluster}; expected 1 or 2, and {clusterId}");
+                $"broker {broker} uses protocol version {version} in cluster {cluster}; expected 1 or 2, and {clusterId}");
         }
 
         string host = reader.Text(isFlexible: false);

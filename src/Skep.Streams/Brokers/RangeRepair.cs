@@ -66,7 +66,7 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
         {
             broker.Faults.Raise(fault, fault.Kind switch
             {
-                Kind.LostRecords => "all replicas were asked, and the segment's file is kept",
+                Kind.LostRecords => "no replica has them; the segment file is kept",
                 Kind.UnavailableRecords => $"no live replica has them, and {_obstacles.GetValueOrDefault(replica)}",
                 _ => $"found in {broker.Directory}",
             });
@@ -93,7 +93,7 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
             }
             else if (known is { Record.IsAlive: true } or { Standing: BrokerStanding.Active or BrokerStanding.Drained })
             {
-                _obstacles[replica] = known.Record.IsAlive ? $"broker {other} must be upgraded first" : $"broker {other} does not answer";
+                _obstacles[replica] = known.Record.IsAlive ? $"broker {other} must be upgraded first" : $"broker {other} does not respond";
                 outcome = outcome == MissingState.Lost ? MissingState.Unavailable : outcome;
             }
         }

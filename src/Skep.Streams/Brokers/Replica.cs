@@ -197,7 +197,7 @@ internal sealed partial class Replica
                     return;
                 case SequenceResult.OutOfOrder when mayBeDeposed:
                     // The batches in between may have gone to a new leader, and clients give up for good when told of a gap.
-                    result.End(KafkaError.LeaderNotAvailable, "this broker is cut off from the managers, and may not be the leader");
+                    result.End(KafkaError.LeaderNotAvailable, "this broker is disconnected from the managers, and may not be the leader");
                     return;
                 case SequenceResult.OutOfOrder:
                     result.End(KafkaError.OutOfOrderSequence,
@@ -205,7 +205,7 @@ internal sealed partial class Replica
                     return;
                 case SequenceResult.OldEpoch:
                     result.End(KafkaError.InvalidProducerEpoch,
-                        $"producer {read.ProducerId} has begun anew since epoch {read.ProducerEpoch}");
+                        $"producer {read.ProducerId} has a newer epoch than {read.ProducerEpoch}");
                     return;
                 default:
                     break;
@@ -376,7 +376,7 @@ internal sealed partial class Replica
             && _followers.Count == _leader.State.Replicas.Length - 1 && _leader.State.InSync.Length == _leader.State.Replicas.Length));
 
     private static string WhyTooFew(PartitionLeader leader) =>
-        $"{leader.State.InSync.Length} of {leader.State.Replicas.Length} replicas are in sync, and min.insync.replicas asks for more";
+        $"{leader.State.InSync.Length} of {leader.State.Replicas.Length} replicas are in sync, and min.insync.replicas requires more";
 
     private void Wait(long end, short acks, TimeSpan expires, Acknowledgement result)
     {

@@ -34,7 +34,7 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
         bool takes = !isNeeded || key is ApiKeys.ApiVersions or ApiKeys.SaslHandshake or ApiKeys.SaslAuthenticate || User.Length > 0;
         if (!takes)
         {
-            LogNobody(logger, peer.Host, peer.Certificate.Length > 0 ? $"its certificate names '{peer.Certificate}', who is no user" : "");
+            LogNobody(logger, peer.Host, peer.Certificate.Length > 0 ? $"its certificate names '{peer.Certificate}', an unknown user" : "");
         }
 
         return takes;
@@ -105,6 +105,6 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
     }
 
     [LoggerMessage(EventId = 2626, Level = LogLevel.Warning,
-        Message = "The connection from {Host} is closed: clients must log in, or show a certificate with a user's name. {Why}")]
+        Message = "The connection from {Host} is closed: clients must log in, or present a certificate with a user's name. {Why}")]
     private static partial void LogNobody(ILogger logger, string host, string why);
 }

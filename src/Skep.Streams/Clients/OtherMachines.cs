@@ -79,6 +79,6 @@ internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, Can
     }
 
     [LoggerMessage(EventId = 2618, Level = LogLevel.Warning,
-        Message = "Clients of this machine cannot reach broker {Other}, because {Address} cannot be listened on: {Reason}")]
+        Message = "Local clients cannot reach broker {Other}: cannot listen on {Address}: {Reason}")]
     private static partial void LogUnreachable(ILogger logger, int other, IPEndPoint address, string reason);
 }

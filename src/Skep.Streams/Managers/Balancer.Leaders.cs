@@ -75,7 +75,7 @@ internal sealed partial class Balancer
     private void Prefer(Place place, int leader)
     {
         ImmutableArray<int> order = [leader, .. place.Goal.Where(b => b != leader)];
-        Move(place, order, leader, leader, "leaders are spread evenly");
+        Move(place, order, leader, leader, "to balance leaders");
     }
 
     private void Elect()

@@ -124,7 +124,7 @@ internal sealed partial class Balancer
                 int old = doubled.MaxBy(b => _copies[b]);
                 if (Choose(place.Id, place.Goal, old) is { } other && IsFree(place, other) && !racks.Contains(RackOf(other)))
                 {
-                    Move(place, place.Goal.Replace(old, other), old, other, $"another copy is in the rack of broker {old}, too");
+                    Move(place, place.Goal.Replace(old, other), old, other, $"broker {old} shares its rack with another replica");
                 }
             }
         }
@@ -134,7 +134,7 @@ internal sealed partial class Balancer
     {
         while (FindUneven() is var (place, from, to))
         {
-            Move(place, place.Goal.Replace(from, to), from, to, $"broker {from} has more copies than broker {to}");
+            Move(place, place.Goal.Replace(from, to), from, to, $"broker {from} has more replicas than broker {to}");
         }
     }
 
@@ -231,7 +231,7 @@ internal sealed partial class Balancer
         BrokerStanding.Drained => $"broker {broker} is drained",
         BrokerStanding.Removed => $"the node of broker {broker} has left the cluster",
         BrokerStanding.Lost => $"broker {broker} is lost",
-        _ => _sights[broker].IsGone ? $"broker {broker} does not answer" : $"the disk of broker {broker} is full",
+        _ => _sights[broker].IsGone ? $"broker {broker} does not respond" : $"the disk of broker {broker} is full",
     };
 
     private bool HasRoom(int broker, PartitionId partition) =>

@@ -41,7 +41,7 @@ internal sealed class BrokerSession : IDisposable
     {
         if (!await from.MoveNext(_ending.Token) || from.Current.Start is not { } start)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, "a broker's first message must be its start"));
+            throw new RpcException(new Status(StatusCode.InvalidArgument, "a broker's first message must be a start message"));
         }
 
         await BeginAsync(nodeId, start);
@@ -59,7 +59,7 @@ internal sealed class BrokerSession : IDisposable
                 if (!_isStopping && !IsAlive)
                 {
                     throw new RpcException(new Status(
-                        StatusCode.Aborted, "this broker did not answer, so others lead its partitions; it begins anew"));
+                        StatusCode.Aborted, "this broker did not respond, so its partitions have new leaders; it must register again"));
                 }
             }
         }

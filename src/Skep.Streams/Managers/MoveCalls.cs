@@ -123,7 +123,7 @@ internal sealed class MoveCalls(
         {
             return new Outcome(
                 KafkaError.InvalidReplicationFactor,
-                $"{replicas.Length} replicas: expected {state.Copies}, since the request does not allow another number");
+                $"{replicas.Length} replicas: expected {state.Copies}, because the request forbids changing the replication factor");
         }
 
         return await AskAsync(topic, asked.Index, key => new StreamsCommand

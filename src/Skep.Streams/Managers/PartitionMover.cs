@@ -161,9 +161,9 @@ internal sealed partial class PartitionMover(
     }
 
     [LoggerMessage(
-        EventId = 2643, Level = LogLevel.Information, Message = "{Count} partitions get other brokers or another leader: {Reason}")]
+        EventId = 2643, Level = LogLevel.Information, Message = "Moving replicas or leaders of {Count} partitions: {Reason}")]
     private static partial void LogMoves(ILogger logger, int count, string reason);
 
-    [LoggerMessage(EventId = 2644, Level = LogLevel.Information, Message = "Broker {Broker} counts as {Standing}")]
+    [LoggerMessage(EventId = 2644, Level = LogLevel.Information, Message = "Broker {Broker} is now {Standing}")]
     private static partial void LogStanding(ILogger logger, int broker, BrokerStanding standing);
 }

@@ -132,7 +132,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     {
         if (_log?.Status() is not { IsReady: true })
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, "this manager does not lead the streams' group; ask again"));
+            throw new RpcException(new Status(StatusCode.Unavailable, "this manager is not the leader for streams; try again"));
         }
 
         using var session = new BrokerSession(this, context.CancellationToken);
@@ -353,15 +353,15 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         return null;
     }
 
-    [LoggerMessage(EventId = 2603, Level = LogLevel.Error, Message = "Unexpected error in the loop that leads streams, which continues")]
+    [LoggerMessage(EventId = 2603, Level = LogLevel.Error, Message = "Unexpected error in the streams controller loop, which continues")]
     private static partial void LogTickFailed(ILogger logger, Exception error);
 
     [LoggerMessage(
         EventId = 2601,
         Level = LogLevel.Warning,
-        Message = "Broker {Broker} on node {Node} does not answer: others lead its partitions")]
+        Message = "Broker {Broker} on node {Node} does not respond: electing new leaders for its partitions")]
     private static partial void LogGivenUp(ILogger logger, int broker, string node);
 
-    [LoggerMessage(EventId = 2602, Level = LogLevel.Error, Message = "A request of Kafka's API {ApiKey} failed")]
+    [LoggerMessage(EventId = 2602, Level = LogLevel.Error, Message = "A Kafka request with API key {ApiKey} failed")]
     private static partial void LogFailed(ILogger logger, int apiKey, Exception error);
 }

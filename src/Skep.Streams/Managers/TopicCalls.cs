@@ -28,13 +28,13 @@ internal sealed class TopicCalls(
         Caller caller = Call.CallerOf(call);
         Outcome? Refusal(StreamsOperation operation, string topic) => guard.MayForTopic(caller, operation, topic) ? null
             : new Outcome(KafkaError.TopicAuthorizationFailed, caller.User.Length > 0
-                ? $"{caller.User} has no right to {operation} for the topic {topic}: swarmctl streams allow gives it"
-                : $"the client has not logged in, and has no right to {operation} for the topic {topic}");
+                ? $"{caller.User} lacks the {operation} permission on the topic {topic}: grant it with swarmctl streams allow"
+                : $"the client has not logged in, and lacks the {operation} permission on the topic {topic}");
         Outcome? AlterRefusal(sbyte type, string name) => type != BrokerResource ? Refusal(StreamsOperation.AlterConfigs, name)
             : guard.May(caller, StreamsOperation.AlterConfigs, StreamsResource.Cluster, Right.ClusterName) ? null
             : new Outcome(
                 KafkaError.ClusterAuthorizationFailed,
-                "this needs permission to change the cluster's settings: swarmctl streams allow USER administer '*' gives it");
+                "this needs permission to change the cluster's settings: grant it with swarmctl streams allow USER administer '*'");
         IKafkaStructure? answer = call.ApiKey switch
         {
             ApiKeys.CreateTopics => await CreateAsync(Call.Read<CreateTopicsRequest>(call), Refusal),
@@ -130,7 +130,7 @@ internal sealed class TopicCalls(
             : replicas < 1 || replicas > now.Brokers.Count || alive == 0
             ? (new Outcome(
                 KafkaError.InvalidReplicationFactor,
-                $"{replicas} replicas: expected 1 to {now.Brokers.Count}, the number of brokers (nodes that run with --streams)"), [])
+                $"replication factor {replicas}: expected 1 to {now.Brokers.Count}, the number of brokers (nodes with --streams)"), [])
             : (null, Placement.Choose(now, partitions, replicas));
     }
 
@@ -240,7 +240,7 @@ internal sealed class TopicCalls(
             || partitions.Exists(p => p.Length != replicas || p.Distinct().Count() != replicas || !p.All(now.Brokers.ContainsKey)))
         {
             return new Outcome(
-                KafkaError.InvalidReplicaAssignment, $"expected {replicas} different brokers for each of {more} new partitions");
+                KafkaError.InvalidReplicaAssignment, $"expected {replicas} distinct brokers for each of {more} new partitions");
         }
 
         var command = new AddPartitions { Topic = Wire.Bytes(topic.Id), First = topic.Partitions.Length };

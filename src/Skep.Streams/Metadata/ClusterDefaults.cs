@@ -17,8 +17,8 @@ internal sealed class ClusterDefaults(ImmutableSortedDictionary<string, string> 
         new(ReplicationFactorName, SettingType.Int, "",
             "The number of replicas of a new topic. Without a value: 3, or the number of brokers if that is lower.", 1, short.MaxValue),
         new("delete.topic.enable", SettingType.Boolean, "true", "Whether topics can be deleted."),
-        new("group.max.session.timeout.ms", SettingType.Int, "1800000", "The longest session timeout that a group member may ask for.", 1),
-        new("group.min.session.timeout.ms", SettingType.Int, "6000", "The shortest session timeout that a group member may ask for.", 1),
+        new("group.max.session.timeout.ms", SettingType.Int, "1800000", "The longest session timeout that a group member may request.", 1),
+        new("group.min.session.timeout.ms", SettingType.Int, "6000", "The shortest session timeout that a group member may request.", 1),
         ForTopics("log.retention.bytes", "retention.bytes"),
         ForTopics("log.retention.ms", "retention.ms"),
         ForTopics("log.roll.ms", "segment.ms"),
@@ -67,7 +67,7 @@ internal sealed class ClusterDefaults(ImmutableSortedDictionary<string, string> 
     private static KnownSetting ForTopics(string name, string ofTopic) => KnownSetting.Find(ofTopic)! with
     {
         Name = name,
-        Documentation = $"The {ofTopic} of every topic that has none of its own.",
+        Documentation = $"The default {ofTopic} for topics.",
         DefaultOf = ofTopic,
     };
 

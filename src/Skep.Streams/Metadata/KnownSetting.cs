@@ -26,14 +26,14 @@ internal enum SettingType : sbyte
 internal sealed record KnownSetting(
     string Name, SettingType Type, string Default, string Documentation, long Min = long.MinValue, long Max = long.MaxValue)
 {
-    private const string NoEffect = "Kept for tools, without an effect in Skep.";
+    private const string NoEffect = "Accepted for compatibility; no effect in Skep.";
     private const string NoThrottle = "No effect: --streams-move-rate of swarmd limits the rate of all partition moves.";
     private const string Endless = "9223372036854775807";
 
     /// <summary>All settings of a topic.</summary>
     public static readonly IReadOnlyList<KnownSetting> All =
     [
-        new("cleanup.policy", SettingType.List, "delete", "What becomes of old records. Skep deletes them, and does not compact."),
+        new("cleanup.policy", SettingType.List, "delete", "The retention policy. Skep deletes them, and does not compact."),
         new("compression.gzip.level", SettingType.Int, "-1", NoEffect),
         new("compression.lz4.level", SettingType.Int, "9", NoEffect),
         new("compression.type", SettingType.Text, "producer",
@@ -51,26 +51,26 @@ internal sealed record KnownSetting(
         new("local.retention.bytes", SettingType.Long, "-2", NoEffect, -2),
         new("local.retention.ms", SettingType.Long, "-2", NoEffect, -2),
         new("max.compaction.lag.ms", SettingType.Long, Endless, NoEffect, 1),
-        new("max.message.bytes", SettingType.Int, "1048588", "The largest batch that is taken.", 0),
+        new("max.message.bytes", SettingType.Int, "1048588", "The largest record batch allowed.", 0),
         new("message.timestamp.after.max.ms", SettingType.Long, "3600000", "How far ahead of the broker's clock a record's time may be.",
             0),
         new("message.timestamp.before.max.ms", SettingType.Long, Endless, "How far behind the broker's clock a record's time may be.", 0),
         new("message.timestamp.type", SettingType.Text, "CreateTime", "CreateTime: the producer's times. LogAppendTime: the broker's."),
         new("min.cleanable.dirty.ratio", SettingType.Double, "0.5", NoEffect),
         new("min.compaction.lag.ms", SettingType.Long, "0", NoEffect, 0),
-        new("min.insync.replicas", SettingType.Int, "", "The in-sync replicas without which writes with acks=all are refused. Without a "
+        new("min.insync.replicas", SettingType.Int, "", "The minimum number of in-sync replicas for writes with acks=all. Without a "
             + "value: 2 where there are three replicas or more, otherwise 1.", 1),
         new("preallocate", SettingType.Boolean, "false", NoEffect),
         new("remote.log.copy.disable", SettingType.Boolean, "false", NoEffect),
         new("remote.log.delete.on.disable", SettingType.Boolean, "false", NoEffect),
         new("remote.storage.enable", SettingType.Boolean, "false", "Skep has no remote storage."),
         new("retention.bytes", SettingType.Long, "-1",
-            "The size of a partition above which its oldest segments are deleted; -1 for none.", -1),
+            "The size of a partition above which its oldest segments are deleted; -1 for no limit.", -1),
         new("retention.ms", SettingType.Long, "604800000", "The age of records after which they are deleted; -1 for never.", -1),
         new("segment.bytes", SettingType.Int, "1073741824", "The size of a segment's file.", 1024 * 1024),
         new("segment.index.bytes", SettingType.Int, "10485760", NoEffect, 4),
         new("segment.jitter.ms", SettingType.Long, "0", NoEffect, 0),
-        new("segment.ms", SettingType.Long, "604800000", "The time after which a new segment begins.", 1),
+        new("segment.ms", SettingType.Long, "604800000", "The time after which a new segment is rolled.", 1),
         new("unclean.leader.election.enable", SettingType.Boolean, "false", "Skep elects in-sync replicas only."),
     ];
 
@@ -94,7 +94,7 @@ internal sealed record KnownSetting(
 
     /// <summary>Why a value of a topic setting is refused; null if it is accepted.</summary>
     public static string? Refusal(string name, string value) =>
-        Find(name) is { } known ? known.Refusal(value) : $"{name} is no setting of a topic";
+        Find(name) is { } known ? known.Refusal(value) : $"{name} is not a topic setting";
 
     /// <summary>Why a value is refused; null if it is accepted.</summary>
     public string? Refusal(string value)

@@ -21,14 +21,14 @@ internal static class MoveRules
         PartitionState state = topic.Partitions[index];
         if (command.Version != 0 && command.Version != state.Version)
         {
-            return new Outcome(KafkaError.InvalidRequest, "the partition has changed meanwhile; ask again");
+            return new Outcome(KafkaError.InvalidRequest, "the partition was changed concurrently; try again");
         }
 
         if (command.Target.Count == 0)
         {
             if (!state.IsMoving)
             {
-                return new Outcome(KafkaError.NoReassignmentInProgress, "the partition does not move");
+                return new Outcome(KafkaError.NoReassignmentInProgress, "no reassignment is in progress for the partition");
             }
 
             changes.Records.Add(StreamsRules.RecordOf(now, topic, index, PartitionMoves.Cancel(state, command.Reason, now.IsAlive)));
@@ -54,11 +54,11 @@ internal static class MoveRules
     {
         int dead = target.FirstOrDefault(t => !state.Replicas.Contains(t) && !now.IsAlive(t), PartitionState.NoLeader);
         return target.Count is 0 or > MaxReplicas || target.Distinct().Count() != target.Count
-            ? new Outcome(KafkaError.InvalidReplicaAssignment, $"expected 1 to {MaxReplicas} different brokers")
+            ? new Outcome(KafkaError.InvalidReplicaAssignment, $"expected 1 to {MaxReplicas} distinct brokers")
             : dead != PartitionState.NoLeader
             ? new Outcome(
                 KafkaError.InvalidReplicaAssignment,
-                now.Brokers.ContainsKey(dead) ? $"broker {dead} does not answer: start its node, or name another one"
+                now.Brokers.ContainsKey(dead) ? $"broker {dead} does not respond: start its node, or choose another broker"
                     : $"there is no broker {dead}: expected some of {string.Join(", ", now.Brokers.Keys)}")
             : null;
     }
@@ -75,7 +75,7 @@ internal static class MoveRules
         {
             return new Outcome(
                 KafkaError.ElectionNotNeeded,
-                command.IsUnclean ? $"broker {state.Leader} leads it, and has all acknowledged records" : "the preferred leader leads it");
+                command.IsUnclean ? $"broker {state.Leader} leads it, and has all acknowledged records" : "the preferred replica already leads");
         }
 
         if (command is { IsUnclean: true, Longest: { } longest } && now.Level >= StreamsLevel.Second)
@@ -96,10 +96,10 @@ internal static class MoveRules
         {
             return command.IsUnclean
                 ? new Outcome(
-                    KafkaError.EligibleLeadersNotAvailable, $"none of its brokers {string.Join(", ", state.Replicas)} answers: start one")
+                    KafkaError.EligibleLeadersNotAvailable, $"none of its brokers {string.Join(", ", state.Replicas)} responds: start one")
                 : new Outcome(
                     KafkaError.PreferredLeaderNotAvailable,
-                    $"broker {state.Replicas[0]} is to lead it, and does not answer or is not in sync");
+                    $"broker {state.Replicas[0]} is the preferred leader, but does not respond or is not in sync");
         }
 
         changes.Records.Add(command.IsUnclean ? Unclean(topic, index, elected) : StreamsRules.RecordOf(now, topic, index, elected));

@@ -172,7 +172,7 @@ internal static class StreamsRules
 
         if (topic.Partitions.Length != command.First)
         {
-            return new Outcome(KafkaError.InvalidPartitions, $"{topic.Name} has {topic.Partitions.Length} partitions by now; ask again");
+            return new Outcome(KafkaError.InvalidPartitions, $"{topic.Name} now has {topic.Partitions.Length} partitions; try again");
         }
 
         if (PlaceRefusal(now, command.Partitions) is { } refusal)

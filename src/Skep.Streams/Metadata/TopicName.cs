@@ -9,12 +9,12 @@ internal static class TopicName
 
     /// <summary>Why a name cannot be taken; null if it can.</summary>
     public static Outcome? Refusal(StreamsMetadata now, string name) =>
-        now.Find(name) is not null ? new Outcome(KafkaError.TopicAlreadyExists, $"there is a topic '{name}' already")
+        now.Find(name) is not null ? new Outcome(KafkaError.TopicAlreadyExists, $"topic '{name}' already exists")
         : name is "" or "." or ".." || name.Length > MaxLetters
             || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
             ? new Outcome(
                 KafkaError.InvalidTopic,
-                $"'{name}' cannot be the name of a topic: expected 1 to {MaxLetters} letters (a to z), digits, '.', '_' or '-'")
+                $"'{name}' is not a valid topic name: expected 1 to {MaxLetters} letters (a to z), digits, '.', '_' or '-'")
         : name.AsSpan().IndexOfAny('.', '_') >= 0 && now.Names.Keys.FirstOrDefault(n => Plain(n) == Plain(name)) is { } similar
             ? new Outcome(KafkaError.InvalidTopic,
                 $"'{name}' and the topic '{similar}' differ in '.' and '_' only, which metrics cannot tell apart")

@@ -34,6 +34,6 @@ internal static class Wire
             }
         }
 
-        throw new InvalidDataException("a message in a snapshot has an impossible length");
+        throw new InvalidDataException("a message in a snapshot has an invalid length");
     }
 }

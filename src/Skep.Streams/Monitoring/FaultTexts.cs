@@ -57,7 +57,7 @@ internal static class FaultTexts
             Kind.UnreachableLeader => (
                 $"it cannot replicate from broker {fault.Peer}",
                 $"Check that it can reach the --streams-peers address of broker {fault.Peer}."),
-            _ => ($"it has a fault of kind {(int)fault.Kind}, which this manager's version does not know", "Its log says more."),
+            _ => ($"it has a fault of kind {(int)fault.Kind}, which this manager's version does not know", "See its log."),
         };
     }
 }

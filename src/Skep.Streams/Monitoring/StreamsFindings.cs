@@ -97,7 +97,7 @@ internal sealed class StreamsFindings(
             "The state of the brokers is unknown, because the managers have no leader. This is the last known state: until a majority of "
             + "the managers is back, no partition gets a new leader, and consumer groups stop.")]
         : brokers.Where(b => b.Record.IsAlive && faultsOf(b.Id) is null).Select(b =>
-            new Found("unknown", () => $"Broker {NameOf(b)} has not reported its disk and faults yet. Ask again in a few seconds.")
+            new Found("unknown", () => $"Broker {NameOf(b)} has not reported its disk and faults yet. Try again in a few seconds.")
             {
                 Broker = b.Id,
             });
@@ -105,8 +105,8 @@ internal sealed class StreamsFindings(
     private IEnumerable<Found> Unreachable(Broker[] brokers) => brokers
         .Where(b => ClusterCounts.IsUnreachable(b) && !Has(b.Id, Kind.DiskFailed))
         .Select(b => new Found("unreachable_broker", () =>
-            $"Broker {NameOf(b)} does not answer{(b.Standing == BrokerStanding.Lost ? ", and counts as lost" : "")}. Check that swarmd "
-            + $"runs there and reaches the managers. If the node is gone for good, remove it: swarmctl node rm --force {b.NodeId}")
+            $"Broker {NameOf(b)} does not respond{(b.Standing == BrokerStanding.Lost ? ", and counts as lost" : "")}. Check that swarmd "
+            + $"runs there and reaches the managers. If the node is permanently gone, remove it: swarmctl node rm --force {b.NodeId}")
         {
             Broker = b.Id,
         });

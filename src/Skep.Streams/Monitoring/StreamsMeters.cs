@@ -23,7 +23,7 @@ public static class StreamsMeters
     internal static void AddClusterCounts(Meter meter, Func<StreamsMetadata?> current)
     {
         Add("brokers", "Brokers in the cluster", static c => c.Brokers);
-        Add("unreachable_brokers", "Brokers that do not answer, or have stopped", static c => c.UnreachableBrokers);
+        Add("unreachable_brokers", "Brokers that do not respond, or have stopped", static c => c.UnreachableBrokers);
         Add("partitions", "Partitions in the cluster", static c => c.Partitions);
         Add("offline_partitions", "Partitions without a leader", static c => c.OfflinePartitions);
         Add("under_min_isr_partitions", "Partitions with too few in-sync replicas for acks=all", static c => c.UnderMinIsrPartitions);

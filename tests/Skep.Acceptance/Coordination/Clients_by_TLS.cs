@@ -52,7 +52,7 @@ public sealed class Clients_by_TLS : IAsyncDisposable
                 "openssl", ["s_client", "-connect", _server, "-no-CAfile", "-no-CApath", "-no-CAstore", "-verify_return_error"])).Exit);
         await Wait.Until(
             "the log says that a client did not trust the certificate",
-            async () => (await _cluster.LogsAsync()).Contains("was turned away: it ended the TLS handshake", StringComparison.Ordinal),
+            async () => (await _cluster.LogsAsync()).Contains("was rejected: it aborted the TLS handshake", StringComparison.Ordinal),
             _cluster.LogsAsync);
 
         (string certificate, string key) = FilesOf(worker);

@@ -48,7 +48,7 @@ public sealed class Requests_near_the_limit
             await Assert.ThrowsAsync<ConnectionLossException>(() => writer.SetDataAsync("/one0", Bytes(whole.Length + 1)));
             await Assert.ThrowsAsync<ConnectionLossException>(
                 () => writer.MultiAsync(new Transaction().SetData("/one0", first).SetData("/one1", Bytes(second.Length + 1))));
-            Assert.Contains($"a request of {Max + 1} bytes came, and at most {Max} are taken", follower.Log, StringComparison.Ordinal);
+            Assert.Contains($"its request has {Max + 1} bytes, and the limit is {Max}", follower.Log, StringComparison.Ordinal);
             foreach (int claimed in (int[])[Max + 1, int.MaxValue, -1])
             {
                 await LetGoBeforeItSendsAsync(servers.AddressOf(follower), claimed);

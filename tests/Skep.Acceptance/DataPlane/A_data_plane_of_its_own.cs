@@ -44,7 +44,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
 
         string services = (await CtlAsync("services")).Ok;
         Assert.Matches(
-            @"web +198\.51\.100\.1:80/tcp +nat +0 +192\.0\.2\.7:8080 +UP +1 +0 +0 B +0 +192\.0\.2\.7 does not answer on front", services);
+            @"web +198\.51\.100\.1:80/tcp +nat +0 +192\.0\.2\.7:8080 +UP +1 +0 +0 B +0 +192\.0\.2\.7 does not respond on front", services);
         Assert.Matches(@"front +afpacket +([0-9a-f]{2}:){5}[0-9a-f]{2} +192\.0\.2\.1/24", (await CtlAsync("stats")).Ok);
         Assert.Equal("table 6 is in force\n", (await CtlAsync("apply", await TableAsync("""{ "services": [] }"""))).Ok);
 

@@ -49,7 +49,7 @@ public sealed class Clients_that_log_in(BrokerWithUsers broker) : IClassFixture<
         Said refused = await broker.StreamsAsync("reader", "plums\n", "produce", "orders");
         Assert.Contains("has no right to this topic", refused.Errors, StringComparison.Ordinal);
         Assert.Contains(
-            "Refused: reader at 127.0.0.1 has no right to Write for the Topic orders", await broker.Cluster.LogsAsync(),
+            "Denied: reader at 127.0.0.1 lacks the Write permission on the Topic orders", await broker.Cluster.LogsAsync(),
             StringComparison.Ordinal);
     }
 

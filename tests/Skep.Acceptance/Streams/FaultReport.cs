@@ -35,8 +35,8 @@ internal sealed class FaultReport(SkepCluster cluster, string topic)
     /// <summary>Waits until a broker that is dead, frozen or cut off is named. <see cref="Asked"/> must be another one.</summary>
     public async Task NamesUnreachableAsync(Daemon broker)
     {
-        await NamesAsync("does not answer", [.. cluster.Daemons.Where(d => d != broker)], Asked!, "skep_streams_unreachable_brokers");
-        await SaysAsync($"({broker.Name}) does not answer");
+        await NamesAsync("does not respond", [.. cluster.Daemons.Where(d => d != broker)], Asked!, "skep_streams_unreachable_brokers");
+        await SaysAsync($"({broker.Name}) does not respond");
     }
 
     /// <summary>Waits until no fault is active any more.</summary>

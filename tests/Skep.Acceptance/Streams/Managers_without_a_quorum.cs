@@ -46,7 +46,7 @@ public sealed class Managers_without_a_quorum
         Assert.False(group.IsCompleted);
 
         managers[0].Start();
-        await report.SaysAsync("(node-4) does not answer");
+        await report.SaysAsync("(node-4) does not respond");
         _ = (await KcatAsync("e\n", "-P", "-t", "orders", "-X", "acks=all")).Ok;
         Assert.Equal(2, (await group).Ok.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
     }

@@ -48,7 +48,7 @@ public sealed class Moves_whose_target_fails
 
             await BackAsync(cluster);
             await Wait.Until(
-                "the copy is deleted", () => target.Log.Contains("their records are deleted here", StringComparison.Ordinal));
+                "the copy is deleted", () => target.Log.Contains("deleting the local replicas", StringComparison.Ordinal));
             await target.DisposeAsync();
         }
         finally

@@ -32,7 +32,7 @@ public sealed class Nodes_that_freeze_or_are_cut_off
             await WritesResumeAsync(c, [], other, leads ? "frozen leader" : "frozen follower");
             await new FaultReport(c, Topic) { Asked = other }.NamesUnreachableAsync(frozen);
             string why = await c.OkAsync("streams", "why", Topic, "--server", $"{Brokers.AddressOf(frozen)},{Brokers.AddressOf(other)}");
-            Assert.Contains($"({frozen.Name}) does not answer", why, StringComparison.Ordinal);
+            Assert.Contains($"({frozen.Name}) does not respond", why, StringComparison.Ordinal);
             frozen.Signal(Posix.Continue);
         }
 

@@ -85,7 +85,7 @@ public sealed class Replicas_on_bad_disks
             input, ["streams", .. arguments, "--server", string.Join(',', brokers.Where(static b => b.Runs).Select(Brokers.AddressOf))]);
         Task GoneAsync(Daemon broker) => Wait.Until(
             $"{broker.Name} is given up",
-            async () => (await c.OkAsync("cluster", "status")).Contains($"({broker.Name}) does not answer", StringComparison.Ordinal));
+            async () => (await c.OkAsync("cluster", "status")).Contains($"({broker.Name}) does not respond", StringComparison.Ordinal));
         await Wait.Until("all brokers serve", async () => (await StreamsAsync(null, "create", Topic, "--replicas", "3")).Exit == 0);
         await Wait.Until(
             "all is well", async () => (await StreamsAsync(null, "why", Topic)).Ok.Contains("All is well", StringComparison.Ordinal));

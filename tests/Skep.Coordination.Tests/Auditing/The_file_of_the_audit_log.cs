@@ -48,7 +48,7 @@ public sealed class The_file_of_the_audit_log : IDisposable
         file.Add("lost");
         await Until(() => _log.Lines.Count > 0);
         Assert.StartsWith(
-            $"Error: The audit log {Path} cannot be written to: No space left on device", _log.Lines[0], StringComparison.Ordinal);
+            $"Error: Cannot write the audit log {Path}: No space left on device", _log.Lines[0], StringComparison.Ordinal);
         File.Delete(Path);
         file.Add("one");
         await file.DisposeAsync();

@@ -67,7 +67,7 @@ public sealed class Sharing
         IOException refused = Assert.IsType<IOException>(
             Assert.Throws<InvalidOperationException>(() => Open(net, "afxdp:here", pools)).InnerException);
         Assert.Contains(
-            "'here' has too few queues for 3 workers, beginning with queue 0: it has 2; increase their number (ethtool -L here combined 3",
+            "'here' has too few queues for 3 workers, starting at queue 0: it has 2; increase their number (ethtool -L here combined 3",
             refused.Message,
             StringComparison.Ordinal);
         using (OpenDevice both = Open(net, "afxdp:here", pools[..2]))
@@ -75,7 +75,7 @@ public sealed class Sharing
             Assert.Equal(("here", "", 2), (both.Name, both.Note, both.Queues.Count));
         }
         Assert.Contains(
-            "for 2 workers, beginning with queue 1",
+            "for 2 workers, starting at queue 1",
             Assert.Throws<InvalidOperationException>(() => Open(net, "afxdp:here,queue=1", pools[..2])).Message,
             StringComparison.Ordinal);
         using (OpenDevice second = Open(net, "afxdp:here,queue=1", pools[..1]))

@@ -62,7 +62,7 @@ public sealed class Offers_to_frameworks
 
         _c.Report("t1", TaskState.Complete);
         Assert.Empty(f.Offers);
-        Assert.Equal(["role *: 1 node: kept for a service that waits"], Reasons(f));
+        Assert.Equal(["role *: 1 node: held for a pending service"], Reasons(f));
         _c.Report("t2", TaskState.Complete);
         _c.Report("t3", TaskState.Complete);
 

@@ -82,7 +82,7 @@ public sealed class Launched_tasks
         Assert.Equal("host-id", Launched(_c, AsUser + Image + "}}").Networks.Single().Network.Id);
 
     [Theory]
-    [InlineData(""" "task_id":{"value":"a/b"} """, "is no id")]
+    [InlineData(""" "task_id":{"value":"a/b"} """, "is not a valid id")]
     [InlineData(""" "agent_id":{"value":"n9"} """, "it names the agent 'n9'")]
     [InlineData(""" "command":null """, "it has no command")]
     [InlineData(""" "command":{} """, "its command has no value")]
@@ -96,7 +96,7 @@ public sealed class Launched_tasks
     [InlineData(""" "resources":[{"name":"bananas","type":"SCALAR","scalar":{"value":1}}] """, "'bananas' is unknown")]
     [InlineData(""" "resources":[{"name":"cpus","type":"SCALAR","scalar":{"value":1},"allocation_info":{"role":"x"}}] """, "the role 'x'")]
     [InlineData(""" "limits":{"disk":{"value":1}} """, "expected cpus or mem")]
-    [InlineData(""" "limits":{"mem":{"value":1}} """, "below what it asks for")]
+    [InlineData(""" "limits":{"mem":{"value":1}} """, "below its request")]
     [InlineData(""" "kill_policy":{"grace_period":{"nanoseconds":-1}} """, "is negative")]
     [InlineData(""" "max_completion_time":{"nanoseconds":-1} """, "is negative")]
     [InlineData(""" "health_check":{"command":{"value":"true"}} """, "a task without an image")]

@@ -62,12 +62,12 @@ public sealed class Subscriptions_of_frameworks
     [Theory]
     [InlineData("""{"role":"a b"}""", "is no name of a role")]
     [InlineData("""{"roles":["a"]}""", "`roles` needs the capability MULTI_ROLE")]
-    [InlineData("""{"role":"a","capabilities":[{"type":"MULTI_ROLE"}]}""", "names `roles`, not `role`")]
-    [InlineData("""{"roles":["a","a"],"capabilities":[{"type":"MULTI_ROLE"}]}""", "names a role twice")]
+    [InlineData("""{"role":"a","capabilities":[{"type":"MULTI_ROLE"}]}""", "must set `roles`, not `role`")]
+    [InlineData("""{"roles":["a","a"],"capabilities":[{"type":"MULTI_ROLE"}]}""", "lists a role twice")]
     [InlineData("""{"failover_timeout":-1}""", "failover_timeout is -1")]
     [InlineData("""{"failover_timeout":1e30}""", "failover_timeout is 1E+30")]
     [InlineData("""{"failover_timeout":"NaN"}""", "failover_timeout is NaN")]
-    [InlineData("""{"id":{"value":"a/b"}}""", "is no id")]
+    [InlineData("""{"id":{"value":"a/b"}}""", "is not a valid id")]
     public void End_with_an_error_if_the_framework_is_wrong(string json, string message)
     {
         FrameworkInfo info = MesosCodec.Json.Read<FrameworkInfo>(System.Text.Encoding.UTF8.GetBytes("""{"user":"","name":"n",""" + json[1..]));

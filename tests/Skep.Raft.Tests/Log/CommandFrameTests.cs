@@ -70,7 +70,7 @@ public sealed class CommandFrameTests
         var read = new LogRecord[3];
         Assert.Null(CommandFrame.Read(frame, 3, 0, read));
         Assert.Equal("the record ends within its command 4 of 4", CommandFrame.Read(frame, 4, 0, read));
-        Assert.Equal("the record goes on behind its 2 commands", CommandFrame.Read(frame, 2, 0, read));
+        Assert.Equal("the record has trailing bytes after its 2 commands", CommandFrame.Read(frame, 2, 0, read));
         payload[0] = 200;
         Assert.Equal("the record ends within its command 1 of 3", CommandFrame.Read(frame, 3, 0, read));
         payload[3] = 0x80;

@@ -216,7 +216,7 @@ public sealed class RaftRecoveryTests
         }
         InvalidOperationException other = await Assert.ThrowsAsync<InvalidOperationException>(
             () => RaftRecovery.ForceSingleAsync(Options(directory.Log), null, Cancelled));
-        Assert.Equal($"member 1 has no part in the group of {directory.Log}, whose members are 9 (member-9)", other.Message);
+        Assert.Equal($"member 1 is not in the group of {directory.Log}, whose members are 9 (member-9)", other.Message);
     }
 
     [Fact]

@@ -210,7 +210,7 @@ public sealed class ReplicaGroupTests
         await using Members members = await Members.StartAsync(1);
         await members.ProposeAsync("before");
         InvalidOperationException refused = await Assert.ThrowsAsync<InvalidOperationException>(() => members[1].Group.TransferAsync(9));
-        Assert.Equal("member 9 is no voter; leadership goes to one of 1", refused.Message);
+        Assert.Equal("member 9 is not a voter; expected one of 1", refused.Message);
     }
 
     [Fact]

@@ -59,7 +59,7 @@ public sealed class PeerSenderTests
             await Task.Yield();
         }
 
-        Assert.Equal("raft member 2 at two is reached again", said.Line);
+        Assert.Equal("raft member 2 at two is reachable again", said.Line);
         Assert.False(sender.IsMissed);
     }
 

@@ -31,7 +31,7 @@ public sealed class Settings_of_a_topic
     public void Take_values_of_their_type(string name, string value) => Assert.Null(KnownSetting.Refusal(name, value));
 
     [Theory]
-    [InlineData("retention.hours", "1", "no setting")]
+    [InlineData("retention.hours", "1", "not a topic setting")]
     [InlineData("retention.ms", "-2", "at least -1")]
     [InlineData("retention.ms", "1 day", "type long")]
     [InlineData("retention.ms", "", "type long")]

@@ -84,12 +84,12 @@ public sealed class UpdateTests : IAsyncLifetime
     {
         _manager.Control.OnLostAnswer = () => Made(s => s.Replicated.Replicas = 9);
         _manager.Control.LoseAnswer();
-        (await RunAsync("--replicas 4")).Fails("whether the command was taken is not known");
+        (await RunAsync("--replicas 4")).Fails("it is not known whether the command was committed");
 
         // A second rollback would undo the first.
         _manager.Control.OnLostAnswer = () => Made(_ => { });
         _manager.Control.LoseAnswer();
-        (await RunAsync("--rollback")).Fails("whether the command was taken is not known");
+        (await RunAsync("--rollback")).Fails("it is not known whether the command was committed");
         Assert.Equal(2, _manager.Control.Changes.Count);
     }
 

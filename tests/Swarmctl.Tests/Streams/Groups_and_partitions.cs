@@ -66,7 +66,7 @@ public sealed class Groups_and_partitions
 
     [Theory]
     [InlineData("distinct orders --json tags[*]", "Error: --json: tags[*] selects no value")]
-    [InlineData("top orders --filter status=5xx", "Error: --filter: 5xx would be compared as one text")]
+    [InlineData("top orders --filter status=5xx", "Error: --filter: 5xx would be compared as one string")]
     public async Task A_question_that_cannot_match_is_refused(string command, string error)
     {
         using var broker = new ScriptedBroker(new ScriptedPartition());

@@ -46,7 +46,7 @@ public sealed class FakeControl : Control.ControlBase
         if (_lostAnswers-- > 0)
         {
             OnLostAnswer?.Invoke();
-            throw new RpcException(new Status(StatusCode.Unavailable, "whether the command was taken is not known"));
+            throw new RpcException(new Status(StatusCode.Unavailable, "it is not known whether the command was committed"));
         }
         return _staleAnswers-- > 0
             ? throw new RpcException(new Status(StatusCode.Unknown, "rpc error: code = Unknown desc = update out of sequence"))

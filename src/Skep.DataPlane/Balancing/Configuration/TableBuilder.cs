@@ -81,7 +81,7 @@ internal sealed class TableBuilder(BalancerConfig config, BalancerTable? previou
                 Require(b.Weight is >= 0 and <= 65_535, $"{which} has weight {b.Weight}: expected 0 to 65535");
                 Require(
                     s.Mode == BalanceMode.Nat || b.Port == s.Port,
-                    $"{which} has another port than its service, which mode dsr does not support: use mode nat");
+                    $"{which} has a different port from its service, which mode dsr does not support: use mode nat");
                 (int, IpAddr NextHop)? way = _routes.Find(b.Address);
                 Require(
                     way is not null,

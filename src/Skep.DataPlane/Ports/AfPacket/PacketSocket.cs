@@ -67,7 +67,7 @@ internal sealed unsafe class PacketSocket : IDisposable
         Descriptor = Libc.Socket(Family, Raw | CloseOnExec, 0);
         if (Descriptor < 0)
         {
-            throw Libc.Failed("no packet socket can be opened (this needs root, or the capability CAP_NET_RAW)");
+            throw Libc.Failed("cannot open a packet socket (this needs root, or the capability CAP_NET_RAW)");
         }
         try
         {
@@ -86,7 +86,7 @@ internal sealed unsafe class PacketSocket : IDisposable
             Check(Libc.SetSockOpt(
                 Descriptor, Level, AddMembership, &membership, (uint)sizeof(Membership)), $"'{device}' does not accept multicast");
             var address = new LinkAddress { Family = Family, Protocol = AllProtocolsBigEndian, Index = index };
-            Check(Libc.Bind(Descriptor, &address, 20), $"'{device}' cannot be bound to");
+            Check(Libc.Bind(Descriptor, &address, 20), $"cannot bind to '{device}'");
         }
         catch
         {

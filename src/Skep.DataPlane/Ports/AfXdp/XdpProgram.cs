@@ -30,7 +30,7 @@ internal sealed class XdpProgram : IDisposable
         try
         {
             _map = Checked(Bpf.CreateXskMap(Label, queues),
-                "no map for sockets can be created (this needs root, or CAP_BPF and CAP_NET_ADMIN; before Linux 5.11 also a "
+                "cannot create the XSK map (this needs root, or CAP_BPF and CAP_NET_ADMIN; before Linux 5.11 also a "
                 + "memlock limit, ulimit -l)");
             Load();
             Attach(index, generic);
@@ -66,7 +66,7 @@ internal sealed class XdpProgram : IDisposable
         {
             string said = Encoding.UTF8.GetString(log.AsSpan(0, Math.Max(0, log.AsSpan().IndexOf((byte)0)))).Trim();
             throw Libc.Failed(
-                $"the kernel refuses the XDP program (this needs root, or CAP_BPF and CAP_NET_ADMIN); its verifier says: "
+                $"the kernel refuses the XDP program (this needs root, or CAP_BPF and CAP_NET_ADMIN); its verifier reports: "
                 + $"{(said.Length == 0 ? "nothing" : said)}",
                 error);
         }
@@ -89,7 +89,7 @@ internal sealed class XdpProgram : IDisposable
         throw Libc.Failed(error switch
         {
             Libc.EBUSY or Libc.EEXIST => $"'{_device}' has an XDP program already: {XdpAttached.Describe(_device, index)}",
-            Libc.EPERM => $"no XDP program can be attached to '{_device}' (this needs root, or CAP_NET_ADMIN and CAP_BPF)",
+            Libc.EPERM => $"cannot attach an XDP program to '{_device}' (this needs root, or CAP_NET_ADMIN and CAP_BPF)",
             Libc.EINVAL =>
                 $"'{_device}' does not support XDP programs attached by a link (this needs Linux 5.9, and a device without a bond or "
                 + "bridge that has an XDP program)",
@@ -98,7 +98,7 @@ internal sealed class XdpProgram : IDisposable
                 + "both ends of a veth pair)",
             NoSpace =>
                 $"'{_device}' has fewer receive queues than its veth peer has send queues, or no queue left for XDP: ethtool -L {_device}",
-            _ => $"no XDP program can be attached to '{_device}'",
+            _ => $"cannot attach an XDP program to '{_device}'",
         }, error);
     }
 

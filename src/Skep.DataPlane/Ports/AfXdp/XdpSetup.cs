@@ -89,18 +89,18 @@ internal sealed class XdpSetup : IDisposable
         if (generic)
         {
             _notes.Add(_options.Generic
-                ? $"the XDP program of '{_device}' runs in the kernel's general receive path, as requested"
-                : $"the driver of '{_device}' does not support XDP, so the program runs in the kernel's general receive "
-                + "path, which is slower");
+                ? $"the XDP program of '{_device}' runs in generic (SKB) mode, as requested"
+                : $"the driver of '{_device}' does not support XDP, so the program runs in generic (SKB) "
+                + "mode, which is slower");
             // In the general receive path, joined segments would be too long for a buffer.
             if (Ethtool.SwitchOffGro(_socket.Descriptor, _device))
             {
-                _notes.Add($"gro of '{_device}' was disabled, and stays so. To enable it again: ethtool -K {_device} gro on");
+                _notes.Add($"gro of '{_device}' was disabled, and stays disabled. To enable it again: ethtool -K {_device} gro on");
             }
             if (inMemory)
             {
                 _notes.Add(
-                    $"large frames that a sender leaves to '{_device}' to split are lost: disable that at the other end with "
+                    $"frames that rely on segmentation offload of '{_device}' are lost: disable that at the other end with "
                     + "ethtool -K … tso off gso off");
             }
         }
@@ -109,12 +109,12 @@ internal sealed class XdpSetup : IDisposable
         if ((off & Ethtool.FlagVlanTags) != 0)
         {
             _notes.Add(
-                $"rxvlan of '{_device}' was disabled, and stays so, because a tag that the device removes would be lost. To enable it "
+                $"rxvlan of '{_device}' was disabled, and stays disabled, because tags that the device strips would be lost. To enable it "
                 + $"again: ethtool -K {_device} rxvlan on");
         }
         if ((off & Ethtool.FlagLargeReceive) != 0)
         {
-            _notes.Add($"lro of '{_device}' was disabled, and stays so. To enable it again: ethtool -K {_device} lro on");
+            _notes.Add($"lro of '{_device}' was disabled, and stays disabled. To enable it again: ethtool -K {_device} lro on");
         }
         int longest = MtuBytes + PacketParser.EthernetBytes + VlanTagsBytes, holds = pool.StrideBytes - XdpSocket.HeadroomBytes;
         if (longest > holds)
@@ -147,7 +147,7 @@ internal sealed class XdpSetup : IDisposable
             {
                 throw new IOException(_queues == 1
                     ? $"'{_device}' has no queue {_options.Queue}: it has {queues}, counted from 0"
-                    : $"'{_device}' has too few queues for {_queues} workers, beginning with queue {_options.Queue}: it has {queues}; "
+                    : $"'{_device}' has too few queues for {_queues} workers, starting at queue {_options.Queue}: it has {queues}; "
                     + $"increase their number (ethtool -L {_device} combined {end}, veth: rx {end} tx {end}), or use fewer workers");
             }
             if (queues > _queues)

@@ -40,7 +40,7 @@ internal sealed unsafe class XdpSocket : IDisposable
         {
             throw Libc.Failed(Marshal.GetLastPInvokeError() == Libc.EAFNOSUPPORT
                 ? "this kernel does not support AF_XDP (it needs Linux 5.9 and CONFIG_XDP_SOCKETS); use the driver afpacket instead"
-                : "no AF_XDP socket can be opened (this needs root, or the capabilities CAP_NET_RAW, CAP_NET_ADMIN and CAP_BPF)");
+                : "cannot open an AF_XDP socket (this needs root, or the capabilities CAP_NET_RAW, CAP_NET_ADMIN and CAP_BPF)");
         }
     }
 

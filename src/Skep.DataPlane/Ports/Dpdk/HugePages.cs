@@ -34,7 +34,7 @@ internal static class HugePages
         }
         long wanted = usual + (memoryMb * 1024L - freeKb + UsualKb - 1) / UsualKb;
         throw new IOException(
-            $"DPDK needs {memoryMb} MiB on huge pages, but free are "
+            $"DPDK needs {memoryMb} MiB on huge pages, but the free pages are "
             + $"{(found.Count == 0 ? "none: this kernel has no huge pages" : string.Join(", ", found))}. To reserve them, run as root: "
             + $"'echo {wanted} > {KernelDirectory}/{Prefix}{UsualKb}{Suffix}/nr_hugepages'. Virtual devices also work without huge pages "
             + "('nohuge' after the device), but slower");

@@ -55,7 +55,7 @@ internal static partial class PciCard
         {
             throw new IOException(
                 $"network card {address} cannot be used: {vfio} cannot be opened (this needs root, or permissions for that file and for "
-                + "the card's group in the same folder)");
+                + "the card's group in the same directory)");
         }
     }
 }

@@ -89,6 +89,6 @@ internal static class CommandFrame
             rest = rest[(sizeof(int) + length)..];
         }
 
-        return rest.IsEmpty ? null : $"the record goes on behind its {count} commands";
+        return rest.IsEmpty ? null : $"the record has trailing bytes after its {count} commands";
     }
 }

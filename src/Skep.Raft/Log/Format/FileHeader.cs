@@ -55,7 +55,7 @@ internal sealed record FileHeader(
         source = source[..LogFormat.HeaderSizeBytes];
         if (!source[..Magic.Length].SequenceEqual(Magic))
         {
-            throw new LogCorruptException(file, 0, "it does not begin with SKEPRAFT");
+            throw new LogCorruptException(file, 0, "it does not start with SKEPRAFT");
         }
 
         if (BinaryPrimitives.ReadUInt32LittleEndian(source[ChecksumOffset..]) != Crc32C.Compute(source[..ChecksumOffset]))

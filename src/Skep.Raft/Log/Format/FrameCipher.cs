@@ -81,7 +81,7 @@ internal sealed class FrameCipher : IDisposable
         }
         catch (AuthenticationTagMismatchException)
         {
-            return "the record is not what was encrypted (authentication tag)";
+            return "the record's authentication tag does not match";
         }
     }
 

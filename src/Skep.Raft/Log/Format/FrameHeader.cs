@@ -87,7 +87,7 @@ internal readonly record struct FrameHeader(
         if (BinaryPrimitives.ReadUInt32LittleEndian(frame) != offset / LogFormat.AlignmentBytes)
         {
             return frame[..LogFormat.FrameHeaderSizeBytes].ContainsAnyExcept((byte)0)
-                ? "no record begins here"
+                ? "no record starts here"
                 : "zeros where a record should be";
         }
 

@@ -28,7 +28,7 @@ internal sealed record SegmentScan(
         if (knownEnd is { } end && (end > length || end < header.InitialEndBytes))
         {
             return new SegmentScan(
-                [], 0, false, new SegmentDamage(length, $"the file has {length} bytes, the next segment says its records end at {end}"));
+                [], 0, false, new SegmentDamage(length, $"the file has {length} bytes, but the next segment expects {end}"));
         }
 
         var window = new SegmentWindow(file, knownEnd ?? length);

@@ -159,7 +159,7 @@ internal sealed class SnapshotReader : Stream
                 break;
             default:
                 throw new LogCorruptException(
-                    _path, at, $"a record of type {(byte)record.Type} with number {record.Index} does not follow piece {_chunks}");
+                    _path, at, $"a record of type {(byte)record.Type} with number {record.Index} does not follow chunk {_chunks}");
         }
     }
 

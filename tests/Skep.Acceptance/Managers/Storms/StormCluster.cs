@@ -28,7 +28,7 @@ internal sealed class StormCluster(StormNetwork network, SkepCluster cluster, in
     public string Trace => string.Join('\n', _trace);
 
     /// <summary>How often the member with the small disk said that it was full.</summary>
-    public int FullDisks => Members[small].Log.Split("disk full, proposals are refused").Length - 1;
+    public int FullDisks => Members[small].Log.Split("disk full, proposals are rejected").Length - 1;
 
     public static async Task<StormCluster> StartAsync(int members, int small)
     {

@@ -37,7 +37,8 @@ public sealed class DpdkStarting : IDisposable
         Make("hugepages-2048kB/nr_hugepages", "10\n");
         Make("hugepages-2048kB/free_hugepages", "4\n");
         IOException e = Assert.Throws<IOException>(() => HugePages.Require(256, _directory));
-        Assert.Contains("needs 256 MiB on huge pages, but free are 4 of 10 pages of 2048 kB", e.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "needs 256 MiB on huge pages, but the free pages are 4 of 10 pages of 2048 kB", e.Message, StringComparison.Ordinal);
         Assert.Contains("'echo 134 > /sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages'", e.Message, StringComparison.Ordinal);
         Assert.Contains("'nohuge' after the device", e.Message, StringComparison.Ordinal);
         HugePages.Require(8, _directory);

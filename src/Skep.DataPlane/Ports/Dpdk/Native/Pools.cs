@@ -28,7 +28,7 @@ internal static unsafe partial class Pools
         return (uint)pool->OpsIndex < table->Count
             ? (MempoolOps*)((byte*)table + MempoolOpsTable.FirstOffset) + pool->OpsIndex
             : throw new IOException(
-                $"the pool has the functions number {pool->OpsIndex}, but there are only {table->Count}: DPDK's structures do not "
+                $"the pool has the mempool ops index {pool->OpsIndex}, but there are only {table->Count}: DPDK's structures do not "
                 + "have the layout of 22.11");
     }
 }

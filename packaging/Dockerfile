@@ -1,13 +1,13 @@
-# ./run --image builds it, with the folder of the Debian package as its context. It has the programs, and what they need.
+# ./run --image builds it, with the Debian package's directory as the build context. It contains the binaries and their dependencies.
 ARG DEBIAN=debian:bookworm-slim
-FROM $DEBIAN AS unpacked
+FROM $DEBIAN AS extracted
 COPY skep_*_amd64.deb /skep.deb
 RUN dpkg -x /skep.deb /skep
 
 FROM $DEBIAN
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates libssl3 && rm -rf /var/lib/apt/lists/*
-COPY --from=unpacked /skep/usr/bin /usr/bin
-COPY --from=unpacked /skep/usr/share/doc/skep /usr/share/doc/skep
+COPY --from=extracted /skep/usr/bin /usr/bin
+COPY --from=extracted /skep/usr/share/doc/skep /usr/share/doc/skep
 VOLUME /var/lib/swarmd
 EXPOSE 4242
 ENTRYPOINT ["swarmd"]

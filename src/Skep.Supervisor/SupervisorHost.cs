@@ -90,7 +90,7 @@ internal static unsafe class SupervisorHost
         _ = Libc.Unlink(stateDir + "/supervisor.sock");
         cgroups.Leave();
         directories.Leave();
-        SupervisorLog.Write("exiting, because there is nothing left to do");
+        SupervisorLog.Write("idle; exiting");
         return 0;
     }
 

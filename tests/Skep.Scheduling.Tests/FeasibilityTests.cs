@@ -185,7 +185,7 @@ public sealed class FeasibilityTests
         Assert.Equal(FeasibilityFilters.None, Check(On("bridge", "bridge"), Plain));
         Assert.Equal(FeasibilityFilters.None, Check(On("bridge", "bridge"), docker));
         Assert.Equal(
-            "no suitable node (networks across nodes not carried by the Skep agent on 1 node: use network host or bridge, or join a "
+            "no suitable node (multi-host networks not supported by the Skep agent on 1 node: use network host or bridge, or join a "
             + "Docker Engine as a worker)",
             Explain(On("back", "overlay"), Plain));
         Assert.NotEqual(TaskRequirements.Of(On("back", "overlay")).NodeOnlyKey, TaskRequirements.Of(On("host", "host")).NodeOnlyKey);
@@ -227,8 +227,8 @@ public sealed class FeasibilityTests
             [
                 "CPUs: asks 8.5, has 4 free of 4",
                 "memory: asks 64 GiB, has 8 GiB free of 8 GiB",
-                "constraint node.role==manager: asks node.role==manager, has WORKER",
-                "constraint node.labels.zone==a: asks node.labels.zone==a, has none",
+                "constraint node.role==manager: requires node.role==manager, has WORKER",
+                "constraint node.labels.zone==a: requires node.labels.zone==a, has none",
             ],
             failures.Select(f => f.ToString()));
         Assert.Equal(64 * A.GiB, failures[1].AskedAmount);

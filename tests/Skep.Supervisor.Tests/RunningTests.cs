@@ -87,7 +87,7 @@ public sealed class RunningTests
         async Task<string> Refusal(StartRequest request) =>
             (await Assert.ThrowsAsync<Skep.Agent.Executors.Process.SupervisorException>(
                 () => h.Client.StartAsync(request, h.Ct))).Message;
-        Assert.Equal("command: 'nosuch' is in no folder of the task's PATH on this node",
+        Assert.Equal("command: 'nosuch': executable file not found in the task's PATH on this node",
             await Refusal(new StartRequest { TaskId = "t1", Argv = ["nosuch"] }));
         Assert.Equal("command: cannot execute '/etc/passwd': Permission denied",
             await Refusal(new StartRequest { TaskId = "t2", Argv = ["/etc/passwd"] }));

@@ -60,7 +60,7 @@ public sealed class SurvivalTests
         await KillAndWait(supervisor);
         TaskReport end = await h.EndOf("t");
         Assert.Equal((TaskPhase.Exited, -1), (end.Phase, end.ExitCode));
-        Assert.Equal("it ended while no supervisor was running; its exit status is unknown", end.Error);
+        Assert.Equal("it exited while no supervisor was running; its exit status is unknown", end.Error);
         Assert.False(StoppingTests.Alive(orphan));
     }
 

@@ -15,7 +15,7 @@ function Console() {
   if (hello) return <Frame />;
   return hasFailed ? (
     <Gate title="Connecting…">
-      <p>The manager does not answer. A proxy in between must pass WebSockets on.</p>
+      <p>The manager is not responding. If you use a proxy, it must forward WebSocket connections.</p>
     </Gate>
   ) : null;
 }

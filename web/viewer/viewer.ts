@@ -14,7 +14,7 @@ screen.addEventListener("connect", () => {
   status.textContent = "";
 });
 screen.addEventListener("disconnect", () => {
-  status.textContent = "The connection has ended. If swarmctl still runs, reload the page to look again.";
+  status.textContent = "The connection was closed. If swarmctl is still running, reload the page to reconnect.";
 });
 
 // The clipboard works both ways, as far as the browser allows it.

@@ -124,7 +124,7 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Time
         TaskManager? task = worker.Managers.FirstOrDefault(m => m.Current.Id == request.TaskId);
         if (task is not { Controller: { } controller, Current.Status.State: TaskState.Running })
         {
-            return new ConnectionEnd { ExitCode = CommandConnection.CannotRun, Error = "the task does not run on its node any more" };
+            return new ConnectionEnd { ExitCode = CommandConnection.CannotRun, Error = "the task is no longer running on its node" };
         }
 
         try
@@ -139,7 +139,7 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Time
                 ConnectionRequest.KindOneofCase.Display =>
                     await DisplayConnection.CarryAsync(
                         worker.Displays.Find(request.TaskId), request.Display, request.Compress, client, answers),
-                _ => new ConnectionEnd { Error = "this node's version does not know this kind of connection; upgrade the node" },
+                _ => new ConnectionEnd { Error = "this node's version does not support this kind of connection; upgrade the node" },
             };
         }
         catch (Exception e) when (e is TaskRejectedException or TaskTemporaryException)

@@ -7,9 +7,9 @@ internal static partial class ConnectionLog
     [LoggerMessage(
         5301,
         LogLevel.Warning,
-        "a connection to task {TaskId} is not taken: {Max} are open on this node already")]
+        "rejected a connection to task {TaskId}: {Max} are already open on this node")]
     public static partial void TooMany(ILogger logger, string taskId, int max);
 
-    [LoggerMessage(5302, LogLevel.Debug, "a connection to task {TaskId} broke off: {Reason}")]
+    [LoggerMessage(5302, LogLevel.Debug, "lost a connection to task {TaskId}: {Reason}")]
     public static partial void BrokeOff(ILogger logger, string taskId, string reason);
 }

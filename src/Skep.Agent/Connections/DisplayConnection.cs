@@ -19,7 +19,7 @@ internal static class DisplayConnection
 
         if (request.Shared != display is BrowserDisplay)
         {
-            return new ConnectionEnd { Error = "the task has a display of another kind; run 'swarmctl gui attach' again" };
+            return new ConnectionEnd { Error = "the task has a different kind of display; run 'swarmctl gui attach' again" };
         }
 
         DisplayClient? program = null;
@@ -34,7 +34,7 @@ internal static class DisplayConnection
         }
         catch (SocketException)
         {
-            return new ConnectionEnd { Error = "the task's display does not answer" };
+            return new ConnectionEnd { Error = "the task's display is not responding" };
         }
         catch (IOException)
         {

@@ -20,7 +20,7 @@ internal static class PortConnection
     {
         if (controller is not IReachableController reachable || await reachable.GetAddressAsync(client.Gone) is not { } address)
         {
-            return new ConnectionEnd { Error = "the task has no network that its node reaches" };
+            return new ConnectionEnd { Error = "the task has no network that its node can reach" };
         }
 
         using var tcp = new TcpClient(address.AddressFamily) { NoDelay = true };
@@ -33,8 +33,8 @@ internal static class PortConnection
         catch (Exception e) when (e is SocketException or OperationCanceledException && !client.Gone.IsCancellationRequested)
         {
             string why = e is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
-                ? "nobody listens on it"
-                : "it does not answer";
+                ? "connection refused"
+                : "no response";
             return new ConnectionEnd { Error = $"port {port} of the task: {why}" };
         }
 

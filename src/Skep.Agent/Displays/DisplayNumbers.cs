@@ -36,7 +36,7 @@ internal static class DisplayNumbers
             }
         }
 
-        throw new IOException($"the task's display cannot be opened: all {NumberCount} numbers are in use on this node");
+        throw new IOException($"the task's display cannot be opened: all {NumberCount} display numbers are in use on this node");
     }
 
     /// <summary>Listens on a unix socket.</summary>

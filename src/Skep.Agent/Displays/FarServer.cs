@@ -17,7 +17,7 @@ internal sealed class FarServer
 
     // Over a long line, it takes about ten seconds.
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
-    private const string WhyNot = "has ended on the task's node; run it there to see why, or remove it";
+    private const string WhyNot = "has exited on the task's node; run it there to see why, or uninstall it";
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly WindowDisplay _toViewer;
@@ -72,7 +72,7 @@ internal sealed class FarServer
         }
         catch (DisplayException)
         {
-            throw new DisplayException($"{Program}, which serves viewers that are far away, {WhyNot}");
+            throw new DisplayException($"{Program}, which serves high-latency viewers, {WhyNot}");
         }
     }
 

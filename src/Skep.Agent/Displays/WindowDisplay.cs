@@ -227,13 +227,13 @@ internal sealed class WindowDisplay : TaskDisplay
             {
                 DisplayLog.WrongCookie(_logger, Directory);
                 await client.RefuseAsync(
-                    hello, "the cookie is not the task's: leave DISPLAY and XAUTHORITY as the task was given them", either.Token);
+                    hello, "wrong cookie: do not change the task's DISPLAY and XAUTHORITY", either.Token);
                 return false;
             }
 
             if (!TryEnqueue(client))
             {
-                await client.RefuseAsync(hello, $"{MaxWaiting} connections wait for somebody to look at this task", either.Token);
+                await client.RefuseAsync(hello, $"{MaxWaiting} connections are already waiting for a viewer", either.Token);
                 return false;
             }
 

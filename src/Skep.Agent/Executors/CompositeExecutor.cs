@@ -69,7 +69,7 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
         return executors.FirstOrDefault(e => e.Handles(task))?.CreateController(task, dependencies)
             ?? throw new TaskRejectedException(task.Spec?.RuntimeCase switch
             {
-                TaskSpec.RuntimeOneofCase.Container => "this node has no container engine that could run an image",
+                TaskSpec.RuntimeOneofCase.Container => "this node has no container engine to run images",
                 TaskSpec.RuntimeOneofCase.Generic => $"this node does not have the runtime \"{task.Spec.Generic.Kind}\"",
                 TaskSpec.RuntimeOneofCase.Attachment =>
                     "this node cannot attach the engine's own containers to networks",

@@ -7,13 +7,13 @@ internal static partial class IngressLog
     [LoggerMessage(5301, LogLevel.Information, "published port {Port}/{Protocol} is open")]
     public static partial void Opened(ILogger logger, int port, string protocol);
 
-    [LoggerMessage(5302, LogLevel.Information, "published port {Port}/{Protocol} is closed: no task of the service runs here any more")]
+    [LoggerMessage(5302, LogLevel.Information, "published port {Port}/{Protocol} is closed: no task of the service runs on this node")]
     public static partial void Closed(ILogger logger, int port, string protocol);
 
     [LoggerMessage(
         5303,
         LogLevel.Warning,
-        "published port {Port}/{Protocol} cannot be opened on this machine: {Reason}; trying again in {DelayMs} ms")]
+        "published port {Port}/{Protocol} cannot be opened on this machine: {Reason}; retrying in {DelayMs} ms")]
     public static partial void NotOpened(ILogger logger, int port, string protocol, string reason, double delayMs);
 
     [LoggerMessage(5304, LogLevel.Debug, "relaying from port {Port}/{Protocol} to {Backend} failed: {Reason}")]
@@ -22,6 +22,6 @@ internal static partial class IngressLog
     [LoggerMessage(
         5305,
         LogLevel.Warning,
-        "published port {Port}/{Protocol} has {Count} connections or sessions open, the most it may; new ones wait or are dropped")]
+        "published port {Port}/{Protocol} has reached its limit of {Count} connections or sessions; new ones wait or are dropped")]
     public static partial void Full(ILogger logger, int port, string protocol, int count);
 }

@@ -78,7 +78,7 @@ internal sealed class PublishedPort : IAsyncDisposable
                 catch (SocketException e)
                 {
                     string reason = e.SocketErrorCode == SocketError.AddressAlreadyInUse
-                        ? "another program on this machine listens on it"
+                        ? "it is in use by another process"
                         : e.Message;
                     Say($"published port {_port}/{Protocol} is not open on this node: {reason}");
                     IngressLog.NotOpened(_logger, _port, Protocol, reason, delay.TotalMilliseconds);

@@ -36,7 +36,7 @@ internal sealed class DataPlaneProbe(string? socket, TimeProvider time) : IDispo
         catch (RpcException e) when (!ct.IsCancellationRequested)
         {
             string reason = e.Status.DebugException?.GetBaseException().Message ?? e.StatusCode.ToString();
-            return new() { Error = $"the data plane at {socket} does not answer: {reason[..Math.Min(reason.Length, MaxReasonChars)]}" };
+            return new() { Error = $"the data plane at {socket} is not responding: {reason[..Math.Min(reason.Length, MaxReasonChars)]}" };
         }
     }
 

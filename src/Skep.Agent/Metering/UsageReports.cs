@@ -68,9 +68,9 @@ internal sealed partial class UsageReports(
         }
     }
 
-    [LoggerMessage(5020, LogLevel.Warning, "usage could not be measured")]
+    [LoggerMessage(5020, LogLevel.Warning, "failed to measure resource usage")]
     private static partial void LogNotMeasured(ILogger logger, Exception e);
 
-    [LoggerMessage(5021, LogLevel.Debug, "the manager did not take the usage report: {Status}")]
+    [LoggerMessage(5021, LogLevel.Debug, "the manager did not accept the usage report: {Status}")]
     private static partial void LogNotSent(ILogger logger, Status status);
 }

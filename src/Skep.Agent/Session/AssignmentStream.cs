@@ -40,7 +40,7 @@ internal sealed class AssignmentStream(Dispatcher.DispatcherClient client, strin
 
                 if (message is null)
                 {
-                    throw new SessionException("the manager ended the stream of assignments");
+                    throw new SessionException("the manager closed the assignment stream");
                 }
 
                 // Only an incremental message depends on the previous one.
@@ -83,6 +83,6 @@ internal sealed class AssignmentStream(Dispatcher.DispatcherClient client, strin
             yield return message;
         }
 
-        throw new SessionException("the manager ended the stream of tasks");
+        throw new SessionException("the manager closed the task stream");
     }
 }

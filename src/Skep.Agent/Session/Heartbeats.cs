@@ -133,7 +133,7 @@ internal sealed class Heartbeats(
 }
 
 /// <summary>The session's manager does not respond, and another does; the agent moves to that one.</summary>
-internal sealed class ManagerSilentException(KnownManager responding) : Exception($"it does not respond, and {responding.Address} does")
+internal sealed class ManagerSilentException(KnownManager responding) : Exception($"it is not responding, but {responding.Address} is")
 {
     public KnownManager Responding => responding;
 }

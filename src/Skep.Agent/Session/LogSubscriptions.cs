@@ -39,7 +39,7 @@ internal sealed class LogSubscriptions(LogBroker.LogBrokerClient client, string 
             await Task.Delay(Timeout.Infinite, ct);
         }
 
-        throw new SessionException("the manager ended the stream of log subscriptions");
+        throw new SessionException("the manager closed the log subscription stream");
     }
 
     private void Handle(SubscriptionMessage message, CancellationToken ct)
@@ -63,7 +63,7 @@ internal sealed class LogSubscriptions(LogBroker.LogBrokerClient client, string 
 
             if (_open.Count >= MaxSubscriptions)
             {
-                SessionLog.LogsFailed(logger, message.Id, $"there are {MaxSubscriptions} subscriptions already");
+                SessionLog.LogsFailed(logger, message.Id, $"the limit of {MaxSubscriptions} subscriptions is reached");
                 return;
             }
 

@@ -48,7 +48,7 @@ internal sealed class ManagerSession(
         IAsyncStreamReader<SessionMessage> messages = call.ResponseStream;
         if (!await FirstAsync(messages, request.SessionId, ending.Token))
         {
-            throw new SessionException("the manager closed the connection before the session began");
+            throw new SessionException("the manager closed the connection before the session started");
         }
 
         Id = messages.Current.SessionId;

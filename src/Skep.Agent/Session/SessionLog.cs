@@ -13,7 +13,7 @@ internal static partial class SessionLog
     [LoggerMessage(5003, LogLevel.Information, "the node's description changed; registering again")]
     public static partial void DescriptionChanged(ILogger logger);
 
-    [LoggerMessage(5004, LogLevel.Warning, "manager {Manager} does not take logs")]
+    [LoggerMessage(5004, LogLevel.Warning, "manager {Manager} does not accept logs")]
     public static partial void NoLogBroker(ILogger logger, string manager);
 
     [LoggerMessage(5005, LogLevel.Warning, "log subscription {Id}: {Reason}")]
@@ -22,10 +22,10 @@ internal static partial class SessionLog
     [LoggerMessage(5006, LogLevel.Warning, "the node's new settings could not be applied: {Reason}")]
     public static partial void ConfigureFailed(ILogger logger, string reason);
 
-    [LoggerMessage(5007, LogLevel.Warning, "no manager is known; waiting until one is")]
+    [LoggerMessage(5007, LogLevel.Warning, "no manager is known; waiting for a manager address")]
     public static partial void NoManager(ILogger logger);
 
-    [LoggerMessage(5008, LogLevel.Warning, "manager {Manager} does not respond; moving the session to {Other}, which does")]
+    [LoggerMessage(5008, LogLevel.Warning, "manager {Manager} is not responding; moving the session to {Other}")]
     public static partial void Moving(ILogger logger, string manager, string other);
 
     [LoggerMessage(5009, LogLevel.Warning, "manager {Manager} has not acknowledged a status report within {Seconds} s; sending it again")]

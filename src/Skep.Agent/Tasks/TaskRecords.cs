@@ -45,7 +45,7 @@ internal static class TaskRecords
 
         if (!file[..HeaderSizeBytes].SequenceEqual(Header))
         {
-            throw new InvalidDataException($"{path} is not a file of tasks in format {Header[^1]}; move it away to start without tasks");
+            throw new InvalidDataException($"{path} is not a task file in format {Header[^1]}; move it away to start without tasks");
         }
 
         int at = HeaderSizeBytes;
@@ -69,7 +69,7 @@ internal static class TaskRecords
                     break;
                 }
 
-                throw new InvalidDataException($"{path} is damaged at offset {at}; move it away to start without tasks");
+                throw new InvalidDataException($"{path} is corrupt at offset {at}; move it away to start without tasks");
             }
 
             Apply(kind, payload, tasks, path, at);

@@ -78,7 +78,7 @@ public static class TrustedChain
 
         if (certificate is not X509Certificate2 shown)
         {
-            return "the peer has sent no certificate";
+            return "the peer sent no certificate";
         }
 
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
@@ -90,8 +90,8 @@ public static class TrustedChain
         Oid usage = peerIsServer ? ServerAuthentication : ClientAuthentication;
         return SameNameChain.Issuer(shown, sent, root.Roots, usage, now) is not null
             ? null
-            : $"the peer's certificate is refused: "
-            + $"{OutOfTime(shown, now) ?? $"it was issued by another CA ({shown.Issuer}), not by that of this cluster"}";
+            : $"the peer's certificate was rejected: "
+            + $"{OutOfTime(shown, now) ?? $"it was issued by another CA ({shown.Issuer}), not by this cluster's CA"}";
     }
 
     // If a certificate is expired or not valid yet, a clock is usually wrong, so the message contains both times.
@@ -100,7 +100,7 @@ public static class TrustedChain
         (DateTime from, DateTime until) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
         return now is not { } time || (from <= time && time <= until)
             ? null
-            : $"{(time < from ? $"it is not valid before {from:u}" : $"it expired at {until:u}")}, and the clock here says "
+            : $"{(time < from ? $"it is not valid before {from:u}" : $"it expired at {until:u}")}, and the local time is "
             + $"{time.ToUniversalTime():u}; "
                 + "check the clocks of both machines (timedatectl)";
     }

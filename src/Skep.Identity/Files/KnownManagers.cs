@@ -51,7 +51,7 @@ public static class KnownManagers
     }
 
     private static InvalidDataException Damaged(StateDirectory state, string why, Exception? cause) => new(
-        $"{state.KnownManagers} is not a list of managers ({why}); remove it and name a manager with --join-addr", cause);
+        $"{state.KnownManagers} is not a valid list of managers ({why}); remove it and specify a manager with --join-addr", cause);
 }
 
 [JsonSerializable(typeof(List<KnownManager>))]

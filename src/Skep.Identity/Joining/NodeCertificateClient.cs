@@ -300,7 +300,7 @@ public sealed class NodeCertificateClient(
     }
 
     private static GrpcChannel Open(Func<string, GrpcChannel> open, string? address) => address is null
-        ? throw new RpcException(new Status(StatusCode.Unavailable, "no manager's address is known"))
+        ? throw new RpcException(new Status(StatusCode.Unavailable, "no manager address is known"))
         : open(address);
 
     // gRPC compares deadlines with the machine's clock.

@@ -21,14 +21,14 @@ internal sealed record HeaderedPem(string Label, IReadOnlyDictionary<string, str
             lines, l => l.StartsWith(Begin, StringComparison.Ordinal) && l.EndsWith(Dashes, StringComparison.Ordinal));
         if (begin < 0)
         {
-            throw new FormatException("there is no line -----BEGIN …-----");
+            throw new FormatException("missing line -----BEGIN …-----");
         }
 
         string label = lines[begin][Begin.Length..^Dashes.Length];
         int end = Array.IndexOf(lines, End + label + Dashes, begin);
         if (end < 0)
         {
-            throw new FormatException($"there is no line {End}{label}{Dashes}");
+            throw new FormatException($"missing line {End}{label}{Dashes}");
         }
 
         var headers = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);

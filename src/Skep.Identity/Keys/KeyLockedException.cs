@@ -4,7 +4,7 @@ namespace Skep.Identity.Keys;
 public sealed class KeyLockedException : Exception
 {
     private const string Text =
-        "swarm is encrypted and needs to be unlocked before it can be used: give the manager's unlock key (SWMKEY-1-…)";
+        "swarm is encrypted and needs to be unlocked before it can be used: provide the manager's unlock key (SWMKEY-1-…)";
 
     /// <summary>Creates the exception for a missing key.</summary>
     public KeyLockedException()

@@ -36,7 +36,7 @@ public static class BrokerStream
                 await secure.DisposeAsync();
             }
 
-            throw new IOException($"the broker at {address}: {e.Message}", e);
+            throw new IOException($"broker at {address}: {e.Message}", e);
         }
     }
 
@@ -54,7 +54,7 @@ public static class BrokerStream
             await secure.AuthenticateAsServerAsync(options, timeout.Token);
             return secure.RemoteCertificate is X509Certificate2
                 ? secure
-                : throw new AuthenticationException("a broker shows the certificate of its node");
+                : throw new AuthenticationException("a broker must present its node certificate");
         }
         catch (Exception e) when (e is AuthenticationException or OperationCanceledException)
         {

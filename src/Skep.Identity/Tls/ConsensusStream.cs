@@ -37,7 +37,7 @@ public static class ConsensusStream
             await secure.AuthenticateAsClientAsync(ClientTls.WithName(ClientTls.As(source.Current), RoleNames.Manager, Protocol), ct);
             if (secure.NegotiatedApplicationProtocol != Protocol || secure.RemoteCertificate is not X509Certificate2 shown)
             {
-                throw new IOException($"{address} does not speak {Protocol}: it is not a Skep manager");
+                throw new IOException($"{address} does not support {Protocol}: it is not a Skep manager");
             }
 
             byte[] opening = new byte[OpeningSizeBytes];

@@ -89,7 +89,7 @@ public static class ManagerChannel
             }
         }
 
-        throw new FormatException($"invalid manager address \"{address}\": expected host:port, for instance 10.0.0.1:4242");
+        throw new FormatException($"invalid manager address \"{address}\": expected host:port, for example 10.0.0.1:4242");
     }
 
     private static AlpnTolerantHandler Handler(SslClientAuthenticationOptions tls, EndPoint endpoint, bool pings = false) => new(

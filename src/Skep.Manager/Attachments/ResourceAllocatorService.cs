@@ -19,11 +19,11 @@ public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider ti
         string nodeId = context.Caller().NodeId;
         if (string.IsNullOrEmpty(request.Config?.Target))
         {
-            throw Refused(StatusCode.InvalidArgument, "the network to attach to must be named in config.target");
+            throw Refused(StatusCode.InvalidArgument, "config.target must specify the network to attach to");
         }
         if (request.ContainerId.Length == 0)
         {
-            throw Refused(StatusCode.InvalidArgument, "the container to attach must be named in container_id");
+            throw Refused(StatusCode.InvalidArgument, "container_id must specify the container to attach");
         }
         string target = request.Config.Target;
         Network network = store.Read(view => view.Get<Network>(target) ?? view.ByName<Network>(target))

@@ -26,7 +26,7 @@ public sealed class CertificateAuthorityService(ClusterStore store, Func<RootCa>
     public override Task<GetUnlockKeyResponse> GetUnlockKey(GetUnlockKeyRequest request, ServerCallContext context)
     {
         Cluster cluster = store.Read(ClusterObject.Find)
-            ?? throw new RpcException(new Status(StatusCode.Unavailable, "there is no cluster object yet; try again"));
+            ?? throw new RpcException(new Status(StatusCode.Unavailable, "the cluster is not initialized yet; try again"));
         var response = new GetUnlockKeyResponse { Version = cluster.Meta?.Version?.Clone() ?? new Docker.Swarmkit.V1.Version() };
         if (cluster.Spec?.EncryptionConfig?.AutoLockManagers == true
             && cluster.UnlockKeys.FirstOrDefault(k => k.Subsystem == RoleNames.Manager) is { } key)

@@ -172,7 +172,7 @@ public sealed class CertificateSigner : ManagerLoop
 
     private RootCa? Root(Cluster? cluster, out string reason)
     {
-        reason = "there is no cluster object yet";
+        reason = "the cluster is not initialized yet";
         if (cluster?.RootCa is not { } source)
         {
             return null;

@@ -65,12 +65,12 @@ public sealed class NodeCertificateService(
     {
         if (request.NodeId.Length == 0)
         {
-            throw Refuse(StatusCode.InvalidArgument, "node_id is missing: it says whose certificate is asked for");
+            throw Refuse(StatusCode.InvalidArgument, "node_id is missing: specify the node whose certificate is requested");
         }
 
         using CertificateWaiters.Waiter waiter = signer.Waiters.Enter(request.NodeId)
             ?? throw Refuse(
-                StatusCode.ResourceExhausted, $"{CertificateSigner.MaxWaiters} callers wait for certificates already; try again");
+                StatusCode.ResourceExhausted, $"{CertificateSigner.MaxWaiters} callers are already waiting for certificates; try again");
         DateTimeOffset end = time.GetUtcNow() + MaxWait;
         while (true)
         {
@@ -92,7 +92,7 @@ public sealed class NodeCertificateService(
             }
             catch (TimeoutException)
             {
-                throw Refuse(StatusCode.DeadlineExceeded, $"the certificate of node {request.NodeId} is not issued yet; ask again");
+                throw Refuse(StatusCode.DeadlineExceeded, $"the certificate of node {request.NodeId} is not issued yet; try again");
             }
         }
     }
@@ -126,7 +126,7 @@ public sealed class NodeCertificateService(
         {
             throw Refuse(
                 StatusCode.FailedPrecondition,
-                "only a Skep node can become a manager of this cluster: join with its worker token instead");
+                "only a Skep node can become a manager of this cluster: join with the worker token instead");
         }
 
         if (role == NodeRole.Manager && members.FullReason is { } reason)
@@ -159,7 +159,7 @@ public sealed class NodeCertificateService(
         }
         if (_room-- <= 0)
         {
-            throw Refuse(StatusCode.ResourceExhausted, $"{MaxPending} nodes wait for their certificates already; try again");
+            throw Refuse(StatusCode.ResourceExhausted, $"{MaxPending} nodes are already waiting for certificates; try again");
         }
 
         tx.Create(node);
@@ -198,7 +198,7 @@ public sealed class NodeCertificateService(
                 {
                     throw Refuse(
                         StatusCode.FailedPrecondition,
-                        $"only a Skep node can be a manager of this cluster: demote node {nodeId}, then it gets its certificate");
+                        $"only a Skep node can be a manager of this cluster: demote node {nodeId} so that it can get a certificate");
                 }
 
                 membership = node.Spec?.Membership ?? NodeSpec.Types.Membership.Accepted;

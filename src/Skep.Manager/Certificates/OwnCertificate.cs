@@ -46,7 +46,7 @@ public static class OwnCertificate
     {
         return store.Read(ClusterObject.Find) is { RootCa: not null } cluster
             ? (Sign(cluster, own, hosts, time.GetUtcNow())
-                ?? throw new CertificateException("the cluster has no key to sign with")).Identity
+                ?? throw new CertificateException("the cluster has no signing key")).Identity
             : null;
     }
 

@@ -22,7 +22,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
     /// <summary>How many connections may be open at once.</summary>
     public const int MaxConnections = 1_000;
 
-    private static readonly Status NotLeading = new(StatusCode.Unavailable, "this manager does not lead; ask again");
+    private static readonly Status NotLeading = new(StatusCode.Unavailable, "this manager is not the leader; try again");
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Channel<ConnectionRequest>> _agents = new(StringComparer.Ordinal);
@@ -53,7 +53,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
             if (_open.Count >= MaxConnections)
             {
                 throw Refused(
-                    StatusCode.ResourceExhausted, $"{MaxConnections} connections to tasks are open already; close some and try again");
+                    StatusCode.ResourceExhausted, $"{MaxConnections} connections to tasks are already open; close some and try again");
             }
 
             if (!_agents.TryGetValue(task.NodeId, out Channel<ConnectionRequest>? agent) || !agent.Writer.TryWrite(asked))
@@ -194,13 +194,13 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         {
             throw Refused(
                 StatusCode.FailedPrecondition,
-                $"{first.Request.Display.ViewerName} has looked at this task since {first.Since:HH:mm:ss} UTC; add --take-over to end that "
-                + "and close the windows there");
+                $"{first.Request.Display.ViewerName} has been viewing this task since {first.Since:HH:mm:ss} UTC; add --take-over to end "
+                + "that session and close its windows");
         }
 
         foreach (TaskConnection other in others)
         {
-            other.Break($"{display.ViewerName} has taken the windows over");
+            other.Break($"{display.ViewerName} has taken over the windows");
             _open.Remove(other.Request.Id);
         }
     }
@@ -229,18 +229,18 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
             ? (task, node)
             : throw Refused(
                 StatusCode.FailedPrecondition,
-                $"task {task.Id} does not run: it is {WireNames.Of(task.Status?.State ?? default)}; "
-                + $"'swarmctl task why {task.Id}' says more");
+                $"task {task.Id} is not running: it is {WireNames.Of(task.Status?.State ?? default)}; "
+                + $"for details, run 'swarmctl task why {task.Id}'");
     }
 
     private static string WhyNoAgent(SwarmTask task, Node? node)
     {
         string name = NameOf(node, task.NodeId);
         return node is not null && !SkepMark.IsOn(node)
-            ? $"node {name} is a Docker Engine, which takes no connections from managers: "
+            ? $"node {name} is a Docker Engine, which does not accept connections from managers: "
                 + $"run 'docker exec {task.Status.Container?.ContainerId}' on {name}"
             : node?.Status?.State == NodeStatus.Types.State.Ready
-            ? $"node {name} takes no connections: its swarmd is of an earlier version, or has just started; upgrade it, or try again"
+            ? $"node {name} does not accept connections: its swarmd is too old or has just started; upgrade it or try again"
             : $"node {name} is {WireNames.Of(node?.Status?.State ?? default)}: start its swarmd, then try again";
     }
 
@@ -259,6 +259,6 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
     [LoggerMessage(
         EventId = 1901,
         Level = LogLevel.Information,
-        Message = "A client of the control API connects to {What} of task {Task} on {Node}")]
+        Message = "A control API client is connecting to {What} of task {Task} on {Node}")]
     private static partial void LogOpened(ILogger logger, string what, string task, string node);
 }

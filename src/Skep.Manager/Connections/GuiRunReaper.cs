@@ -75,7 +75,7 @@ internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time
     [LoggerMessage(
         EventId = 1902,
         Level = LogLevel.Information,
-        Message = "Removed service {Service}: its program has ended, and the gui run command that started it is gone")]
+        Message = "Removed service {Service}: its command has exited, and the gui run command that started it is gone")]
     private static partial void LogRemoved(ILogger logger, string service);
 }
 

@@ -59,11 +59,11 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         catch (TimeoutException)
         {
             throw ConnectionBroker.Refused(
-                StatusCode.Unavailable, $"the task's node did not answer within {Timeout.TotalSeconds:0} s; try again");
+                StatusCode.Unavailable, $"the task's node did not respond within {Timeout.TotalSeconds:0} s; try again");
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
-            throw ConnectionBroker.Refused(StatusCode.Unavailable, "the connection broke: this manager leads no more; connect again");
+            throw ConnectionBroker.Refused(StatusCode.Unavailable, "connection lost: this manager is no longer the leader; reconnect");
         }
         finally
         {
@@ -105,7 +105,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         TaskConnection connection = await requestStream.MoveNext(context.CancellationToken)
             && broker.Take(requestStream.Current.ConnectionId, nodeId) is { } found && found.Attach(bytes.Output)
             ? found
-            : throw ConnectionBroker.Refused(StatusCode.NotFound, "nobody waits for this connection");
+            : throw ConnectionBroker.Refused(StatusCode.NotFound, "no client is waiting for this connection");
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, connection.Closing);
         try
         {
@@ -115,7 +115,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         catch (Exception)
         {
             // Either side may have gone. Whoever is left is told; where both are gone nobody hears it.
-            connection.Break("the task's node broke the connection off; connect again");
+            connection.Break("the task's node closed the connection; reconnect");
         }
     }
 
@@ -129,11 +129,11 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
                 ? request
                 : throw ConnectionBroker.Refused(
                     StatusCode.InvalidArgument,
-                    $"the first frame must be a request that names a task and {What(kind)}");
+                    $"the first frame must be a request that specifies a task and {What(kind)}");
         }
         catch (TimeoutException)
         {
-            throw ConnectionBroker.Refused(StatusCode.InvalidArgument, $"no request came within {Timeout.TotalSeconds:0} s");
+            throw ConnectionBroker.Refused(StatusCode.InvalidArgument, $"no request received within {Timeout.TotalSeconds:0} s");
         }
     }
 
@@ -152,7 +152,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         ConnectionRequest.KindOneofCase.Exec => "a command",
         ConnectionRequest.KindOneofCase.Port => "a port from 1 to 65535",
         ConnectionRequest.KindOneofCase.Copy => "an absolute path",
-        _ => $"who looks, in up to {MaxNameLength} characters",
+        _ => $"a viewer name of up to {MaxNameLength} characters",
     };
 
     private static async Task CopyAsync(PipeReader from, PipeWriter to, CancellationToken ct)
@@ -179,6 +179,6 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         CallerIdentity caller = context.Caller();
         return caller.IsNode
             ? caller.NodeId
-            : throw ConnectionBroker.Refused(StatusCode.PermissionDenied, "Permission denied: no node calls");
+            : throw ConnectionBroker.Refused(StatusCode.PermissionDenied, "Permission denied: the caller is not a node");
     }
 }

@@ -42,7 +42,7 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         dispatcher.Sessions.Get(nodeId, request.SessionId);
         if (request.Updates.Count > MaxUpdates)
         {
-            throw Invalid($"{request.Updates.Count} statuses in one request are more than the {MaxUpdates} allowed; send them in several");
+            throw Invalid($"{request.Updates.Count} statuses in one request exceed the maximum of {MaxUpdates}; split the request");
         }
         foreach (UpdateTaskStatusRequest.Types.TaskStatusUpdate update in request.Updates)
         {
@@ -67,7 +67,7 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         dispatcher.Sessions.Get(nodeId, request.SessionId);
         if (request.Updates.Count > MaxUpdates)
         {
-            throw Invalid($"{request.Updates.Count} statuses in one request are more than the {MaxUpdates} allowed; send them in several");
+            throw Invalid($"{request.Updates.Count} statuses in one request exceed the maximum of {MaxUpdates}; split the request");
         }
         await dispatcher.WriteAsync(
             [.. request.Updates.Where(u => u.Unpublished).Select(
@@ -79,7 +79,7 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
     private static CallerIdentity Caller(ServerCallContext context)
     {
         CallerIdentity caller = context.Caller();
-        return caller.IsNode ? caller : throw new RpcException(new Status(StatusCode.PermissionDenied, "Permission denied: no node calls"));
+        return caller.IsNode ? caller : throw new RpcException(new Status(StatusCode.PermissionDenied, "Permission denied: not a node"));
     }
 
     private static RpcException Invalid(string message) => new(new Status(StatusCode.InvalidArgument, message));
@@ -102,7 +102,7 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         status.Err = Cut(status.Err);
         if (status.CalculateSize() > MaxStatusBytes)
         {
-            throw Invalid($"a task's status of {status.CalculateSize()} bytes is larger than the {MaxStatusBytes} allowed");
+            throw Invalid($"a task status of {status.CalculateSize()} bytes exceeds the maximum of {MaxStatusBytes}");
         }
     }
 
@@ -114,7 +114,7 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         if (request.Description is not null && request.Description.CalculateSize() is var size && size > MaxDescriptionBytes)
         {
             throw Invalid(
-                $"a node description of {size} bytes is larger than the {MaxDescriptionBytes} allowed; are there that many engine labels?");
+                $"a node description of {size} bytes exceeds the maximum of {MaxDescriptionBytes}; check the number of engine labels");
         }
         string? address = HostOf(caller.RemoteAddress);
         if (request.SessionId.Length > 0 && TryGet(caller.NodeId, request.SessionId) is { } session)

@@ -216,19 +216,19 @@ public sealed partial class NodeDispatcher
     [LoggerMessage(
         EventId = 5014,
         Level = LogLevel.Warning,
-        Message = "most nodes fell silent together; the managers may be cut off. These nodes are UNKNOWN and keep their tasks for up to "
-            + "{Seconds} s. If they are really down, run swarmctl cluster mark-down")]
+        Message = "most nodes became unresponsive at the same time; the managers may be partitioned from them. These nodes are UNKNOWN "
+            + "and keep their tasks for up to {Seconds} s. If they are really down, run swarmctl cluster mark-down")]
     private static partial void LogHolding(ILogger logger, long seconds);
 
-    [LoggerMessage(EventId = 5015, Level = LogLevel.Information, Message = "all nodes that fell silent together are back or down")]
+    [LoggerMessage(EventId = 5015, Level = LogLevel.Information, Message = "all unresponsive nodes have reconnected or are down")]
     private static partial void LogHoldEnded(ILogger logger);
 
     [LoggerMessage(
         EventId = 5016,
         Level = LogLevel.Warning,
-        Message = "this manager was paused or overloaded for {Seconds} s; that time does not count as silence of its nodes")]
+        Message = "this manager was paused or overloaded for {Seconds} s; that time does not count toward heartbeat timeouts")]
     private static partial void LogPaused(ILogger logger, long seconds);
 
-    [LoggerMessage(EventId = 5017, Level = LogLevel.Information, Message = "an operator has asked to mark {Nodes} silent nodes as down")]
+    [LoggerMessage(EventId = 5017, Level = LogLevel.Information, Message = "marking {Nodes} unresponsive nodes as down on request")]
     private static partial void LogReleased(ILogger logger, int nodes);
 }

@@ -242,13 +242,13 @@ public sealed partial class NodeDispatcher : ManagerLoop
     [LoggerMessage(EventId = 5010, Level = LogLevel.Information, Message = "node {NodeId} registered")]
     private static partial void LogRegistered(ILogger logger, string nodeId);
 
-    [LoggerMessage(EventId = 5011, Level = LogLevel.Warning, Message = "node {NodeId} fell silent and is down")]
+    [LoggerMessage(EventId = 5011, Level = LogLevel.Warning, Message = "node {NodeId} missed its heartbeats and is down")]
     private static partial void LogSilent(ILogger logger, string nodeId);
 
     [LoggerMessage(
-        EventId = 5012, Level = LogLevel.Warning, Message = "node {NodeId} has been down for so long that its tasks are given up")]
+        EventId = 5012, Level = LogLevel.Warning, Message = "node {NodeId} has been down for too long; its tasks are orphaned")]
     private static partial void LogLost(ILogger logger, string nodeId);
 
-    [LoggerMessage(EventId = 5013, Level = LogLevel.Error, Message = "what became of node {NodeId} could not be stored; it is tried again")]
+    [LoggerMessage(EventId = 5013, Level = LogLevel.Error, Message = "failed to store the status of node {NodeId}; retrying")]
     private static partial void LogNotMarked(ILogger logger, Exception e, string nodeId);
 }

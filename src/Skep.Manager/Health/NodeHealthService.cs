@@ -120,7 +120,7 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
             {
                 Name = "name",
                 Level = CheckFinding.Types.Level.Warning,
-                Text = $"a node named {name} is in the cluster and down. Remove it: swarmctl node remove {former.Id}",
+                Text = $"a node named {name} already exists and is down. Remove it: swarmctl node remove {former.Id}",
             }
             : null;
     }

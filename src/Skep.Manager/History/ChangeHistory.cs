@@ -45,7 +45,7 @@ internal sealed class ChangeHistory : ManagerLoop
                 { ServiceId: "", NodeId: "" } => _log.All,
                 { NodeId: "" } => _log.About(request.ServiceId),
                 { ServiceId: "" } => _log.About(request.NodeId),
-                _ => throw Refusal.Invalid("service_id and node_id exclude each other; provide one, or none for the whole cluster"),
+                _ => throw Refusal.Invalid("service_id and node_id are mutually exclusive; provide one, or neither for the whole cluster"),
             };
             List<HistoryRow> found =
                 [.. rows.Where(r => allowed?.Contains(r.ServiceId) != false && (paging.MatchesAll || Matches(r, paging)))];

@@ -68,7 +68,7 @@ internal static class ChangeRows
         _ when kind == StoreChangeKind.Remove => Row(Kind.NodeRemoved, "removed"),
         _ when old?.Description is null && node.Description is not null => Row(Kind.NodeJoined, "joined"),
         (not State.Down, State.Down) => Trouble(Kind.NodeDown, node.Status!.Message is [_, ..] why ? $"went down: {why}" : "went down"),
-        (State.Down, State.Ready) => Row(Kind.NodeReady, "came back"),
+        (State.Down, State.Ready) => Row(Kind.NodeReady, "reconnected"),
         _ => null,
     };
 

@@ -94,7 +94,7 @@ internal sealed class HistoryRecorder(HistoryLog log, Func<string, Node?> nodeOf
         else if (task.DesiredState == TaskState.Shutdown && _lost.TryGetValue(task.NodeId, out Node? lost))
         {
             string cause = $"{NameOf(lost)} {(TaskFacts.IsUnreachable(lost) ? "went down" : "was drained")}";
-            Count(RowFor(Kind.TasksEvicted, task), task, lost, "had to stop", cause);
+            Count(RowFor(Kind.TasksEvicted, task), task, lost, "evicted", cause);
         }
     }
 

@@ -80,7 +80,7 @@ public sealed class LogBrokerService(LogHub hub) : LogBroker.LogBrokerBase
     private static string Node(ServerCallContext context)
     {
         CallerIdentity caller = context.Caller();
-        return caller.IsNode ? caller.NodeId : throw Refused(StatusCode.PermissionDenied, "Permission denied: no node calls");
+        return caller.IsNode ? caller.NodeId : throw Refused(StatusCode.PermissionDenied, "Permission denied: the caller is not a node");
     }
 
     private static RpcException Refused(StatusCode code, string message) => new(new Status(code, message));

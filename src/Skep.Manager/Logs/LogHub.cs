@@ -43,7 +43,7 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
             if (_subscriptions.Count >= MaxSubscriptions)
             {
                 throw new RpcException(new Status(
-                    StatusCode.ResourceExhausted, $"{MaxSubscriptions} log subscriptions are open already; close some and try again"));
+                    StatusCode.ResourceExhausted, $"{MaxSubscriptions} log subscriptions are already open; close some and try again"));
             }
 
             // Add the subscription first: then either the read below or the loop sees each task that is assigned from here on.

@@ -41,7 +41,7 @@ public sealed class LogsService(LogHub hub) : Docker.Swarmkit.V1.Logs.LogsBase
         }
         catch (OperationCanceledException)
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, "the manager stopped brokering logs; ask again"));
+            throw new RpcException(new Status(StatusCode.Unavailable, "the manager stopped brokering logs; try again"));
         }
         finally
         {

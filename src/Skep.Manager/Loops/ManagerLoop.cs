@@ -111,9 +111,9 @@ public abstract partial class ManagerLoop : IAsyncDisposable
         }
     }
 
-    [LoggerMessage(EventId = 1001, Level = LogLevel.Information, Message = "{Loop} fell behind the store and starts again from it")]
+    [LoggerMessage(EventId = 1001, Level = LogLevel.Information, Message = "{Loop} fell behind the store and is reloading its state")]
     private static partial void LogLagged(ILogger logger, string loop);
 
-    [LoggerMessage(EventId = 1002, Level = LogLevel.Error, Message = "{Loop} failed and starts again in {DelayMs} ms")]
+    [LoggerMessage(EventId = 1002, Level = LogLevel.Error, Message = "{Loop} failed and will restart in {DelayMs} ms")]
     private static partial void LogFailed(ILogger logger, Exception e, string loop, double delayMs);
 }

@@ -36,8 +36,8 @@ public sealed class AwaitedManagers(TimeProvider time)
         }
         NodeHealth state = node.Status?.State ?? NodeHealth.Unknown;
         return state != NodeHealth.Ready
-            ? $"its node is {state.ToString().ToUpperInvariant()}: it takes part once its swarmd runs and reaches a manager"
+            ? $"its node is {state.ToString().ToUpperInvariant()}: it joins once its swarmd runs and reaches a manager"
             : _told.TryGetValue(node.Id, out (string Why, long At) last) && time.GetElapsedTime(last.At) < HoldsFor ? last.Why
-            : "it has not asked to take part yet, which takes some seconds; after that the log of its swarmd says why";
+            : "it has not requested to join yet; if this takes more than a few seconds, check its swarmd log";
     }
 }

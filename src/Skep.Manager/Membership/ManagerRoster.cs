@@ -23,7 +23,7 @@ public sealed class ManagerRoster(
     internal IReadOnlyDictionary<ulong, MemberProgress> Progress => _progress;
 
     public string? FullReason => members.View.Members.Count(static m => m.Kind != MemberKind.Leaving) >= MaxManagers
-        ? $"the cluster has {MaxManagers} managers already, which is the most; demote one first, or use the worker token"
+        ? $"the cluster already has the maximum of {MaxManagers} managers; demote one first, or use the worker token"
         : null;
 
     public ManagerStatus? Find(string nodeId)

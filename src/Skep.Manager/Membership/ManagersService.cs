@@ -74,11 +74,11 @@ public sealed class ManagersService(
 
     public override async Task Backup(BackupRequest request, IServerStreamWriter<BackupPiece> responseStream, ServerCallContext context)
     {
-        Cluster cluster = store.Read(ClusterObject.Find) ?? throw Refusal.Precondition("there is no cluster object yet; try again");
+        Cluster cluster = store.Read(ClusterObject.Find) ?? throw Refusal.Precondition("the cluster is not initialized yet; try again");
         BackupSecret secret = Secret(request, cluster);
         if (Interlocked.CompareExchange(ref _backups, 1, 0) != 0)
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, "another backup is being taken; try again when it is done"));
+            throw new RpcException(new Status(StatusCode.Unavailable, "another backup is in progress; try again when it is done"));
         }
         try
         {
@@ -104,7 +104,7 @@ public sealed class ManagersService(
     {
         if (request.UnlockKey == request.Passphrase.Length > 0)
         {
-            throw Refusal.Invalid("a backup is encrypted to a passphrase or to the cluster's unlock key: give one of the two");
+            throw Refusal.Invalid("a backup is encrypted with a passphrase or with the cluster's unlock key: specify exactly one");
         }
         if (!request.UnlockKey)
         {
@@ -121,8 +121,8 @@ public sealed class ManagersService(
             && cluster.UnlockKeys.FirstOrDefault(static k => k.Subsystem == RoleNames.Manager) is { } key
             ? BackupSecret.UnlockKey(key.Key.Span)
             : throw Refusal.Precondition(
-                "the managers are not locked, so there is no unlock key to encrypt a backup to; give a passphrase, or turn autolock on "
-                + "with swarmctl cluster update default --autolock");
+                "the managers are not locked, so there is no unlock key to encrypt the backup with; specify a passphrase, or enable "
+                + "autolock with swarmctl cluster update default --autolock");
     }
 
     private void Name(ManagerMember member, List<Node> nodes)

@@ -47,7 +47,7 @@ public sealed partial class RaftMembershipService(
     }
 
     public override Task<LeaveResponse> Leave(LeaveRequest request, ServerCallContext context) =>
-        throw Refusal.Precondition("a manager leaves when it is demoted: swarmctl node demote NODE");
+        throw Refusal.Precondition("to remove a manager, demote it: swarmctl node demote NODE");
 
     private async Task<JoinResponse> JoinAsync(JoinRequest request, ServerCallContext context, CallerIdentity caller)
     {
@@ -56,7 +56,7 @@ public sealed partial class RaftMembershipService(
             ?? throw Refusal.NotFound($"node {caller.NodeId} not found");
         if (node.Spec?.DesiredRole != NodeRole.Manager)
         {
-            throw Refusal.Precondition($"node {node.Id} is not to be a manager: promote it first");
+            throw Refusal.Precondition($"node {node.Id} does not have the manager role: promote it first");
         }
         await ReachAsync(joiner, context.CancellationToken);
         await AddAsync(node.Id, joiner, context.CancellationToken);
@@ -73,10 +73,10 @@ public sealed partial class RaftMembershipService(
         if (!ulong.TryParse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out ulong id) || !MemberIds.IsOf(id, caller.NodeId))
         {
             throw Refusal.Precondition(
-                $"only Skep's swarmd joins this cluster's managers: the header {MemberIdHeader} names no member of node {caller.NodeId}");
+                $"only a Skep node can join the managers: the header {MemberIdHeader} is not a member id of node {caller.NodeId}");
         }
         return request.Addr.Length == 0
-            ? throw Refusal.Invalid("addr is missing: it says where the other managers reach this one")
+            ? throw Refusal.Invalid("addr is missing: specify the address at which the other managers can reach this one")
             : new ClusterMember(id, request.Addr, MemberKind.Learner);
     }
 
@@ -90,9 +90,9 @@ public sealed partial class RaftMembershipService(
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
-            string why = e is OperationCanceledException ? $"no answer within {ReachTimeout.TotalSeconds} s" : e.Message;
+            string why = e is OperationCanceledException ? $"no response within {ReachTimeout.TotalSeconds} s" : e.Message;
             throw Refusal.Precondition(
-                $"the leader cannot reach the joining manager at {joiner.Address}: {why}; give it an address that the other managers "
+                $"the leader cannot reach the joining manager at {joiner.Address}: {why}; set an address that the other managers can "
                 + "reach with --advertise-remote-api");
         }
     }
@@ -103,7 +103,7 @@ public sealed partial class RaftMembershipService(
         ClusterMember? known = view.OfNode(nodeId);
         if (known is { Kind: MemberKind.Leaving })
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, $"node {nodeId} is just leaving the managers; ask again"));
+            throw new RpcException(new Status(StatusCode.Unavailable, $"node {nodeId} is being removed from the managers; try again"));
         }
         if (known?.Id == joiner.Id && known.Address == joiner.Address)
         {
@@ -132,6 +132,6 @@ public sealed partial class RaftMembershipService(
     [LoggerMessage(
         EventId = 1201,
         Level = LogLevel.Information,
-        Message = "Node {NodeId} takes part as manager {MemberId:x} at {Address}; it votes once it has caught up")]
+        Message = "Node {NodeId} joined as manager {MemberId:x} at {Address}; it becomes a voter once it has caught up")]
     private partial void LogJoined(string nodeId, ulong memberId, string address);
 }

@@ -66,7 +66,7 @@ internal sealed class LatestUsage(ClusterStore store, TimeProvider time)
             ReportedAt = time.GetUtcNow().ToTimestamp(),
             Summary = hasRoom ? summary : new()
             {
-                Error = $"the leader keeps the statistics of {MaxDataPlanes} data planes; run `swarmctl dataplane stats` on this machine",
+                Error = $"the leader keeps metrics of at most {MaxDataPlanes} data planes; run `swarmctl dataplane stats` locally",
             },
         });
     }

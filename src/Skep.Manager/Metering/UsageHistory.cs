@@ -60,7 +60,7 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, TimeP
         Of.Node when Get<Node>(id) is not null => (_nodes, [id]),
         Of.Service when Get<Service>(id) is { } service && scope.Allows(service.Spec?.Annotations) => (_services, [id]),
         Of.Task when Get<SwarmTask>(id) is { } task && scope.Allows(Get<Service>(task.ServiceId)?.Spec?.Annotations) => (_tasks, [id]),
-        Of.Node or Of.Service or Of.Task => throw Refusal.NotFound($"no {of.ToString().ToLowerInvariant()} has this id; give the full id"),
+        Of.Node or Of.Service or Of.Task => throw Refusal.NotFound($"no {of.ToString().ToLowerInvariant()} has this id; use the full id"),
         _ => throw Refusal.Invalid("of must be CLUSTER, NODE, SERVICE or TASK"),
     };
 

@@ -12,7 +12,7 @@ namespace Skep.Manager.Metering;
 internal sealed class UsageRanking(ClusterStore store, LatestUsage latest)
 {
     public static RpcException NodesAreHidden() =>
-        Refusal.Denied("the usage of nodes needs a role for the whole cluster; ask for services or tasks");
+        Refusal.Denied("node usage requires a cluster-wide role; query services or tasks instead");
 
     public UsageTopResponse Top(UsageTopRequest request)
     {

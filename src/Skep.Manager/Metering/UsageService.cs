@@ -19,7 +19,7 @@ public sealed class UsageService : Usage.UsageBase
     internal UsageService(ClusterStore store, Func<KeptUsage?> kept) => (_store, _kept) = (store, kept);
 
     private KeptUsage Kept => _kept()
-        ?? throw new RpcException(new Status(StatusCode.Unavailable, "the leader is changing; ask again in a moment"));
+        ?? throw new RpcException(new Status(StatusCode.Unavailable, "the leader is changing; try again in a moment"));
 
     /// <summary>All rows of a kind, for metrics; none while this manager does not lead.</summary>
     public IReadOnlyList<UsageRow> Rows(UsageTopRequest.Types.By by) => _kept()?.Rows(by) ?? [];

@@ -24,7 +24,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
         {
             null => null,
             { Seconds: >= 0, Nanos: >= 0 and < 1_000_000_000 } given when given.Seconds <= MaxDeadline.TotalSeconds => given.ToTimeSpan(),
-            _ => throw Refusal.Invalid($"the deadline of a drain is out of range: expected 0 to {MaxDeadline.TotalHours}h"),
+            _ => throw Refusal.Invalid($"the drain deadline is out of range: expected 0 to {MaxDeadline.TotalHours}h"),
         };
         var response = new DrainNodeResponse();
         await WriteAsync(tx => response = Drain(tx, request.NodeId, timeLeft, time.GetUtcNow()));
@@ -95,7 +95,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
         string name = service.Spec.Annotations.Name;
         if (service.Spec.Replicated is null)
         {
-            throw Refusal.Precondition($"{name} is {ObjectNames.ModeOf(service.Spec)}: only replicated services are rebalanced");
+            throw Refusal.Precondition($"{name} is {ObjectNames.ModeOf(service.Spec)}: only replicated services can be rebalanced");
         }
         if (service.UpdateStatus?.State
             is UpdateState.Updating or UpdateState.Paused or UpdateState.RollbackStarted or UpdateState.RollbackPaused)
@@ -123,9 +123,9 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
     [LoggerMessage(
         EventId = 1301,
         Level = LogLevel.Information,
-        Message = "Draining node {NodeId} with the deadline {Deadline}; {Tied} tasks are tied to its volumes and stop at once")]
+        Message = "Draining node {NodeId} with deadline {Deadline}; {Tied} tasks are tied to its volumes and stop immediately")]
     private static partial void LogDrain(ILogger logger, string nodeId, Timestamp deadline, int tied);
 
-    [LoggerMessage(EventId = 1302, Level = LogLevel.Information, Message = "Rebalancing service {Service}: {Count} tasks move")]
+    [LoggerMessage(EventId = 1302, Level = LogLevel.Information, Message = "Rebalancing service {Service}: moving {Count} tasks")]
     private static partial void LogRebalance(ILogger logger, string service, int count);
 }

@@ -79,7 +79,7 @@ public static class LostManagers
         {
             State = TaskState.Orphaned,
             Timestamp = Timestamp.FromDateTimeOffset(now),
-            Message = "its node was given up when the managers were recovered",
+            Message = "its node was removed when the managers were recovered",
         };
         return task;
     }

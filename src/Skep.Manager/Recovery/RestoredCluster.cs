@@ -95,7 +95,7 @@ public sealed record RestoredCluster(
     private static Cluster Find(Snapshot content)
     {
         return content.Store?.Clusters.FirstOrDefault(static c => c.Spec?.Annotations?.Name == ClusterObject.Name)
-            ?? throw new InvalidDataException("the backup holds no cluster object; take another backup");
+            ?? throw new InvalidDataException("the backup contains no cluster object; take another backup");
     }
 
     private static RootCa SigningRoot(Cluster cluster)
@@ -113,7 +113,7 @@ public sealed record RestoredCluster(
         return root.CanSign
             ? root
             : throw new InvalidDataException(
-                "the backup holds no root CA key, so no manager's certificate can be signed; restore it as a new cluster "
+                "the backup contains no root CA key, so no manager certificate can be signed; restore it as a new cluster "
                 + "with --restore-as-new");
     }
 

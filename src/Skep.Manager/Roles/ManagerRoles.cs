@@ -148,7 +148,7 @@ public sealed partial class ManagerRoles(
                     await store.UpdateAsync(tx => Update(tx, note.NodeId, node => node.ManagerStatus = note.Status?.Clone()), ct);
                     break;
                 default:
-                    throw new InvalidOperationException($"no such step: {step}");
+                    throw new InvalidOperationException($"unknown step: {step}");
             }
         }
         catch (InvalidOperationException e)
@@ -191,13 +191,13 @@ public sealed partial class ManagerRoles(
     [LoggerMessage(EventId = 1211, Level = LogLevel.Information, Message = "{Step}")]
     private static partial void LogStep(ILogger logger, string step);
 
-    [LoggerMessage(EventId = 1212, Level = LogLevel.Information, Message = "The managers were not changed yet: {Reason}")]
+    [LoggerMessage(EventId = 1212, Level = LogLevel.Information, Message = "Manager membership change is pending: {Reason}")]
     private static partial void LogRefused(ILogger logger, string reason);
 
     [LoggerMessage(
         EventId = 1213,
         Level = LogLevel.Warning,
-        Message = "The {Group} group had no leader for {TimeoutS} s: a manager leaves although it may still be in it. If the group "
-            + "loses its majority by that, restart a manager that is left with --force-new-cluster")]
+        Message = "The {Group} group had no leader for {TimeoutS} s: removing a manager that may still be a member. If the group "
+            + "loses quorum as a result, restart a remaining manager with --force-new-cluster")]
     private static partial void LogNotWaitedFor(ILogger logger, string group, double timeoutS);
 }

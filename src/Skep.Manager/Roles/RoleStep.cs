@@ -38,7 +38,7 @@ internal abstract record RoleStep
         {
             // This leader can write nothing, so no other step would work.
             return Furthest(view, progress, isReachable, services) is { } next
-                ? new Transfer(next.Id, $"The disk of this manager is full: {next.Id:x} at {next.Address} gets the leadership")
+                ? new Transfer(next.Id, $"This manager's disk is full: transferring leadership to {next.Id:x} at {next.Address}")
                 : null;
         }
         RoleStep? departure = Departure(view, progress, nodes, isReachable, services);
@@ -53,7 +53,7 @@ internal abstract record RoleStep
 
     private static SetRole? Promotion(IEnumerable<Node> nodes) =>
         nodes.FirstOrDefault(static n => n is { Role: NodeRole.Worker, Spec.DesiredRole: NodeRole.Manager }) is { } node
-            ? new(node.Id, NodeRole.Manager, $"Node {node.Id} is promoted: it gets a manager's certificate and joins the managers")
+            ? new(node.Id, NodeRole.Manager, $"Promoting node {node.Id}: it gets a manager certificate and joins the managers")
             : null;
 
     // A learner that has gone silent since it caught up would count in the majority, and not answer. The leader hears from members several
@@ -66,7 +66,7 @@ internal abstract record RoleStep
             ? new([.. view.Members.Where(m => m != learner), learner with
             {
                 Kind = MemberKind.Voter,
-            }], $"Manager {learner.Id:x} at {learner.Address} has caught up and votes from here on")
+            }], $"Manager {learner.Id:x} at {learner.Address} has caught up and becomes a voter")
             : null;
 
     private static RoleStep? Departure(
@@ -90,10 +90,10 @@ internal abstract record RoleStep
         if (leaver.Id != view.SelfId)
         {
             return services.Where(static s => s.IsWaitedFor).Select(s => Hindrance(s, leaver)).FirstOrDefault(static w => w is not null)
-                ?? (RoleStep)new ChangeMembers(rest, $"Manager {leaver.Id:x} at {leaver.Address} leaves the managers");
+                ?? (RoleStep)new ChangeMembers(rest, $"Removing manager {leaver.Id:x} at {leaver.Address}");
         }
         ClusterMember next = Furthest(view, progress, isReachable, services)!;
-        return new Transfer(next.Id, $"This manager leaves the managers: {next.Id:x} at {next.Address} gets the leadership");
+        return new Transfer(next.Id, $"This manager is being removed: transferring leadership to {next.Id:x} at {next.Address}");
     }
 
     // A member that leaves the managers stops, and its vote in the service's group is lost. Only that group's leader knows for sure who is
@@ -103,11 +103,11 @@ internal abstract record RoleStep
         (string name, MembersView view, _) = service;
         return view.Find(leaver.Id) is null && (view.IsLeading || leaver.Kind == MemberKind.Learner) ? null
             : new(name, view.IsLeading
-                ? $"manager {leaver.Id:x} at {leaver.Address} is still in the {name} group: it leaves that one first, once the rest of it "
-                    + "can agree"
+                ? $"manager {leaver.Id:x} at {leaver.Address} is still in the {name} group: it must leave that group first, which "
+                    + "requires a quorum"
                 : view.LeaderId != 0
-                ? $"manager {view.LeaderId:x} leads the {name} group, and is to transfer that to this one, which leads the managers"
-                : $"the {name} group has no leader that is known here");
+                ? $"manager {view.LeaderId:x} leads the {name} group and must first transfer that leadership to this manager"
+                : $"the {name} group has no known leader");
     }
 
     /// <summary>Whether a member's node is to be a manager.</summary>
@@ -137,7 +137,7 @@ internal abstract record RoleStep
                 view, progress, (v, id) => isReachable(v, id) && !Observers.Has(observed.Name, id, view, nodes), services) is { } next
             && observed.View.Find(next.Id)?.Kind == MemberKind.Voter
             && progress.GetValueOrDefault(next.Id) is { IsCaughtUp: true } known && known.Silence < MaxSilenceOfVoters
-            ? new(next.Id, $"This manager only observes {observed.Name}: {next.Id:x} at {next.Address} gets the leadership")
+            ? new(next.Id, $"This manager is a {observed.Name} observer: transferring leadership to {next.Id:x} at {next.Address}")
             {
                 CanWait = true,
             }
@@ -146,7 +146,7 @@ internal abstract record RoleStep
     private static SetRole? Demotion(MembersView view, IEnumerable<Node> nodes) =>
         nodes.FirstOrDefault(
             n => n is { Role: NodeRole.Manager, Spec.DesiredRole: NodeRole.Worker } && view.OfNode(n.Id) is null) is { } node
-            ? new(node.Id, NodeRole.Worker, $"Node {node.Id} is demoted: it is no member any more and gets a worker's certificate")
+            ? new(node.Id, NodeRole.Worker, $"Demoted node {node.Id}: it has left the managers and gets a worker certificate")
             : null;
 
     // Nodes and watchers read the managers' addresses from the store. Who leads and who answers is not stored but told at each call.

@@ -135,7 +135,7 @@ public sealed partial class ServiceGroupMembers(
                     LogStep(Logger, transfer.Why);
                     break;
                 default:
-                    throw new InvalidOperationException($"no such step: {step}");
+                    throw new InvalidOperationException($"unknown step: {step}");
             }
         }
         catch (InvalidOperationException e) when (e is not ObjectDisposedException)
@@ -153,7 +153,7 @@ public sealed partial class ServiceGroupMembers(
     private static partial void LogStep(ILogger logger, string step);
 
     [LoggerMessage(
-        EventId = 1222, Level = LogLevel.Information, Message = "The members of the {Group} group were not changed yet: {Reason}")]
+        EventId = 1222, Level = LogLevel.Information, Message = "Membership change of the {Group} group is pending: {Reason}")]
     private static partial void LogRefused(ILogger logger, string group, string reason);
 
     /// <summary>What the loop remembers of a group between two looks.</summary>

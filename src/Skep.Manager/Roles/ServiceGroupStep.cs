@@ -56,7 +56,7 @@ internal abstract record ServiceGroupStep
         view.Members.Where(m => m.Id != view.SelfId && (managers.Find(m.Id) is null || !RoleStep.IsWanted(m, nodes)))
             .OrderBy(m => IsHeard(view, progress, m.Id))
             .FirstOrDefault(m => CanLeave(view, progress, m)) is { } leaver
-            ? new([.. view.Members.Where(m => m != leaver)], $"Manager {leaver.Id:x} at {leaver.Address} leaves the {name} group")
+            ? new([.. view.Members.Where(m => m != leaver)], $"Removing manager {leaver.Id:x} at {leaver.Address} from the {name} group")
             : null;
 
     private static bool CanLeave(MembersView view, IReadOnlyDictionary<ulong, MemberProgress> progress, ClusterMember leaver)
@@ -83,7 +83,7 @@ internal abstract record ServiceGroupStep
             ? new([.. view.Members.Where(m => m != observer), observer with
             {
                 Kind = MemberKind.Learner,
-            }], $"Manager {observer.Id:x} at {observer.Address} only observes {name} from here on: it does not vote there")
+            }], $"Manager {observer.Id:x} at {observer.Address} becomes a non-voting observer of the {name} group")
             : null;
 
     private static ChangeMembers? NewVoter(
@@ -93,7 +93,7 @@ internal abstract record ServiceGroupStep
             ? new([.. view.Members.Where(m => m != learner), learner with
             {
                 Kind = MemberKind.Voter,
-            }], $"Manager {learner.Id:x} at {learner.Address} has caught up with the {name} group and votes there from here on")
+            }], $"Manager {learner.Id:x} at {learner.Address} has caught up with the {name} group and becomes a voter")
             : null;
 
     private static bool MayVote(IReadOnlyDictionary<ulong, MemberProgress> progress, ulong id) =>
@@ -104,20 +104,20 @@ internal abstract record ServiceGroupStep
             ? new([.. view.Members, joiner with
             {
                 Kind = MemberKind.Learner,
-            }], $"Manager {joiner.Id:x} at {joiner.Address} joins the {name} group; it votes there once it has caught up")
+            }], $"Manager {joiner.Id:x} at {joiner.Address} joins the {name} group; it becomes a voter once it has caught up")
             : null;
 
     private static ChangeMembers? Moved(string name, MembersView managers, MembersView view) =>
         view.Members.FirstOrDefault(m => managers.Find(m.Id) is { } manager && manager.Address != m.Address) is { } moved
             ? new(
                 [.. view.Members.Select(m => m == moved ? m with { Address = managers.Find(m.Id)!.Address } : m)],
-                $"Manager {moved.Id:x} is reached at {managers.Find(moved.Id)!.Address} in the {name} group too")
+                $"Updating the address of manager {moved.Id:x} in the {name} group to {managers.Find(moved.Id)!.Address}")
             : null;
 
     // Commands wait during a transfer, so only a member that can take over at once gets it.
     private static Transfer? TransferTo(string name, ClusterMember leader, IReadOnlyDictionary<ulong, MemberProgress> progress) =>
         MayVote(progress, leader.Id)
-            ? new(leader.Id, $"Manager {leader.Id:x} at {leader.Address} leads the managers: it gets the {name} group's leadership too")
+            ? new(leader.Id, $"Transferring leadership of the {name} group to the managers' leader, {leader.Id:x} at {leader.Address}")
             : null;
 
     /// <summary>The group gets these members.</summary>

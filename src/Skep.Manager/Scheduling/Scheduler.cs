@@ -27,7 +27,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
         });
         using var meter = new Meter("Skep");
         meter.CreateObservableGauge(
-            "skep.volumes.waiting_tasks", () => core.WaitingForVolumes, description: "Tasks that wait for the node of a volume");
+            "skep.volumes.waiting_tasks", () => core.WaitingForVolumes, description: "Tasks waiting for the node that holds their volume");
         using (subscription)
         {
             shared.Set(core.Fleet);
@@ -182,7 +182,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
     [LoggerMessage(
         EventId = 1101,
         Level = LogLevel.Debug,
-        Message = "Scheduler wrote {Count} decisions made in {DecidingMs} ms; {Stale} of them no longer held and are made again")]
+        Message = "Scheduler wrote {Count} decisions made in {DecidingMs} ms; {Stale} were stale and will be retried")]
     private static partial void LogRound(ILogger logger, int count, int stale, double decidingMs);
 
     [LoggerMessage(EventId = 1120, Level = LogLevel.Warning, Message = "Task {Task} waits: {Reason}. {Advice}")]

@@ -122,7 +122,7 @@ public sealed class SharedFleet
         {
             return _fleet is { } fleet
                 ? copy(fleet)
-                : throw Refusal.Precondition("the scheduler has not started on this manager yet: try again in a second");
+                : throw Refusal.Precondition("the scheduler has not started on this manager yet: try again shortly");
         }
     }
 

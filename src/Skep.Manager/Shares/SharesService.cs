@@ -52,7 +52,7 @@ public sealed class SharesService(ClusterStore store, Func<RoleLedger> ledger) :
         await WriteAsync(tx => StoredShares.Put(
             tx,
             StoredShares.Find(tx, request.Name).Equals(usual)
-                ? throw Refusal.NotFound($"the role '{UserText.Short(request.Name)}' has no settings")
+                ? throw Refusal.NotFound($"share '{UserText.Short(request.Name)}' has no settings")
                 : usual));
         return new RemoveShareResponse();
     }

@@ -28,7 +28,7 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
     {
         if (!SkepMark.IsOn(node))
         {
-            return "the node is a Docker Engine, which takes no such request from managers";
+            return "the node is a Docker Engine, which does not accept this request from managers";
         }
         var response = new Pipe();
         using TaskConnection? connection = broker.TryOpen(node.Id, new() { RemoveVolume = volume }, response.Writer);
@@ -48,7 +48,7 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
         }
         catch (RpcException)
         {
-            return "the connection to the node broke";
+            return "the connection to the node was lost";
         }
         finally
         {
@@ -70,7 +70,7 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
             return TaskFrame.Parser.ParseFrom(bytes.AsSpan(HeaderBytes)).End switch
             {
                 null => Invalid,
-                { ExitCode: not 0 } => "its swarmd is of an earlier version",
+                { ExitCode: not 0 } => "its swarmd is too old",
                 { Error: "" } => null,
                 var end => Refusal.Quote(end.Error),
             };

@@ -110,7 +110,7 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
     [LoggerMessage(
         EventId = 1122,
         Level = LogLevel.Warning,
-        Message = "Service {Service} uses volume {Volume} on node {Node} and stays there, but node {OtherNode} has other data under "
+        Message = "Service {Service} uses volume {Volume} on node {Node} and stays there, but node {OtherNode} has a different volume with "
             + "that name; see swarmctl volume inspect")]
     private static partial void LogDiverged(ILogger logger, string service, string volume, string node, string otherNode);
 

@@ -103,10 +103,10 @@ public sealed partial class VolumesService(
         {
             [var only] => only,
             [] => throw Refusal.NotFound(
-                $"volume {volume.Name} has no copy on node {UserText.Short(node)}, but on "
+                $"volume {volume.Name} has no copy on node {UserText.Short(node)}, only on "
                 + Names(volume.Copies.Select(c => NameOf(view, c)))),
             var several => throw Refusal.Invalid(
-                $"several nodes are named {UserText.Short(node)}: give one of the ids {Names(several.Select(static c => c.NodeId))}"),
+                $"several nodes are named {UserText.Short(node)}: use one of the ids {Names(several.Select(static c => c.NodeId))}"),
         };
 
     private static StoredVolumeCopy? OnlyCopyInUse(IStoreView view, StoredVolume volume) =>
@@ -125,7 +125,7 @@ public sealed partial class VolumesService(
         if (!VolumeAdoption.IsAway(view.Get<Node>(copy.NodeId)) && view.TasksByNode(copy.NodeId).FirstOrDefault(Stays) is { } task)
         {
             throw Refusal.Precondition(
-                $"task {ObjectNames.ServiceAndSlot(task)} runs with volume {volume} on node {NameOf(view, copy)}: drain the node or "
+                $"task {ObjectNames.ServiceAndSlot(task)} is using volume {volume} on node {NameOf(view, copy)}: drain the node or "
                 + "scale the service to 0 first");
         }
 
@@ -148,8 +148,8 @@ public sealed partial class VolumesService(
             && !TaskFacts.IsUnreachable(store.Read(view => view.Get<Node>(t.NodeId)))) is { } task)
         {
             throw Refusal.Precondition(
-                $"volume {volume.Name} is in use by task {ObjectNames.ServiceAndSlot(task)}, which has not stopped yet: try again when "
-                + "it has");
+                $"volume {volume.Name} is in use by task {ObjectNames.ServiceAndSlot(task)}, which has not stopped yet: try again after "
+                + "it stops");
         }
     }
 

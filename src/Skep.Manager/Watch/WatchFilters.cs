@@ -66,7 +66,7 @@ internal static class WatchFilters
         SelectBy.ByOneofCase.ReferencedSecretId => o => SpecOf(o)?.Container?.Secrets.Any(s => s.SecretId == by.ReferencedSecretId) == true,
         SelectBy.ByOneofCase.ReferencedConfigId => o => SpecOf(o)?.Container?.Configs.Any(c => c.ConfigId == by.ReferencedConfigId) == true,
         SelectBy.ByOneofCase.Kind => o => o is Resource r && r.Kind == by.Kind,
-        _ => throw new ArgumentException("a filter is empty; it must name one property"),
+        _ => throw new ArgumentException("a filter is empty; it must specify one property"),
     };
 
     private static Annotations? AnnotationsOf(IStoreObject o) => o switch

@@ -19,7 +19,7 @@ internal sealed class WatchSelector
     {
         if (wanted.Count is 0 or > MaxEntries)
         {
-            throw new ArgumentException($"a watch must have 1 to {MaxEntries} entries, not {wanted.Count}; each names a kind of object");
+            throw new ArgumentException($"a watch needs 1 to {MaxEntries} entries, not {wanted.Count}; each specifies a kind of object");
         }
         foreach (WatchRequest.Types.WatchEntry entry in wanted)
         {

@@ -37,14 +37,14 @@ internal static class EndingExplainer
             TaskState.Rejected when IsAboutImage(words) => new()
             {
                 Kind = Reason.Types.Kind.Image,
-                Summary = $"{where} cannot get the image {task.Spec?.Container?.Image}: {words}",
-                Mend = $"Check the image's name and tag, and whether {where} can reach its registry; or load the image there.",
+                Summary = $"{where} cannot pull image {task.Spec?.Container?.Image}: {words}",
+                Mend = $"Check the image's name and tag, and that {where} can reach the registry, or load the image on that node.",
             },
             TaskState.Rejected => new()
             {
                 Kind = Reason.Types.Kind.Rejected,
                 Summary = $"{where} rejected it: {words}",
-                Mend = "Change the service as the message asks, with swarmctl service update.",
+                Mend = "Correct the service spec with swarmctl service update.",
             },
             TaskState.Failed when NeverStarted(status) => new()
             {
@@ -66,8 +66,8 @@ internal static class EndingExplainer
             TaskState.Orphaned => new()
             {
                 Kind = Reason.Types.Kind.NodeDown,
-                Summary = $"{where} has been down for so long that the task was given up",
-                Mend = "Start the node's swarmd again, or remove the node.",
+                Summary = $"{where} has been down for too long, so the task was orphaned",
+                Mend = "Restart swarmd on the node, or remove the node.",
             },
             _ => null,
         };
@@ -75,8 +75,8 @@ internal static class EndingExplainer
         {
             if (FrameworkTasks.FrameworkOf(task) is not null && reason.Kind is not (Reason.Types.Kind.Image or Reason.Types.Kind.NodeDown))
             {
-                reason.Mend = reason.Kind != Reason.Types.Kind.Failed ? "Change what its framework launches, as the message asks."
-                    : IsOutOfMemory(words) ? "Have its framework launch it with more memory."
+                reason.Mend = reason.Kind != Reason.Types.Kind.Failed ? "Correct the task definition in its framework."
+                    : IsOutOfMemory(words) ? "Give the task more memory in its framework."
                     : $"See its output: swarmctl task logs {task.Id}";
             }
             reason.EngineMessage = words;
@@ -116,12 +116,12 @@ internal static class EndingExplainer
     {
         bool Says(params string[] causes) => causes.Any(c => words.Contains(c, StringComparison.OrdinalIgnoreCase));
         return Says("address already in use", "port is already allocated")
-            ? $"Choose another port with --ports, or stop the program on {where} that uses it."
+            ? $"Choose another port with --ports, or stop the process on {where} that uses it."
             : Says("hostname") ? "Choose a --hostname of at most 64 letters, digits, dots and dashes."
-            : Says("permission denied") ? "Make the program executable for the task's user, or choose another --command or --user."
+            : Says("permission denied") ? "Make the file executable for the task's user, or choose another --command or --user."
             : Says("executable file not found", "no such file or directory", "is in no folder")
-            ? "Choose a program that the task can find with --command, or the first word of --args."
-            : "Change the service as the message asks, with swarmctl service update.";
+            ? "Set --command, or the first word of --args, to an executable that the task can find."
+            : "Correct the service spec with swarmctl service update.";
     }
 
     private static string ExitOf(Docker.Swarmkit.V1.TaskStatus status)
@@ -129,8 +129,8 @@ internal static class EndingExplainer
         int code = status.Container?.ExitCode ?? 0;
         string meaning = code switch
         {
-            126 => " (the program cannot be executed)",
-            127 => " (the program was not found)",
+            126 => " (the command cannot be executed)",
+            127 => " (command not found)",
             _ => "",
         };
         return code == 0 ? "" : $" with exit code {code}{meaning}";

@@ -21,7 +21,7 @@ internal static class FixFinder
         if (service is { UpdateStatus.State: State.Paused, PreviousSpec: not null })
         {
             // Trying again would replace the previous spec, which is the way back.
-            fixes.Add(FixRequests.RollBack(service, "The service gets the spec that it had before the update."));
+            fixes.Add(FixRequests.RollBack(service, "The service reverts to its previous spec."));
         }
         else if (moreMemory is null && reasons.Overlaps([Kind.GivenUp, Kind.UpdatePaused]))
         {
@@ -53,7 +53,7 @@ internal static class FixFinder
             service,
             spec,
             $"Raise the memory limit to {ResourceExplainer.Size(higher)}",
-            "New tasks with twice the limit replace all tasks, the running ones too.",
+            "Doubles the limit and replaces all tasks, including running ones.",
             "--memory-limit",
             EndingExplainer.FlagValue(higher));
     }
@@ -63,8 +63,8 @@ internal static class FixFinder
         ServiceSpec spec = service.Spec.Clone();
         spec.Task.ForceUpdate++;
         string effect = JobProgress.IsJob(service)
-            ? "The whole job runs again, its complete tasks too."
-            : "New tasks with the same spec replace all tasks, the running ones too.";
+            ? "The whole job runs again, including completed tasks."
+            : "Keeps the spec and replaces all tasks, including running ones.";
         return FixRequests.Update(service, spec, "Try again", effect, "--force");
     }
 }

@@ -28,7 +28,7 @@ internal sealed record JobProgress(ulong Wanted, IReadOnlyList<SwarmTask> Comple
                 Kind = Reason.Types.Kind.JobOver,
                 Summary = IsComplete
                     ? $"the job is done: {Tasks(Wanted)} complete"
-                    : $"the job has ended: {Complete.Count} of {Tasks(Wanted)} complete, {GivenUp.Count} given up",
+                    : $"the job has ended: {Complete.Count} of {Tasks(Wanted)} complete, {GivenUp.Count} failed",
                 Since = Timestamp.FromDateTimeOffset(Complete.Concat(GivenUp).Max(static t => t.ReportedAt())),
             };
         }

@@ -35,7 +35,7 @@ internal static class PlacementExplainer
             return new()
             {
                 Kind = Reason.Types.Kind.NotScheduled,
-                Summary = $"{Count(fitting)} can run it; the scheduler has not placed it yet",
+                Summary = $"{Count(fitting)} can run it; the scheduler has not scheduled it yet",
             };
         }
         List<FilterExplanation> filters =
@@ -135,13 +135,13 @@ internal static class PlacementExplainer
     {
         if (task.ConstraintError is { } error)
         {
-            return new() { Summary = $"a constraint cannot be read: {error}", Mend = "Write the constraint as key==value or key!=value." };
+            return new() { Summary = $"invalid constraint: {error}", Mend = "Write the constraint as key==value or key!=value." };
         }
         NodeState nearest = nodes.MinBy(n => task.Constraints.Count(c => !c.IsMetBy(n.Node)))!;
         string name = ObjectNames.Of(nearest.Node);
         List<Constraint> unmet = [.. task.Constraints.Where(c => !c.IsMetBy(nearest.Node))];
         IEnumerable<string> words = unmet.Select(c =>
-            $"asks {c}; {name} has {(ConstraintMatching.ValueOf(c.Key, nearest.Node) is { Length: > 0 } value ? value : "none")}");
+            $"requires {c}; {name} has {(ConstraintMatching.ValueOf(c.Key, nearest.Node) is { Length: > 0 } value ? value : "none")}");
         Constraint first = unmet[0];
         string mend = first.Equal && first.Key.StartsWith(ConstraintMatching.NodeLabelPrefix, StringComparison.OrdinalIgnoreCase)
             ? $"swarmctl node update {name} --label-add {first.Key[ConstraintMatching.NodeLabelPrefix.Length..]}={first.Value}, "
@@ -164,7 +164,7 @@ internal static class PlacementExplainer
         {
             NearestNode = name,
             Summary = failure is null ? $"{filter} fails on {Count(nodes.Count)}"
-                : $"asks {failure.Asked} ({failure.What}); "
+                : $"requires {failure.Asked} ({failure.What}); "
                 + $"{name}{(nodes.Count > 1 ? $" and {nodes.Count - 1} more" : "")}: {failure.Available}",
             Mend = FeasibilityReport.Remedy(filter, task),
         };

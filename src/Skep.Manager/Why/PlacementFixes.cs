@@ -98,7 +98,7 @@ internal sealed class PlacementFixes
         }
         title += $" {string.Join(" and ", amounts)}";
         flags.AddRange(stopsFirst ? ["--update-order", "stop-first"] : []);
-        string warning = stopsFirst ? " Each task stops before its successor starts, in later updates too." : "";
+        string warning = stopsFirst ? " Each task stops before its replacement starts, also in later updates." : "";
         Offer(Try(spec), effect => FixRequests.Update(_service, spec, title, effect + warning, flags));
     }
 
@@ -133,7 +133,7 @@ internal sealed class PlacementFixes
             return;
         }
         ServiceSpec spec = Changed(s => unmet.ForEach(c => s.Task.Placement.Constraints.Remove(c)));
-        string title = unmet.Count == 1 ? $"Drop the constraint {unmet[0]}" : $"Drop the {unmet.Count} constraints that no node meets";
+        string title = unmet.Count == 1 ? $"Remove the constraint {unmet[0]}" : $"Remove the {unmet.Count} constraints that no node meets";
         List<string> flags = [.. unmet.SelectMany(static c => (string[])["--constraint-rm", c])];
         if (Helps(Try(spec)))
         {
@@ -153,7 +153,7 @@ internal sealed class PlacementFixes
             return;
         }
         long min = FirstWhere((long)_asked.MaxReplicas + 1, (long)best.WantedTasks, m => Placed(Try(Allowing(m))) >= Placed(best));
-        Offer(Allowing(min), $"Allow {min} replicas on a node", "--replicas-max-per-node", $"{min}");
+        Offer(Allowing(min), $"Allow {min} replicas per node", "--replicas-max-per-node", $"{min}");
     }
 
     private void RollBack()
@@ -175,7 +175,7 @@ internal sealed class PlacementFixes
         if (Missing(Try(spec)) == 0)
         {
             string title = replicas == 1 ? "Scale to 1 replica" : $"Scale to {replicas} replicas";
-            _found.Add((FixRequests.Update(_service, spec, title, "No task would wait.", "--replicas", $"{replicas}"), replicas));
+            _found.Add((FixRequests.Update(_service, spec, title, "No task would be pending.", "--replicas", $"{replicas}"), replicas));
         }
     }
 

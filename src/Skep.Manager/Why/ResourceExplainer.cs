@@ -30,17 +30,17 @@ internal static class ResourceExplainer
             NodeState largest = nodes.MaxBy(a.Total)!;
             if (a.Total(largest) < a.Amount)
             {
-                return $"each wants {a.Text(a.Amount)}, and the largest node ({ObjectNames.Of(largest.Node)}) has "
+                return $"each requires {a.Text(a.Amount)}, and the largest node ({ObjectNames.Of(largest.Node)}) has "
                     + Less(a, a.Total(largest));
             }
         }
-        return $"each wants {string.Join(" and ", lacking.Select(static a => a.Text(a.Amount)))}, and the freest node "
+        return $"each requires {string.Join(" and ", lacking.Select(static a => a.Text(a.Amount)))}, and the closest match "
             + $"({ObjectNames.Of(nearest.Node)}) has {string.Join(" and ", lacking.Select(a => Less(a, a.Free(nearest))))}";
     }
 
     // Rounded amounts can look the same.
     private static string Less(Asked asked, long amount) =>
-        asked.Text(Math.Max(0, amount)) is var text && text == asked.Text(asked.Amount) ? "a little less" : text;
+        asked.Text(Math.Max(0, amount)) is var text && text == asked.Text(asked.Amount) ? "slightly less" : text;
 
     // The closest node lacks the fewest kinds of resources, and has the largest part of the missing one.
     private static (NodeState Node, List<Asked> Lacking) Nearest(TaskRequirements task, List<NodeState> nodes)
@@ -68,9 +68,9 @@ internal static class ResourceExplainer
     {
         NodeState largest = nodes.MaxBy(asked.Total)!;
         return asked.Total(largest) < asked.Amount
-            ? $"asks {asked.Text(asked.Amount)}{asked.Of}; the largest node has {asked.Text(asked.Total(largest))} "
+            ? $"requires {asked.Text(asked.Amount)}{asked.Of}; the largest node has {asked.Text(asked.Total(largest))} "
             + $"({ObjectNames.Of(largest.Node)})"
-            : $"asks {asked.Text(asked.Amount)}{asked.Of}; the most that is free on a node is "
+            : $"requires {asked.Text(asked.Amount)}{asked.Of}; the most available on any node is "
             + $"{asked.Text(Math.Max(0, asked.Free(nearest)))} of {asked.Text(asked.Total(nearest))} ({ObjectNames.Of(nearest.Node)})";
     }
 

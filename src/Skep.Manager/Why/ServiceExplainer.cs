@@ -215,7 +215,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
                     Kind = Kind.UpdatePaused,
                     Summary = ending is null ? update.Message : $"{update.Message}: {ending.Summary}",
                     Mend = $"{(ending is null ? "Run" : ending.Mend + " Then run")} swarmctl service update {name} with a corrected spec, "
-                        + "which starts the update again.",
+                        + "to restart the update.",
                     FailedTaskId = ending?.FailedTaskId ?? "",
                     TaskId = failed?.Id ?? "",
                     EngineMessage = ending?.EngineMessage ?? "",

@@ -68,7 +68,7 @@ internal static class ServiceFailures
         string span = minutes <= 120 ? UserText.Count(minutes, "minute") : UserText.Count(Math.Ceiling(minutes / 60), "hour");
         Reason reason = series.Last.Clone();
         reason.Kind = Reason.Types.Kind.Unstable;
-        reason.Summary = $"unstable: {series.Crashes} crashes in {span}; the last time, {series.Last.Summary}";
+        reason.Summary = $"unstable: {series.Crashes} crashes in {span}; last crash: {series.Last.Summary}";
         reason.Since = series.FirstAt;
         return reason;
     }

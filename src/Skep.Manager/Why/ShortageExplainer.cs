@@ -50,20 +50,20 @@ internal static class ShortageExplainer
         string no = othersLackOther ? "no otherwise suitable node" : "no ready node";
         return filter switch
         {
-            FeasibilityFilters.Ready => $"no node takes new tasks: {explanation.Summary}",
+            FeasibilityFilters.Ready => $"no node accepts new tasks: {explanation.Summary}",
             FeasibilityFilters.Resources => ResourceExplainer.InShort(task, nodes),
             FeasibilityFilters.Constraints when task.ConstraintError is null =>
                 $"{no} meets {string.Join(" and ", task.Constraints)}",
             FeasibilityFilters.Platform =>
-                $"the image is for {string.Join(" and ", task.Platforms.Select(Text))}, and {no} is of this platform",
+                $"the image is for {string.Join(" and ", task.Platforms.Select(Text))}, and {no} matches this platform",
             FeasibilityFilters.HostPorts =>
-                $"each takes port {string.Join(" and ", task.HostPorts)} of its node for itself, and no suitable node has it free",
+                $"each requires host port {string.Join(" and ", task.HostPorts)}, which is in use on every suitable node",
             FeasibilityFilters.MaxReplicas =>
-                $"a node may run at most {task.MaxReplicas} of them, and no suitable node has fewer",
-            FeasibilityFilters.Engine => $"each needs a container engine, and {no} has one",
-            FeasibilityFilters.Runtime => $"each needs the runtime {task.RuntimeKind}, and {no} has it",
+                $"every suitable node has reached the maximum replicas per node ({task.MaxReplicas})",
+            FeasibilityFilters.Engine => $"each requires a container engine, and {no} has one",
+            FeasibilityFilters.Runtime => $"each requires the runtime {task.RuntimeKind}, and {no} has it",
             FeasibilityFilters.Network =>
-                $"each needs the network {task.NetworkAcrossNodes}, which only Docker Engines have, and none is ready",
+                $"each requires the network {task.NetworkAcrossNodes}, which only Docker Engines support, and none is ready",
             _ => explanation.Summary,
         };
     }

@@ -72,7 +72,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         }
         if (IsAsDesired(task))
         {
-            return IsCutOff(task, node) ? [Away(task, node, "sends no reports on the task")] : [];
+            return IsCutOff(task, node) ? [Away(task, node, "is not reporting the task's status")] : [];
         }
         if (IsImpaired(task) && !TaskFacts.IsUnreachable(node))
         {
@@ -157,7 +157,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     private static Reason Impaired(SwarmTask task, Node node) => new()
     {
         Kind = Kind.NoAgentReport,
-        Summary = $"it was last {WireNames.Of(task.Observed())}, and {ObjectNames.Of(node)} reports: {task.Status.Err}",
+        Summary = $"its last known state is {WireNames.Of(task.Observed())}, and {ObjectNames.Of(node)} reports: {task.Status.Err}",
         Mend = $"Fix that on {ObjectNames.Of(node)}, or move its tasks: swarmctl node drain {ObjectNames.Of(node)}",
         NodeId = task.NodeId,
         EngineMessage = task.Status.Err,
@@ -175,19 +175,19 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         return new()
         {
             Kind = Kind.GivenUp,
-            Summary = $"it is not started again: {why}",
+            Summary = $"it will not be restarted: {why}",
             Mend = $"Fix the cause, then run swarmctl service update {NameOf(task)} --force; or change --restart-condition or "
                 + "--restart-max-attempts.",
         };
     }
 
     private static Reason Stopping(SwarmTask task, Node? node) => TaskFacts.IsUnreachable(node) && task.NodeId.Length > 0
-        ? Away(task, node, "cannot be told to stop it")
+        ? Away(task, node, "cannot be reached to stop the task")
         : new()
         {
             Kind = Kind.Stopping,
             Summary =
-                $"its desired state is {WireNames.Of(task.DesiredState)}, but it has not ended yet; it is killed after its grace period "
+                $"its desired state is {WireNames.Of(task.DesiredState)}, but it is still stopping; it is killed after its grace period "
                 + $"of {GoDuration.Format(ServiceDefaults.StopGracePeriodOf(task.Spec))}",
             NodeId = task.NodeId,
         };
@@ -203,7 +203,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             Summary = node is null
                 ? $"its node {name} was removed and {consequence}"
                 : $"{name} is {WireNames.Of(node.Status?.State ?? default)}{message} and {consequence}",
-            Mend = node is null ? "" : $"Start swarmd on {name}; or, if it is gone for good, swarmctl node remove {name}",
+            Mend = node is null ? "" : $"Start swarmd on {name}. If the node is permanently lost: swarmctl node remove {name}",
             NodeId = task.NodeId,
         };
     }
@@ -240,8 +240,8 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         {
             Kind = Kind.Backoff,
             Summary = ending is null
-                ? $"it is tried again {when}"
-                : $"it is tried again {when}, because the task before it ended: {ending.Summary}",
+                ? $"it will be restarted {when}"
+                : $"it will be restarted {when}, because the previous task ended: {ending.Summary}",
             Mend = ending?.Mend ?? "",
             NextTryAt = Timestamp.FromDateTimeOffset(until),
             EngineMessage = ending?.EngineMessage ?? "",
@@ -260,7 +260,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         TaskState state = task.Observed();
         if (state > TaskState.Pending && TaskFacts.IsUnreachable(node))
         {
-            return Away(task, node, "sends no reports on the task");
+            return Away(task, node, "is not reporting the task's status");
         }
         string name = node is null ? "its node" : ObjectNames.Of(node);
         string err = task.Status?.Err ?? "";
@@ -270,14 +270,14 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             TaskState.New => new()
             {
                 Kind = Kind.NotAllocated,
-                Summary = err.Length > 0 ? $"it has no ports and addresses yet: {err}" : "it has no ports and addresses yet",
+                Summary = $"its ports and addresses are not allocated yet{(err.Length > 0 ? $": {err}" : "")}",
             },
             TaskState.Pending => Unplaced(task),
             TaskState.Assigned => new()
             {
                 Kind = Kind.NoAgentReport,
-                Summary = $"it was assigned to {name} {age} ago; the agent there has not reported on it yet",
-                Mend = $"If this lasts, look at the log of swarmd on {name}.",
+                Summary = $"it was assigned to {name} {age} ago; the node has not reported its status yet",
+                Mend = $"If this persists, check the swarmd log on {name}.",
             },
             TaskState.Starting when task.Spec?.Container?.Healthcheck is not null => new()
             {
@@ -286,7 +286,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             },
             TaskState.Starting => new() { Kind = Kind.Preparing, Summary = $"{name} has been starting it for {age}" },
             TaskState.Ready when err.Length > 0 => new() { Kind = Kind.WaitsForOld, Summary = $"{name} is {err}" },
-            TaskState.Ready => new() { Kind = Kind.Preparing, Summary = $"{name} has had it ready for {age}" },
+            TaskState.Ready => new() { Kind = Kind.Preparing, Summary = $"it has been ready on {name} for {age}" },
             _ => new()
             {
                 Kind = err.Length > 0 ? Kind.Image : Kind.Preparing,
@@ -329,7 +329,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         if (reason.Filters.Any(static f => f.Filter == "resources") && cluster.Reservations.Count > 0)
         {
             IEnumerable<string> roles = cluster.Reservations.Select(static r => r.Role).Distinct().Order(StringComparer.Ordinal).Take(3);
-            reason.Summary += $"; nodes hold reservations for frameworks of {string.Join(", ", roles)}";
+            reason.Summary += $"; nodes hold reservations for frameworks in {string.Join(", ", roles)}";
         }
         return reason;
     }

@@ -96,7 +96,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         {
             0 => throw Refusal.NotFound($"{kind} {wanted} not found"),
             1 => found[0],
-            _ => throw Refusal.Invalid($"{kind} {wanted} is ambiguous: several ids begin with it"),
+            _ => throw Refusal.Invalid($"{kind} {wanted} is ambiguous: several ids start with it"),
         };
     }
 }

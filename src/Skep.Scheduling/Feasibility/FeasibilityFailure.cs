@@ -13,5 +13,5 @@ public sealed record FeasibilityFailure(FeasibilityFilters Filter, string What, 
     /// <summary>The free amount in the same unit.</summary>
     public long? AvailableAmount { get; init; }
 
-    public override string ToString() => $"{What}: asks {Asked}, has {Available}";
+    public override string ToString() => $"{What}: requires {Asked}, has {Available}";
 }

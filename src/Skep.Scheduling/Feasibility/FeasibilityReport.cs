@@ -30,15 +30,15 @@ public static class FeasibilityReport
             "No node can have both an ingress port and an overlay network: publish the port in host mode to run on Docker Engines, "
             + "or use network host or bridge to run on Skep nodes.",
         FeasibilityFilters.Ready => "Start the node, or set its availability to active.",
-        FeasibilityFilters.Resources => "Lower the reservation, free some on a node, or add a node that has as much.",
+        FeasibilityFilters.Resources => "Lower the reservation, free resources on a node, or add a node with enough capacity.",
         FeasibilityFilters.Plugins => "Install the plugin on a node, or use another driver.",
-        FeasibilityFilters.Constraints => "Change the constraint, or give a node the label it asks for.",
-        FeasibilityFilters.Platform => "Use an image for this platform, or add a node of the image's.",
+        FeasibilityFilters.Constraints => "Change the constraint, or add the required label to a node.",
+        FeasibilityFilters.Platform => "Use an image for this platform, or add a node with the image's platform.",
         FeasibilityFilters.HostPorts => "Publish another port, or add a node where it is free.",
-        FeasibilityFilters.MaxReplicas => "Raise the most replicas a node may have, or add a node.",
+        FeasibilityFilters.MaxReplicas => "Raise --replicas-max-per-node, or add a node.",
         FeasibilityFilters.Engine => "Start a container engine on a node, or use the process runtime.",
         FeasibilityFilters.Runtime => "Add a node with this runtime, or use an image.",
-        FeasibilityFilters.Ingress => "Publish the port in host mode, or add a Skep node: Docker's own mesh needs IP_VS.",
+        FeasibilityFilters.Ingress => "Publish the port in host mode, or add a Skep node: Docker's routing mesh requires IP_VS.",
         FeasibilityFilters.Network => "Use network host or bridge, or join a Docker Engine as a worker: docker swarm join.",
         FeasibilityFilters.Volume => "See swarmctl volume ls for the nodes that hold its volumes.",
         _ => "",
@@ -74,7 +74,7 @@ public static class FeasibilityReport
                 }
                 break;
             case FeasibilityFilters.Constraints when task.ConstraintError is { } error:
-                to.Add(new(filter, "constraint", error, "no node meets a constraint that cannot be read"));
+                to.Add(new(filter, "constraint", error, "no node meets an invalid constraint"));
                 break;
             case FeasibilityFilters.Constraints:
                 foreach (Constraint constraint in task.Constraints.Where(c => !c.IsMetBy(node)))
@@ -115,11 +115,11 @@ public static class FeasibilityReport
                 to.Add(new(filter, "runtime", task.RuntimeKind!, "not offered by this node"));
                 break;
             case FeasibilityFilters.Ingress:
-                to.Add(new(filter, "ingress ports", "a Skep agent", "Docker's own agent, whose mesh needs IP_VS"));
+                to.Add(new(filter, "ingress ports", "a Skep agent", "a Docker agent, whose routing mesh requires IP_VS"));
                 break;
             case FeasibilityFilters.Network:
                 to.Add(new(
-                    filter, "network across nodes", task.NetworkAcrossNodes!, "a Skep agent, which has the networks host and bridge only"));
+                    filter, "multi-host network", task.NetworkAcrossNodes!, "a Skep agent, which supports only host and bridge networks"));
                 break;
         }
     }

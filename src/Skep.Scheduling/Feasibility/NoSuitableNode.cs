@@ -77,9 +77,9 @@ public sealed class NoSuitableNode
             FeasibilityFilters.Engine => $"no container engine on {nodes}",
             FeasibilityFilters.Runtime => $"runtime not available on {nodes}",
             FeasibilityFilters.Ingress =>
-                $"ingress ports not carried by the Docker agent on {nodes}, whose mesh needs IP_VS: publish in host mode",
+                $"ingress ports not supported by the Docker agent on {nodes}, whose routing mesh requires IP_VS: publish in host mode",
             FeasibilityFilters.Network =>
-                $"networks across nodes not carried by the Skep agent on {nodes}: use network host or bridge, or join a "
+                $"multi-host networks not supported by the Skep agent on {nodes}: use network host or bridge, or join a "
                 + "Docker Engine as a worker",
             FeasibilityFilters.Volume => $"volume not usable on {nodes}",
             _ => "",

@@ -40,7 +40,7 @@ public sealed record VolumeWait(string Summary, string Mend, NodeState? Node = n
         {
             return new(
                 $"{where}, which was removed from the cluster",
-                $"If the machine has joined again, or another node has the data: swarmctl volume release {held.Volume} --to NODE. "
+                $"If the machine has rejoined, or another node has the data: swarmctl volume release {held.Volume} --to NODE. "
                 + release);
         }
         if (!Feasibility.IsReady(node.Node))

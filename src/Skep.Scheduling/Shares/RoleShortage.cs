@@ -16,20 +16,21 @@ public sealed record RoleShortage(string Status, string Summary, string Mend, bo
             ? (role.LimitNanoCpus ?? 0, used.NanoCpus, asked.NanoCpus)
             : (role.LimitMemoryBytes ?? 0, used.MemoryBytes, asked.MemoryBytes);
         return new(
-            $"the role {role.Name} has no room within its limit of {Amount(limit, ofCpu)}",
-            asks > limit ? $"a task asks {Amount(asks, ofCpu)}, and {role.Name} may use {Amount(limit, ofCpu)} in all"
-                : has == limit ? $"{role.Name} uses its {Amount(limit, ofCpu)}"
-                : $"{role.Name} uses {Amount(has, ofCpu)} and may use {Amount(limit, ofCpu)}; another task asks {Amount(asks, ofCpu)}",
-            (asks > limit ? $"Lower --{Flag(ofCpu)}-reservation" : "End other tasks of the role")
-                + $", or raise the limit: swarmctl role set {Quoted(role.Name)} --limit-{Flag(ofCpu)} …",
+            $"share {role.Name} would exceed its limit of {Amount(limit, ofCpu)}",
+            asks > limit ? $"a task requires {Amount(asks, ofCpu)}, and {role.Name} is limited to {Amount(limit, ofCpu)}"
+                : has == limit ? $"{role.Name} has reached its limit of {Amount(limit, ofCpu)}"
+                : $"{role.Name} uses {Amount(has, ofCpu)} of its limit of {Amount(limit, ofCpu)}; "
+                    + $"another task requires {Amount(asks, ofCpu)}",
+            (asks > limit ? $"Lower --{Flag(ofCpu)}-reservation" : "Stop other tasks in the share")
+                + $", or raise the limit: swarmctl share set {Quoted(role.Name)} --limit-{Flag(ofCpu)} …",
             IsKeptForOthers: false);
     }
 
     internal static RoleShortage OfKept(RoleSetting keeper, Quantities free, bool ofCpu) => new(
-        $"the free {(ofCpu ? "CPUs are" : "memory is")} kept for the role {keeper.Name}",
+        $"the free {(ofCpu ? "CPUs are" : "memory is")} kept for share {keeper.Name}",
         $"the cluster has {Amount(Math.Max(0, ofCpu ? free.NanoCpus : free.MemoryBytes), ofCpu)} free, and keeps "
-            + $"{Amount(ofCpu ? keeper.KeepNanoCpus : keeper.KeepMemoryBytes, ofCpu)} for the role {keeper.Name}",
-        $"Add a node, or keep less: swarmctl role set {Quoted(keeper.Name)} --keep-{Flag(ofCpu)} …",
+            + $"{Amount(ofCpu ? keeper.KeepNanoCpus : keeper.KeepMemoryBytes, ofCpu)} for share {keeper.Name}",
+        $"Add a node, or keep less: swarmctl share set {Quoted(keeper.Name)} --keep-{Flag(ofCpu)} …",
         IsKeptForOthers: true);
 
     private static string Amount(long amount, bool ofCpu) =>

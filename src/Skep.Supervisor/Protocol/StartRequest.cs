@@ -167,7 +167,7 @@ internal sealed record StartRequest
             {
                 if (text.Contains('\0', StringComparison.Ordinal))
                 {
-                    return "a text contains a zero byte";
+                    return "a string contains a NUL byte";
                 }
             }
         }
@@ -183,7 +183,7 @@ internal sealed record StartRequest
         {
             if (!IsPrivatePath(file.Path))
             {
-                return $"file '{file.Path}': expected a path below /run/secrets without '.' or '..'";
+                return $"file '{file.Path}': expected a path under /run/secrets without '.' or '..'";
             }
         }
         foreach (TaskMount mount in Mounts)

@@ -138,7 +138,7 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
             uint length = BinaryPrimitives.ReadUInt32LittleEndian(_in.AsSpan(at));
             if (length is < Wire.HeadBytes or > Wire.MaxFrameBytes)
             {
-                throw new WireException($"a frame of {length} bytes");
+                throw new WireException($"invalid frame size: {length} bytes");
             }
             if (_inLength - at - Wire.LengthBytes < length)
             {
@@ -241,7 +241,7 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
     {
         if (_outLength - _outAt + bytes.Length > MaxUnsentBytes)
         {
-            Close("it does not read the messages sent to it");
+            Close("the client is not reading its messages");
             return;
         }
         if (_outAt > 0 && _outLength + bytes.Length > _out.Length)

@@ -54,7 +54,7 @@ internal sealed unsafe class ControlServer : IEventSource
             if (!known || _connections.Count >= MaxConnections)
             {
                 SupervisorLog.Write(known
-                    ? $"connection refused: there are {MaxConnections} already"
+                    ? $"connection refused: the limit of {MaxConnections} is reached"
                     : $"connection refused: it comes from user {credentials[1]}");
                 _ = Libc.Close(fd);
                 continue;

@@ -42,8 +42,8 @@ internal static unsafe class Child
         }
     }
 
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Not reached where code is compiled ahead and trimmed.")]
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Not reached where code is compiled ahead and trimmed.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Not reached where code is AOT-compiled and trimmed.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Not reached where code is AOT-compiled and trimmed.")]
     private static void PrepareAll()
     {
         const BindingFlags All = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;

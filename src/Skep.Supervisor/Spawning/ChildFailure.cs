@@ -12,7 +12,7 @@ internal static class ChildFailure
         return step switch
         {
             ChildStep.Execute when error == Consts.ErrNoEntry && !request.Argv[0].Contains('/', StringComparison.Ordinal) =>
-                $"command: '{request.Argv[0]}' is in no folder of the task's PATH on this node",
+                $"command: '{request.Argv[0]}': executable file not found in the task's PATH on this node",
             ChildStep.Execute => $"command: cannot execute '{request.Argv[0]}': {why}",
             ChildStep.Directory => $"dir: cannot enter '{request.Directory}' as the task's user: {why}",
             ChildStep.Cgroup => $"cannot join the task's cgroup: {why}",

@@ -185,7 +185,7 @@ internal sealed class SupervisedTask : IDisposable
             End(Report with
             {
                 ExitCode = TaskReport.UnknownExitCode,
-                Error = "it ended; its exit status is unknown, because the supervisor was restarted while it was running",
+                Error = "it exited; its exit status is unknown, because the supervisor was restarted while it was running",
             });
         }
     }
@@ -217,7 +217,7 @@ internal sealed class SupervisedTask : IDisposable
         }
         if (!gone)
         {
-            final = final with { Error = "some of its processes do not die, because they are waiting in the kernel" };
+            final = final with { Error = "some of its processes cannot be killed, because they are blocked in the kernel" };
         }
         Dispose();
         Report = final with { Phase = TaskPhase.Exited, FinishedAtMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() };

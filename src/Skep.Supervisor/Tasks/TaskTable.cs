@@ -88,7 +88,7 @@ internal sealed unsafe class TaskTable : IDisposable
             record ??= new TaskRecord(id, "", 0, 0, StartRequest.TaskOwnId, Consts.SigTerm, 0,
                 StartRequest.MinLogBytes, false, 0, _cgroups.DirectoriesOf(id, memory: true, cpu: true, pids: true));
             task.Lose(record, record.BootId == _bootId
-                ? "it ended while no supervisor was running; its exit status is unknown"
+                ? "it exited while no supervisor was running; its exit status is unknown"
                 : "the machine was restarted while it was running");
         }
     }
@@ -191,7 +191,7 @@ internal sealed unsafe class TaskTable : IDisposable
         Live++;
         if (!_spawner.TryPost(new SpawnJob(request, _directories.RunOf(request.TaskId), uid, gid, own)))
         {
-            Failed(request.TaskId, own, "too many tasks are waiting to be started");
+            Failed(request.TaskId, own, "too many tasks are waiting to start");
         }
     }
 

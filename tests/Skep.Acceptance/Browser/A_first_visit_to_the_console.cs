@@ -28,7 +28,7 @@ public sealed class A_first_visit_to_the_console
         await tab.FollowAsync("Services", "counter");
         await tab.Button("Remove").ClickAsync();
         await tab.ConfirmAsync("Remove");
-        await tab.FollowAsync("Audit");
+        await tab.FollowAsync("Audit log");
         await Expect(tab.Page.Locator("tr", new() { HasText = "Control/RemoveService" })).ToContainTextAsync("ann");
     }
 
@@ -78,7 +78,7 @@ public sealed class A_first_visit_to_the_console
     private static async Task FixByTheButtonAsync(ConsoleTab tab, SkepCluster c)
     {
         await c.RunsAsync("counter", 2);
-        ILocator why = tab.Card("Why it waits");
+        ILocator why = tab.Card("Why it is pending");
         await Expect(why).ToContainTextAsync("memory");
         await tab.IsAccessibleAsync();
         await why.GetByRole(AriaRole.Button, new() { Name = "Scale" }).ClickAsync();
@@ -95,7 +95,7 @@ public sealed class A_first_visit_to_the_console
         c.Ask(c.Daemons.First(d => d != leader));
         await leader.KillAsync();
 
-        await tab.ShowsAsync($"{leader.Name} failed or was cut off. The page goes on with node-");
+        await tab.ShowsAsync($"{leader.Name} became unreachable. Now connected to node-");
         await lines.Nth(await lines.CountAsync() + 10).WaitForAsync();
         int[] numbers = [.. (await lines.AllTextContentsAsync()).Select(line => int.Parse(line, CultureInfo.InvariantCulture))];
         Assert.Equal(Enumerable.Range(1, numbers.Length), numbers);
@@ -111,7 +111,7 @@ public sealed class A_first_visit_to_the_console
         await tab.ShowsAsync("answer-42");
         await tab.IsAccessibleAsync();
         await tab.Field("Terminal input").PressSequentiallyAsync("exit 3\n");
-        await tab.ShowsAsync("The shell ended with exit code 3.");
+        await tab.ShowsAsync("The shell exited with code 3.");
         await tab.Page.Keyboard.PressAsync("Shift+Escape");
         await Expect(tab.Button("Full screen")).ToBeFocusedAsync();
     }

@@ -27,8 +27,8 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         ("orders", "In sync"),
         ("Coordination", "zookeeper"),
         ("Data plane", "Data plane"),
-        ("People", "this session"),
-        ("Audit", "Control/CreateSecret"),
+        ("Users", "this session"),
+        ("Audit log", "Control/CreateSecret"),
         ("Account", "administrator of the cluster"),
         ("Cluster", "B used"),
     ];
@@ -70,7 +70,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
 
         await Expect(tab.Card("Needs attention")).ToContainTextAsync("unstable: 3 crashes");
         await tab.FollowAsync("shaky");
-        await Expect(tab.Card("Why it crashes")).ToContainTextAsync($@"FATAL \x1b[2J{Markup}");
+        await Expect(tab.Card("Why it is crashing")).ToContainTextAsync($@"FATAL \x1b[2J{Markup}");
         await tab.IsAccessibleAsync();
         await c.RemoveAsync("shaky");
     }
@@ -151,7 +151,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
 
     private static async Task AddOperatorAsync(ConsoleTab tab, string name, string label)
     {
-        await tab.FollowAsync("People");
+        await tab.FollowAsync("Users");
         await tab.Button("New user").ClickAsync();
         await tab.Field("Name").FillAsync(name);
         await tab.ChoosePasswordAsync();

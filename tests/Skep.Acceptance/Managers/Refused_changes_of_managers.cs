@@ -37,12 +37,12 @@ public sealed class Refused_changes_of_managers
         await using SkepCluster c = await SkepCluster.StartManagersAsync(7, workers: 1);
         Said refused = await c.CtlAsync("node", "promote", "node-8");
         Assert.Equal(255, refused.Exit);
-        Assert.Contains("the cluster has 7 managers already, which is the most", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("the cluster already has the maximum of 7 managers", refused.Errors, StringComparison.Ordinal);
 
         Daemon eighth = c.JoinManager("node-9", await c.ManagerTokenAsync());
         Assert.Equal(1, await eighth.EndedAsync());
         Assert.Contains(
-            "the cluster has 7 managers already, which is the most; demote one first, or use the worker token",
+            "the cluster already has the maximum of 7 managers; demote one first, or use the worker token",
             eighth.Log,
             StringComparison.Ordinal);
         Assert.Equal(8, (await c.NodesAsync()).Count);

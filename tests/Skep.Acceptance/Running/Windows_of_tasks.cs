@@ -186,7 +186,7 @@ public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNode
         Assert.Matches($@"clock\.1 +RUNNING +node-3 +\S+@\S+", (await c.CtlAsync("gui", "ls")).Ok);
 
         Said refused = await Shell.RunAsync(Programs.Swarmctl, ["gui", "attach", "clock"], null, With(c, second));
-        Assert.Matches(@"Error: \S+@\S+ has looked at this task since .*; add --take-over", refused.Errors);
+        Assert.Matches(@"Error: \S+@\S+ has been viewing this task since .*; add --take-over", refused.Errors);
 
         using Process taking = Gui(c, second, "attach", "--take-over", "clock");
         await second.WindowAsync("xclock");

@@ -41,7 +41,7 @@ public sealed class Volumes_after_an_upgrade
 
         await c.RemoveAsync("db");
         Assert.Contains(
-            "not deleted on node node-2: its swarmd is of an earlier version. Try again later, or run 'docker volume rm data'",
+            "not deleted on node node-2: its swarmd is too old. Try again later, or run 'docker volume rm data'",
             (await c.CtlAsync("volume", "rm", "data")).Errors,
             StringComparison.Ordinal);
     }

@@ -58,7 +58,7 @@ public sealed class Programs_that_connect : IDisposable
     {
         using Socket program = await ConnectAsync(new byte[16]);
 
-        Assert.Contains("the cookie is not the task's", ServerHello.Parse(await ReadAllAsync(program), isBigEndian: true).Refusal);
+        Assert.Contains("wrong cookie", ServerHello.Parse(await ReadAllAsync(program), isBigEndian: true).Refusal);
     }
 
     [Fact]

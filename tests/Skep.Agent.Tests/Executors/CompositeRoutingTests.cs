@@ -37,7 +37,7 @@ public sealed class CompositeRoutingTests
     {
         await using var composite = new CompositeExecutor([]);
         Assert.Equal(
-            "this node has no container engine that could run an image",
+            "this node has no container engine to run images",
             Assert.Throws<TaskRejectedException>(() => composite.CreateController(Image, null!)).Message);
     }
 

@@ -157,10 +157,10 @@ public sealed class IngressRelayTests : IAsyncDisposable
         int port = FreePort();
         Socket other = Listen(IPAddress.Any, port);
         _relay.Add(Task("t", port, PortOf(task)), IPAddress.Loopback);
-        await UntilAsync("t", $"published port {port}/tcp is not open on this node: another program on this machine listens on it");
+        await UntilAsync("t", $"published port {port}/tcp is not open on this node: it is in use by another process");
 
         _relay.Add(Task("later", port, PortOf(task)), IPAddress.Loopback);
-        await UntilAsync("later", "another program");
+        await UntilAsync("later", "another process");
         other.Dispose();
         await UntilAsync("later", "");
         using Socket client = await ConnectAsync(port);

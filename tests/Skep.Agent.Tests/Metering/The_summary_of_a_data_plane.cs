@@ -54,7 +54,7 @@ public sealed class The_summary_of_a_data_plane
         DataPlaneSummary? dead = await probe.ReadAsync(CancellationToken.None);
         File.Delete(socket);
 
-        Assert.StartsWith($"the data plane at {socket} does not answer: ", dead?.Error, StringComparison.Ordinal);
+        Assert.StartsWith($"the data plane at {socket} is not responding: ", dead?.Error, StringComparison.Ordinal);
         Assert.Null(await probe.ReadAsync(CancellationToken.None));
     }
 }

@@ -118,14 +118,14 @@ public sealed class TaskStoreTests : IDisposable
         bytes[TaskRecords.HeaderSizeBytes + 12] ^= 1;
         await File.WriteAllBytesAsync(Path, bytes);
         InvalidDataException refused = Assert.Throws<InvalidDataException>(() => Open());
-        Assert.Contains($"{Path} is damaged at offset 8", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"{Path} is corrupt at offset 8", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_file_of_another_format_is_refused()
     {
         await File.WriteAllTextAsync(Path, "something else");
-        Assert.Contains("not a file of tasks", Assert.Throws<InvalidDataException>(() => Open()).Message, StringComparison.Ordinal);
+        Assert.Contains("not a task file", Assert.Throws<InvalidDataException>(() => Open()).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -216,7 +216,7 @@ public sealed class JoinTests : IAsyncDisposable
         await JoinAsync(_token);
 
         string told = Assert.Single(_log.Lines, l => l.Contains("clock", StringComparison.Ordinal));
-        Assert.Contains($"the clock of this machine says {_time.GetUtcNow():u}", told, StringComparison.Ordinal);
+        Assert.Contains($"the local time is {_time.GetUtcNow():u}", told, StringComparison.Ordinal);
         Assert.Contains($"{managers:yyyy-MM-dd HH}", told, StringComparison.Ordinal);
     }
 

@@ -91,7 +91,7 @@ public sealed class TlsTests
             () => HandshakeAsync(server, ClientTls.Joining(cluster.Root)));
 
         Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
-        Assert.Contains($"and the clock here says {TimeProvider.System.GetUtcNow():yyyy-MM-dd}", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"and the local time is {TimeProvider.System.GetUtcNow():yyyy-MM-dd}", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

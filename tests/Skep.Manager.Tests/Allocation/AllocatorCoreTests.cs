@@ -136,7 +136,7 @@ public sealed class AllocatorCoreTests : IDisposable
         Assert.Equal("172.20.1.128/25", Get<Network>("c1").Ipam.Configs[0].Subnet);
         Assert.Null(Get<Network>("d").DriverState);
         Assert.Equal(
-            "network d: the cluster's default address pools have no free subnet; name a subnet or remove a network",
+            "network d: the cluster's default address pools have no free subnet; specify a subnet or remove a network",
             Get<SwarmTask>("t").Status.Err);
 
         await _store.UpdateAsync(tx => tx.Remove<Network>("a"), TestContext.Current.CancellationToken);

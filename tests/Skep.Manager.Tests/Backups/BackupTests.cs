@@ -81,9 +81,9 @@ public sealed class BackupTests : IDisposable
     [Fact]
     public async Task What_it_cannot_be_encrypted_to_is_said()
     {
-        await ControlCluster.RefusedAbout(StatusCode.InvalidArgument, "give one of the two", () => BackupAsync(new()));
+        await ControlCluster.RefusedAbout(StatusCode.InvalidArgument, "specify exactly one", () => BackupAsync(new()));
         await ControlCluster.RefusedAbout(
-            StatusCode.InvalidArgument, "give one of the two", () => BackupAsync(new() { Passphrase = "correct horse", UnlockKey = true }));
+            StatusCode.InvalidArgument, "specify exactly one", () => BackupAsync(new() { Passphrase = "correct horse", UnlockKey = true }));
         await ControlCluster.RefusedAbout(StatusCode.InvalidArgument, "at least 8", () => BackupAsync(new() { Passphrase = "short" }));
         await ControlCluster.RefusedAbout(
             StatusCode.FailedPrecondition, "there is no unlock key", () => BackupAsync(new() { UnlockKey = true }));
@@ -103,7 +103,7 @@ public sealed class BackupTests : IDisposable
         await slow.First.Task.WaitAsync(Timeout);
 
         await ControlCluster.RefusedAbout(
-            StatusCode.Unavailable, "another backup is being taken", () => BackupAsync(new() { Passphrase = "correct horse" }));
+            StatusCode.Unavailable, "another backup is in progress", () => BackupAsync(new() { Passphrase = "correct horse" }));
         await _cluster.CreateSecret("meanwhile");
 
         await gone.CancelAsync();

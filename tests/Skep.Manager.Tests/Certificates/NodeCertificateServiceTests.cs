@@ -53,7 +53,7 @@ public sealed class NodeCertificateServiceTests : IAsyncDisposable
     {
         await RefusedAsync(
             StatusCode.FailedPrecondition,
-            "only a Skep node can become a manager of this cluster: join with its worker token instead",
+            "only a Skep node can become a manager of this cluster: join with the worker token instead",
             () => _cluster.JoinAsync(_cluster.Tokens.Manager, isSkep: false));
         Assert.Empty(_cluster.Store.Read(v => v.List<Node>().ToList()));
     }
@@ -138,7 +138,7 @@ public sealed class NodeCertificateServiceTests : IAsyncDisposable
 
         await RefusedAsync(
             StatusCode.FailedPrecondition,
-            $"only a Skep node can be a manager of this cluster: demote node {id}, then it gets its certificate",
+            $"only a Skep node can be a manager of this cluster: demote node {id} so that it can get a certificate",
             () => RenewAsync(id, CertificateCluster.NewRequest().Csr, isSkep: false));
     }
 

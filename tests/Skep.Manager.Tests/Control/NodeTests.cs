@@ -101,7 +101,7 @@ public sealed class NodeTests : IDisposable
     public async Task A_promoted_node_that_does_not_manage_yet_is_shown_with_the_reason_and_can_be_demoted_again()
     {
         Node node = Worker("n1", role: NodeRole.Manager);
-        Assert.StartsWith("should be a manager and is not one yet: it has not asked", await Message(), StringComparison.Ordinal);
+        Assert.StartsWith("should be a manager and is not one yet: it has not requested", await Message(), StringComparison.Ordinal);
         _cluster.Awaited.Note("n1", "its disk is full");
         Assert.Equal("should be a manager and is not one yet: its disk is full", await Message());
 

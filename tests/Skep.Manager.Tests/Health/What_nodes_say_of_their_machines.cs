@@ -60,7 +60,7 @@ public sealed class What_nodes_say_of_their_machines
 
         CheckFinding finding = Assert.Single((await ShowAsync("n1")).Findings);
         Assert.Equal(
-            "warn  name: a node named web-1 is in the cluster and down. Remove it: swarmctl node remove n0",
+            "warn  name: a node named web-1 already exists and is down. Remove it: swarmctl node remove n0",
             Skep.Api.CheckLine.Of(finding));
         Assert.Empty((await ShowAsync("n2")).Findings);
     }

@@ -66,9 +66,9 @@ public sealed class History_of_changes : WatchedCluster
         Cluster.Change("n2", n => n.Spec.Annotations.Labels["disk"] = "ssd");
 
         Assert.Equal(
-            ["joined", "went down", "came back", "drained", "updated 1 field"],
+            ["joined", "went down", "reconnected", "drained", "updated 1 field"],
             OldestFirst(new() { NodeId = "n2" }).Select(r => r.Summary));
-        Assert.Matches(@"^2 tasks had to stop, the last was web\.\d: n2 went down$", OldestFirst(new() { ServiceId = "web" })[^1].Summary);
+        Assert.Matches(@"^2 tasks evicted, the last was web\.\d: n2 went down$", OldestFirst(new() { ServiceId = "web" })[^1].Summary);
     }
 
     [Fact]

@@ -29,7 +29,7 @@ public sealed class Lists_of_the_cluster : WatchedCluster
             ["d Failing 0/3", "c Waiting 2/3", "e Starting 0/3", "a Stopped 0/0", "b Running 3/3"],
             list.Rows.Select(r => $"{r.Name} {r.State} {r.RunningTasks}/{r.WantedTasks}"));
         Assert.Contains("rejected it", list.Rows[0].Reason.Summary, StringComparison.Ordinal);
-        Assert.Equal("asks 3 GiB of memory; the most that is free on a node is 1 GiB of 4 GiB (n1)", list.Rows[1].Reason.Summary);
+        Assert.Equal("requires 3 GiB of memory; the most available on any node is 1 GiB of 4 GiB (n1)", list.Rows[1].Reason.Summary);
         Assert.Equal((5u, 3u), (list.Total, list.Troubled));
         Assert.Equal(list.Rows.Take(3), (await Rows.Services(new() { OnlyTroubled = true }, null!)).Rows);
     }

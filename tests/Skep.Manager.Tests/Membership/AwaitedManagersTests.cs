@@ -35,7 +35,7 @@ public sealed class AwaitedManagersTests
         Assert.Equal("its disk is full", Why());
 
         _time.Advance(TimeSpan.FromMinutes(1));
-        Assert.StartsWith("it has not asked to take part yet", Why(), StringComparison.Ordinal);
+        Assert.StartsWith("it has not requested to join yet", Why(), StringComparison.Ordinal);
     }
 
     [Fact]

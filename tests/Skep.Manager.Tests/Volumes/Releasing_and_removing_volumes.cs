@@ -40,7 +40,7 @@ public sealed class Releasing_and_removing_volumes : VolumeCluster
 
     [Fact]
     public async Task A_volume_is_not_released_under_a_running_task() => Assert.Equal(
-        "task db.1 runs with volume data on node n1: drain the node or scale the service to 0 first",
+        "task db.1 is using volume data on node n1: drain the node or scale the service to 0 first",
         await RefusalAsync(StatusCode.FailedPrecondition, () => ReleaseAsync()));
 
     [Fact]

@@ -120,7 +120,7 @@ public sealed class WatchTests : IDisposable
     [Fact]
     public async Task A_watch_of_nothing_an_unknown_action_and_an_empty_filter_are_refused()
     {
-        Assert.Contains("names a kind", (await RefusalAsync(new())).Detail);
+        Assert.Contains("specifies a kind", (await RefusalAsync(new())).Detail);
         Assert.Equal(
             "unrecognized action",
             (await RefusalAsync(new() { Entries = { new Entry { Kind = "node", Action = (WatchActionKind)8 } } })).Detail);

@@ -37,7 +37,7 @@ public sealed class A_service_that_crashes : WatchedCluster
         Assert.False(Why.Converged);
         Reason reason = Assert.Single(Why.Reasons);
         Assert.Equal((Kind.Unstable, Cluster.Tasks()[^2].Id), (reason.Kind, reason.FailedTaskId));
-        Assert.StartsWith("unstable: 3 crashes in 1 minute; the last time, it failed on n", reason.Summary, StringComparison.Ordinal);
+        Assert.StartsWith("unstable: 3 crashes in 1 minute; last crash: it failed on n", reason.Summary, StringComparison.Ordinal);
         ClusterStatusResponse status = await Explainer.ClusterStatus(new(), null!);
         Assert.Equal((0u, "unstable"), (status.ServicesConverged, Assert.Single(status.WaitingServices).State));
         Assert.Equal(1u, (await Rows.Services(new() { OnlyTroubled = true, Search = "unstable" }, null!)).Total);

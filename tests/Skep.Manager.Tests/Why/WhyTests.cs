@@ -55,7 +55,7 @@ public sealed class WhyTests : IDisposable
         Service service = await Create(s => s.Task.Resources = new() { Reservations = new() { MemoryBytes = 10 * GiB } });
         AddTask(service, "t1", TaskState.Pending);
         Reason reason = await OnlyReason("t1");
-        Assert.Equal("asks 10 GiB of memory; the most that is free on a node is 8 GiB of 8 GiB (node-1)", reason.Summary);
+        Assert.Equal("requires 10 GiB of memory; the most available on any node is 8 GiB of 8 GiB (node-1)", reason.Summary);
         Assert.Equal("Lower --memory-reservation, free 2 GiB of memory on node-1, or add a node.", reason.Mend);
     }
 
@@ -65,7 +65,7 @@ public sealed class WhyTests : IDisposable
         Service service = await Create(s => s.Task.Placement = new() { Constraints = { "node.labels.zone==a" } });
         AddTask(service, "t1", TaskState.Pending);
         Reason reason = await OnlyReason("t1");
-        Assert.Equal("2 nodes not meeting constraints: asks node.labels.zone==a; node-1 has none", reason.Summary);
+        Assert.Equal("2 nodes not meeting constraints: requires node.labels.zone==a; node-1 has none", reason.Summary);
         Assert.StartsWith("swarmctl node update node-1 --label-add zone=a", reason.Mend, StringComparison.Ordinal);
     }
 
@@ -95,9 +95,9 @@ public sealed class WhyTests : IDisposable
     }
 
     [Theory]
-    [InlineData(TaskState.New, Kind.NotAllocated, "it has no ports and addresses yet")]
-    [InlineData(TaskState.Pending, Kind.NotScheduled, "2 nodes can run it; the scheduler has not placed it yet")]
-    [InlineData(TaskState.Assigned, Kind.NoAgentReport, "it was assigned to node-2 30s ago; the agent there has not reported on it yet")]
+    [InlineData(TaskState.New, Kind.NotAllocated, "its ports and addresses are not allocated yet")]
+    [InlineData(TaskState.Pending, Kind.NotScheduled, "2 nodes can run it; the scheduler has not scheduled it yet")]
+    [InlineData(TaskState.Assigned, Kind.NoAgentReport, "it was assigned to node-2 30s ago; the node has not reported its status yet")]
     [InlineData(TaskState.Preparing, Kind.Preparing, "node-2 has been preparing it for 30s (images, files)")]
     [InlineData(TaskState.Starting, Kind.Preparing, "node-2 has been starting it for 30s")]
     public async Task A_task_on_its_way(TaskState state, Kind kind, string summary)
@@ -115,8 +115,8 @@ public sealed class WhyTests : IDisposable
         _cluster.Change<Node>("n2", n => n.Status = new() { State = NodeHealth.Down, Message = "heartbeat failure" });
         Reason reason = await OnlyReason("t1");
         Assert.Equal(Kind.NodeDown, reason.Kind);
-        Assert.Equal("node-2 is DOWN (heartbeat failure) and sends no reports on the task", reason.Summary);
-        Assert.Equal("Start swarmd on node-2; or, if it is gone for good, swarmctl node remove node-2", reason.Mend);
+        Assert.Equal("node-2 is DOWN (heartbeat failure) and is not reporting the task's status", reason.Summary);
+        Assert.Equal("Start swarmd on node-2. If the node is permanently lost: swarmctl node remove node-2", reason.Mend);
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class WhyTests : IDisposable
         Assert.Equal(Kind.Backoff, backoff.Kind);
         Assert.Equal(_cluster.Time.GetUtcNow() + TimeSpan.FromSeconds(5), backoff.NextTryAt.ToDateTimeOffset());
         Assert.StartsWith(
-            "it is tried again in 5s, because the task before it ended: node-2 cannot get the image redis:3.0.5",
+            "it will be restarted in 5s, because the previous task ended: node-2 cannot pull image redis:3.0.5",
             backoff.Summary,
             StringComparison.Ordinal);
         Assert.Equal("No such image: redis:9", backoff.EngineMessage);
@@ -154,12 +154,12 @@ public sealed class WhyTests : IDisposable
             new Dictionary<string, WaitingTask> { ["t2"] = new(_cluster.Time.GetUtcNow() + TimeSpan.FromSeconds(40), Attempt: 12) });
         Reason backoff = (await _why.WhyTask(new() { TaskId = "t2" }, null!)).Task.Reasons[0];
         Assert.StartsWith(
-            "it is tried again in 40s (attempt 12 of 20), because the task before it ended", backoff.Summary, StringComparison.Ordinal);
+            "it will be restarted in 40s (attempt 12 of 20), because the previous task ended", backoff.Summary, StringComparison.Ordinal);
         Assert.Equal(_cluster.Time.GetUtcNow() + TimeSpan.FromSeconds(40), backoff.NextTryAt.ToDateTimeOffset());
     }
 
     [Theory]
-    [InlineData("starting container failed: exec: \"nosuch\": executable file not found in $PATH", "with --command")]
+    [InlineData("starting container failed: exec: \"nosuch\": executable file not found in $PATH", "Set --command")]
     [InlineData("starting container failed: driver failed: listen tcp4 0.0.0.0:80: bind: address already in use", "another port")]
     [InlineData("starting container failed: sethostname: invalid argument", "--hostname")]
     [InlineData("command: cannot execute '/srv/app': Permission denied", "executable")]
@@ -201,13 +201,13 @@ public sealed class WhyTests : IDisposable
             exitCode: 127);
         Reason reason = (await _why.WhyTask(new() { TaskId = "t1" }, null!)).Task.Reasons[0];
         Assert.Equal(
-            (Kind.Failed, "it failed on node-2 with exit code 127 (the program was not found): task: non-zero exit (127)"),
+            (Kind.Failed, "it failed on node-2 with exit code 127 (command not found): task: non-zero exit (127)"),
             (reason.Kind, reason.Summary));
     }
 
     [Theory]
     [InlineData(TaskState.Complete, true, "the job is done: 2 tasks are complete")]
-    [InlineData(TaskState.Failed, false, "the job has ended: 1 of 2 tasks are complete, 1 given up")]
+    [InlineData(TaskState.Failed, false, "the job has ended: 1 of 2 tasks are complete, 1 failed")]
     [InlineData(TaskState.Running, false, null)]
     public async Task A_job_says_when_it_is_over(TaskState second, bool converged, string? summary)
     {
@@ -390,7 +390,7 @@ public sealed class WhyTests : IDisposable
             StatusCode.NotFound, "task no-such-task not found", () => _why.WhyTask(new() { TaskId = "no-such-task" }, null!));
         await ControlCluster.Refused(
             StatusCode.InvalidArgument,
-            "task t is ambiguous: several ids begin with it",
+            "task t is ambiguous: several ids start with it",
             () => _why.WhyTask(new() { TaskId = "t" }, null!));
         await ControlCluster.Refused(
             StatusCode.NotFound, "service no-such-service not found", () => _why.WhyService(new() { Service = "no-such-service" }, null!));

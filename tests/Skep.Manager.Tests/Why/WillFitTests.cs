@@ -35,15 +35,15 @@ public sealed class WillFitTests : IDisposable
     }
 
     [Theory]
-    [InlineData("memory", 5, "each wants 2 GiB, and the freest node (node-2) has 1 GiB")]
-    [InlineData("much memory", 0, "each wants 64 GiB, and the largest node (node-2) has 7 GiB")]
-    [InlineData("memory of a whole node", 0, "each wants 7 GiB, and the largest node (node-2) has a little less")]
-    [InlineData("CPUs", 2, "each wants 3 CPUs, and the freest node (node-1) has 1 CPU")]
+    [InlineData("memory", 5, "each requires 2 GiB, and the closest match (node-2) has 1 GiB")]
+    [InlineData("much memory", 0, "each requires 64 GiB, and the largest node (node-2) has 7 GiB")]
+    [InlineData("memory of a whole node", 0, "each requires 7 GiB, and the largest node (node-2) has slightly less")]
+    [InlineData("CPUs", 2, "each requires 3 CPUs, and the closest match (node-1) has 1 CPU")]
     [InlineData("constraint", 0, "no ready node meets node.labels.disk==ssd")]
-    [InlineData("port", 2, "each takes port 80/tcp of its node for itself, and no suitable node has it free")]
-    [InlineData("most per node", 6, "a node may run at most 3 of them, and no suitable node has fewer")]
-    [InlineData("platform", 0, "the image is for linux/arm64, and no ready node is of this platform")]
-    [InlineData("drained", 0, "no node takes new tasks: 2 nodes drained (node-1, node-2)")]
+    [InlineData("port", 2, "each requires host port 80/tcp, which is in use on every suitable node")]
+    [InlineData("most per node", 6, "every suitable node has reached the maximum replicas per node (3)")]
+    [InlineData("platform", 0, "the image is for linux/arm64, and no ready node matches this platform")]
+    [InlineData("drained", 0, "no node accepts new tasks: 2 nodes drained (node-1, node-2)")]
     public async Task What_is_missing_is_told_in_one_sentence(string what, int fitting, string summary)
     {
         ServiceSpec spec = Spec(8, s =>
@@ -132,7 +132,7 @@ public sealed class WillFitTests : IDisposable
         _cluster.Add(A.Node("n3").With(static n => n.Spec.Availability = NodeSpec.Types.Availability.Drain));
         WillFitResponse answer = await Ask(Spec(0, static s => s.Global = new(), Memory(5)));
         Assert.Equal((2UL, 1UL), (answer.WantedTasks, answer.FittingTasks));
-        Assert.Equal("each wants 5 GiB, and the largest node (node-1) has 4 GiB", answer.Reason.Summary);
+        Assert.Equal("each requires 5 GiB, and the largest node (node-1) has 4 GiB", answer.Reason.Summary);
 
         answer = await Ask(
             Spec(0, static s => s.Global = new(), static s => s.Task.Placement = new() { Constraints = { "node.labels.a==b" } }));
@@ -154,7 +154,7 @@ public sealed class WillFitTests : IDisposable
     {
         await ControlCluster.Refused(
             StatusCode.FailedPrecondition,
-            "the scheduler has not started on this manager yet: try again in a second",
+            "the scheduler has not started on this manager yet: try again shortly",
             () => _why.WillFit(new() { Spec = Spec(1) }, null!));
         await ControlCluster.Refused(StatusCode.NotFound, "service nosuch not found", () => Ask(Spec(1), new() { Id = "nosuch" }));
         await ControlCluster.Refused(

@@ -32,7 +32,7 @@ public sealed class Wrong_options_change_nothing
             StateDirectory = Directory,
             DefaultAddressPools = ["10.20.0.0/16", "10.20.1.0/24"],
         } },
-        { "--default-addr-pool 10.20.0.0/26: it has no room for a subnet with a prefix of 24", new()
+        { "--default-addr-pool 10.20.0.0/26: the pool is too small for a /24 subnet", new()
         {
             StateDirectory = Directory,
             DefaultAddressPools = ["10.20.0.0/26"],

@@ -88,7 +88,7 @@ public sealed class Reserved_resources
 
         V1.WhyTaskResponse why = await _c.Why.WhyTask(new() { TaskId = _c.Tasks.Single().Id }, null!);
 
-        Assert.EndsWith("nodes hold reservations for frameworks of db", why.Task.Reasons.Single().Summary, StringComparison.Ordinal);
+        Assert.EndsWith("nodes hold reservations for frameworks in db", why.Task.Reasons.Single().Summary, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class Services_with_roles
         SwarmTask waiting = _c.Tasks.First(t => t.NodeId.Length == 0);
         Reason why = (await _c.Why.WhyTask(new() { TaskId = waiting.Id }, null!)).Task.Reasons.Single();
 
-        Assert.Equal((8, "the role team-a has no room within its limit of 8 CPUs"), (_c.Placed("web"), waiting.Status.Err));
+        Assert.Equal((8, "share team-a would exceed its limit of 8 CPUs"), (_c.Placed("web"), waiting.Status.Err));
         Assert.Equal((Reason.Types.Kind.NoShare, "team-a uses its 8 CPUs"), (why.Kind, why.Summary));
     }
 
@@ -96,7 +96,7 @@ public sealed class Services_with_roles
         WillFitResponse fit = await _c.Why.WillFit(new() { Spec = spec }, null!);
 
         Assert.Equal(2ul, fit.FittingTasks);
-        Assert.Equal("a uses 4.0 GiB of memory and may use 5.0 GiB of memory; another task asks 2.0 GiB of memory", fit.Reason.Summary);
+        Assert.Equal("a uses 4.0 GiB of memory of its limit of 5.0 GiB of memory; another task requires 2.0 GiB of memory", fit.Reason.Summary);
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class Services_with_roles
     [InlineData("a", 0, 0, "the weight is 0")]
     [InlineData("a", double.NaN, 0, "the weight is NaN")]
     [InlineData("a", 1, -5, "expected 0 to 1000000 CPUs")]
-    [InlineData("a/b", 1, 1, "only for a role at the top")]
+    [InlineData("a/b", 1, 1, "only for a top-level share")]
     public async Task Cannot_have_settings_without_sense(string name, double weight, long kept, string message)
     {
         RpcException e = await Assert.ThrowsAsync<RpcException>(

@@ -7,7 +7,7 @@ namespace Swarmctl.Tests.Services;
 /// <summary>Who asks for more than there is room for learns it at once, and the command goes on.</summary>
 public sealed class Warnings_of_missing_room : IAsyncLifetime
 {
-    private const string Summary = "each wants 2 GiB, and the freest node (node-2) has 1.1 GiB";
+    private const string Summary = "each requires 2 GiB, and the closest match (node-2) has 1.1 GiB";
 
     private readonly FakeManager _manager = new();
 

@@ -45,7 +45,7 @@ export async function call<M extends Method>(method: M, request: Request<M>): Pr
     headers: { "Content-Type": "application/json", ...(token.value && { Authorization: `Bearer ${token.value}` }) },
     body: JSON.stringify(request),
     signal: AbortSignal.timeout(CALL_TIMEOUT_MS),
-  }).catch(() => fail("The manager did not answer. If you made a change, check whether it took effect before you try again."));
-  const body: unknown = await response.json().catch(() => fail(`The answer (HTTP ${response.status}) is not JSON. Is a proxy in between?`));
+  }).catch(() => fail("The manager did not respond. If you made a change, check whether it took effect before you try again."));
+  const body: unknown = await response.json().catch(() => fail(`The response (HTTP ${response.status}) is not JSON. Check your proxy.`));
   return response.ok ? (body as Answer<M>) : fail((body as Refusal).message);
 }

@@ -57,7 +57,7 @@ function Totals({ status, totals, managers }: { status?: ClusterStatusResponse; 
   const { members = [] } = managers;
   return (
     <div class="card totals">
-      <Total title="Services" part={status.services_converged} whole={status.services} state="as wanted">
+      <Total title="Services" part={status.services_converged} whole={status.services} state="converged">
         {count(status.tasks_running)} of {counted(status.tasks_wanted, "task")} running
         {numberOf(status.tasks_lost) > 0 && `, ${count(status.tasks_lost)} lost`}
       </Total>
@@ -65,7 +65,7 @@ function Totals({ status, totals, managers }: { status?: ClusterStatusResponse; 
         {count(status.nodes_drained)} drained, {count(status.nodes_paused)} paused
       </Total>
       <Total title="Managers" part={members.filter((member) => member.reachable).length} whole={members.length} state="reachable">
-        {managers.has_quorum ? `${managers.failures_survived ?? "none"} may fail` : "no quorum"}
+        {managers.has_quorum ? `${managers.failures_survived ?? "none"} can fail` : "no quorum"}
       </Total>
       <div>
         <b>CPU in use</b>

@@ -32,7 +32,7 @@ export function Troubles({ services, nodes, managers, isComplete }: Props) {
     return isComplete ? (
       <p class="note good">
         <State tone="good">
-          <b>All is well.</b> Nothing waits, and nothing fails.
+          <b>All is well.</b> Nothing is pending or failing.
         </State>
         {nodesLink}
       </p>

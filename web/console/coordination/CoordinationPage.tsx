@@ -14,7 +14,7 @@ export function CoordinationPage({ path }: { path: string }) {
 }
 
 function Coordination({ status, path }: { status: CoordinationStatus; path: string }) {
-  if (!status.addresses) return <p class="card empty">No manager serves ZooKeeper's clients. Start swarmd with --coordination 2181.</p>;
+  if (!status.addresses) return <p class="card empty">No manager serves ZooKeeper clients. Start swarmd with --coordination 2181.</p>;
   return (
     <>
       <Facts
@@ -41,7 +41,7 @@ function Sessions() {
       list={list}
       rows={list.answer?.rows}
       keyOf={(session) => session.id}
-      empty="No client has a session."
+      empty="There are no sessions."
       columns={[
         ["Session", (session) => <code>{session.id}</code>],
         ["Identities", (session) => <Chips of={session.identities} />],

@@ -7,9 +7,9 @@ import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
 import { bytes, count, NOTHING, visible } from "../text/format";
 
-const UNREADABLE = "Its ACL does not let everyone read it.";
+const UNREADABLE = "Its ACL does not allow anonymous reads.";
 
-const noteOn = (row: ZnodeRow) => (row.readable ? row.ephemeral_owner && `ephemeral, of session ${row.ephemeral_owner}` : UNREADABLE);
+const noteOn = (row: ZnodeRow) => (row.readable ? row.ephemeral_owner && `ephemeral, owned by session ${row.ephemeral_owner}` : UNREADABLE);
 
 export function Znode({ path }: { path: string }) {
   const list = useList("CoordinationOverview/Browse", { path });
@@ -22,7 +22,7 @@ export function Znode({ path }: { path: string }) {
           <TextBlock text={visible(decodeText(data))} />
           {data.length < (znode?.data_bytes ?? 0) && (
             <small>
-              These are the first {bytes(data.length)} of {bytes(znode?.data_bytes)}.
+              Showing the first {bytes(data.length)} of {bytes(znode?.data_bytes)}.
             </small>
           )}
         </Card>
@@ -32,7 +32,7 @@ export function Znode({ path }: { path: string }) {
         list={list}
         rows={rows}
         keyOf={(row) => row.name}
-        empty={znode?.readable ? "It has no children." : UNREADABLE}
+        empty={znode?.readable ? "There are no children." : UNREADABLE}
         actions={
           path !== "/" && (
             <a class="button" href={pathTo("coordination", path.slice(0, path.lastIndexOf("/")))}>
@@ -52,7 +52,7 @@ export function Znode({ path }: { path: string }) {
           ],
           ["Children", (row) => (row.readable ? count(row.children) : NOTHING), "number"],
           ["Data", (row) => (row.readable ? bytes(row.data_bytes) : NOTHING), "number"],
-          ["Changed", (row) => <Ago time={row.modified_at} />, "extra"],
+          ["Modified", (row) => <Ago time={row.modified_at} />, "extra"],
         ]}
       />
     </>

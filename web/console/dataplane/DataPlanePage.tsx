@@ -16,7 +16,7 @@ const endpoint = ({ address = "", port }: { address?: string; port?: number }) =
 
 export function DataPlanePage() {
   const list = useList("Usage/DataPlanes", {}, PLANES_ON_A_PAGE);
-  const empty = list.search ? "Nothing matches the search." : "No node runs the load balancer. The command swarmd dataplane starts it.";
+  const empty = list.search ? "Nothing matches the search." : "No node runs the load balancer. Start it with swarmd dataplane.";
   return (
     <Page title="Data plane" actions={<Search label="Search for a node or a virtual service" value={list.search} onChange={list.find} />}>
       {list.answer ? (
@@ -50,7 +50,7 @@ function Plane({ node_name = "", reported_at, summary = {} }: NodeDataPlane) {
           Sent: packetRate(summary.transmit_rate),
           Dropped: packetRate(summary.drop_rate),
           Ports: <Chips of={stats.ports?.map(({ name = "", driver = "" }) => `${name} (${driver})`)} />,
-          "Drops since the start": <Chips of={stats.drops?.map(({ reason = "", packets }) => `${reason}: ${count(packets)}`)} />,
+          "Drops since startup": <Chips of={stats.drops?.map(({ reason = "", packets }) => `${reason}: ${count(packets)}`)} />,
         }}
       />
       {stats.services?.map((service) => (
@@ -58,7 +58,7 @@ function Plane({ node_name = "", reported_at, summary = {} }: NodeDataPlane) {
       ))}
       {(omitted_services ?? omitted_backends) && (
         <small>
-          The report leaves out {counted(omitted_services, "service")} and {counted(omitted_backends, "backend")}.
+          The report omits {counted(omitted_services, "service")} and {counted(omitted_backends, "backend")}.
         </small>
       )}
     </Card>
@@ -77,7 +77,7 @@ function VirtualService({ service }: { service: ServiceStats }) {
       <Table
         rows={service.backends}
         keyOf={endpoint}
-        empty="It has no backends."
+        empty="There are no backends."
         columns={[
           ["Backend", endpoint],
           [

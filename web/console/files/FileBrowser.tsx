@@ -112,7 +112,7 @@ function Entries({ entries, onOpen, onSave }: { entries: Entry[]; onOpen: (name:
       {entries.length > MAX_ROWS && (
         <div class="actions">
           <small>{outOf(rows.length, entries.length)} names</small>
-          <Search label="Search in the folder" value={search} onChange={setSearch} />
+          <Search label="Search this directory" value={search} onChange={setSearch} />
         </div>
       )}
       <Table
@@ -123,7 +123,7 @@ function Entries({ entries, onOpen, onSave }: { entries: Entry[]; onOpen: (name:
           ["Name", nameOf, "wide"],
           ["Size", (entry) => (entry.kind === "file" ? bytes(entry.size) : NOTHING), "number"],
           ["Mode", (entry) => <code>{entry.mode}</code>, "extra number"],
-          ["Changed", (entry) => <Ago time={entry.modified} />, "extra"],
+          ["Modified", (entry) => <Ago time={entry.modified} />, "extra"],
           [
             "Actions",
             ({ name }) => (

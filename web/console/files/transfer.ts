@@ -21,7 +21,7 @@ function collect(method: "Exec" | "Copy", request: ConnectionRequest, maxBytes: 
         size += piece.length;
         if (size <= maxBytes) return;
         channel.close();
-        reject(new Error(`The task sends more than the limit of ${bytes(maxBytes)}. Use swarmctl for this.`));
+        reject(new Error(`The transfer exceeds the limit of ${bytes(maxBytes)}. Use swarmctl instead.`));
       },
       onErrors(piece) {
         errors = (errors + decodeText(piece)).slice(0, MAX_ERROR_LENGTH);
@@ -29,7 +29,7 @@ function collect(method: "Exec" | "Copy", request: ConnectionRequest, maxBytes: 
       // A listing also fails if one file vanishes meanwhile; the rest of it is good.
       onEnd: ({ error, exit_code = 0 }) =>
         error || (exit_code && size === 0)
-          ? reject(new Error(error || errors || `The command ended with exit code ${exit_code}.`))
+          ? reject(new Error(error || errors || `The command exited with code ${exit_code}.`))
           : resolve(new Blob(pieces)),
     });
   });

@@ -12,13 +12,13 @@ export function ConnectionNotes() {
     <div class="connection-notes" role="status">
       {!isOpen && (
         <p class="note bad">
-          <State tone="bad">{hello?.manager} does not answer. The page shows what it knew last, and looks for a manager.</State>
+          <State tone="bad">{hello?.manager} is not responding. Showing the last known state while reconnecting.</State>
         </p>
       )}
       {isOpen && movedFrom && movedFrom !== dismissed && (
         <p class="note busy">
           <State tone="busy">
-            {movedFrom} failed or was cut off. The page goes on with {hello?.manager} at {origin}.
+            {movedFrom} became unreachable. Now connected to {hello?.manager} at {origin}.
           </State>
           <button onClick={() => setDismissed(movedFrom)}>Dismiss</button>
         </p>

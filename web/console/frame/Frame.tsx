@@ -53,14 +53,14 @@ function Content({ path, rest }: { path: string; rest: string[] }) {
     );
   if (!section)
     return (
-      <Page title="No such page">
-        <p>The address names no page of the console. The menu lists them all.</p>
+      <Page title="Page not found">
+        <p>There is no page at this address. Choose one from the menu.</p>
       </Page>
     );
   if (!section.isFor(rights))
     return (
       <Page title={section.title}>
-        <p>You have no role that allows this page. An administrator can give you one.</p>
+        <p>You do not have permission to view this page. An administrator can grant you a role.</p>
       </Page>
     );
   return <>{section.page(...rest)}</>;

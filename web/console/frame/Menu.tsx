@@ -6,7 +6,7 @@ import { Brand } from "./Brand";
 import { goTo, pathTo } from "./route";
 import { SECTIONS } from "./sections";
 
-const UNCONFIRMED = "This browser has forgotten the session, but no manager confirmed its end. You can end it on the Account page.";
+const UNCONFIRMED = "You are logged out in this browser, but no manager confirmed it. You can end the session on the Account page.";
 
 async function logOut(): Promise<void> {
   const notice = await call("Logins/LogOut", {}).then(
@@ -24,7 +24,7 @@ export function Menu({ current }: { current: string }) {
   return (
     <header class={isOpen ? "menu open" : "menu"}>
       <button class="skip" onClick={() => document.querySelector("main")?.focus()}>
-        Skip to the page
+        Skip to content
       </button>
       <div class="menu-top">
         <Brand />

@@ -64,8 +64,8 @@ export const SECTIONS: Section[][] = [
     { path: "dataplane", title: "Data plane", isFor: clusterViewers, page: () => <DataPlanePage /> },
   ],
   [
-    { path: "people", title: "People", isFor: (rights) => rights.hasAnywhere("ADMINISTRATOR"), page: () => <PeoplePage /> },
-    { path: "audit", title: "Audit", isFor: (rights) => rights.has("ADMINISTRATOR"), page: () => <AuditPage /> },
+    { path: "people", title: "Users", isFor: (rights) => rights.hasAnywhere("ADMINISTRATOR"), page: () => <PeoplePage /> },
+    { path: "audit", title: "Audit log", isFor: (rights) => rights.has("ADMINISTRATOR"), page: () => <AuditPage /> },
     { path: "account", title: "Account", isFor: () => true, page: () => <AccountPage /> },
   ],
 ];

@@ -39,7 +39,7 @@ export function Logs({ service, taskId }: { service: ServiceRow; taskId?: string
         options={[["", "All tasks"], ...taskOptions(tasks, taskId)]}
         onChange={(chosen) => goTo("services", id, "logs", chosen)}
       />
-      <Search label="Search in the lines" value={search} onChange={setSearch} />
+      <Search label="Search logs" value={search} onChange={setSearch} />
       <button onClick={() => setPaused(!isPaused)}>{isPaused ? "Follow" : "Pause"}</button>
       <button onClick={save}>Save</button>
     </>
@@ -48,7 +48,7 @@ export function Logs({ service, taskId }: { service: ServiceRow; taskId?: string
     <>
       <Card title="Logs" actions={actions}>
         <ErrorNote error={error} />
-        <Lines lines={shown} sourceOf={sourceOf} empty={search ? "No line matches the search." : "No lines have come yet."} />
+        <Lines lines={shown} sourceOf={sourceOf} empty={search ? "No line matches the search." : "No logs yet."} />
       </Card>
       <Command line={swarmctl("service", "logs", "--follow", name)} />
     </>

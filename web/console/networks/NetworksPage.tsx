@@ -56,10 +56,10 @@ const create = (labels: string[]) =>
     body: (
       <>
         <Field label="Name" name="name" />
-        <Field label="Subnet" name="subnet" hint="Such as 10.20.0.0/24. Without one, the cluster chooses." isOptional />
+        <Field label="Subnet" name="subnet" hint="For example 10.20.0.0/24. If empty, a subnet is allocated automatically." isOptional />
         <LabelsField initial={labels} />
-        <Check label="Internal: tasks cannot reach the outside through it" name="internal" />
-        <Check label="Attachable: containers that are not tasks may join" name="attachable" />
+        <Check label="Internal: no external access through this network" name="internal" />
+        <Check label="Attachable: standalone containers can attach" name="attachable" />
       </>
     ),
     submit: "Create",
@@ -78,6 +78,6 @@ function specOf(entries: Entries): NetworkSpec {
 }
 
 const remove = ({ id, name = "", ingress }: NetworkRow) =>
-  askToRemove("network", name, ingress ? "Without it, services cannot publish ports on all nodes." : "Its addresses become free.", () =>
+  askToRemove("network", name, ingress ? "Without it, services cannot publish ports on all nodes." : "Its addresses are released.", () =>
     call("Control/RemoveNetwork", { network_id: id }),
   );

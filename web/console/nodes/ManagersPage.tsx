@@ -23,8 +23,8 @@ function Managers({ status }: { status: ManagersStatus }) {
       )}
       <Facts
         of={{
-          Quorum: status.has_quorum ? <State tone="good">holds</State> : <State tone="bad">lost</State>,
-          "Managers that may fail": count(status.failures_survived),
+          Quorum: status.has_quorum ? <State tone="good">healthy</State> : <State tone="bad">lost</State>,
+          "Failure tolerance": count(status.failures_survived),
           Term: count(status.term),
           "Commit index": count(status.commit_index),
         }}
@@ -33,7 +33,7 @@ function Managers({ status }: { status: ManagersStatus }) {
         <Table
           rows={status.members}
           keyOf={(member) => member.raft_id}
-          empty="No manager is known."
+          empty="There are no known managers."
           columns={[
             ["Name", (member) => <NodeLink id={member.node_id} name={member.hostname} />],
             [

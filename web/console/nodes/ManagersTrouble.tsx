@@ -13,7 +13,7 @@ export function ManagersTrouble({ status }: { status: ManagersStatus }) {
       </div>
     );
   }
-  if (!status.leader) return <State tone="bad">No manager leads. The cluster takes no changes until the managers elect one.</State>;
+  if (!status.leader) return <State tone="bad">There is no leader. The cluster accepts no changes until one is elected.</State>;
   const missing = status.missing?.map((id) => status.members?.find((member) => member.node_id === id)?.hostname ?? id);
   return (
     <div class="reason">
@@ -21,14 +21,14 @@ export function ManagersTrouble({ status }: { status: ManagersStatus }) {
         <>
           <State tone="warning">
             The leader cannot reach {missing.join(", ")}.{" "}
-            {!status.failures_survived && "If one more manager fails, the cluster takes no changes."}
+            {!status.failures_survived && "If one more manager fails, the cluster loses quorum."}
           </State>
-          <small>What to do: start swarmd there again. If the machine is gone for good, demote its node and promote another.</small>
+          <small>What to do: restart swarmd there. If the machine is permanently lost, demote its node and promote another.</small>
         </>
       )}
       {status.awaited?.map(({ node_id, hostname, why }) => (
         <State key={node_id} tone="warning">
-          {hostname} does not manage yet: {why}
+          {hostname} is not a manager yet: {why}
         </State>
       ))}
     </div>

@@ -8,16 +8,16 @@ import { useRights } from "../people/rights";
 import { pairsOf } from "../text/pairs";
 
 const CHANGES = {
-  Activate: { spec: { availability: "ACTIVE" }, effect: "It takes new tasks again." },
-  Pause: { spec: { availability: "PAUSE" }, effect: "Its tasks go on, and it takes no new ones." },
+  Activate: { spec: { availability: "ACTIVE" }, effect: "It accepts new tasks again." },
+  Pause: { spec: { availability: "PAUSE" }, effect: "Its tasks keep running, but it accepts no new ones." },
   Drain: {
     spec: { availability: "DRAIN" },
     effect:
-      "Its tasks move to other nodes by each service's update settings, and those left after 10 minutes stop. " +
-      "Tasks that are tied to a volume stop at once, without a replacement.",
+      "Its tasks move to other nodes according to each service's update settings. Any that remain after 10 minutes are stopped. " +
+      "Tasks that are tied to a volume stop immediately, without a replacement.",
   },
-  Promote: { spec: { desired_role: "MANAGER" }, effect: "It becomes a manager, and gets the cluster's whole state with its secrets." },
-  Demote: { spec: { desired_role: "WORKER" }, effect: "It becomes a worker, and stops counting for the quorum." },
+  Promote: { spec: { desired_role: "MANAGER" }, effect: "It becomes a manager and receives the full cluster state, including secrets." },
+  Demote: { spec: { desired_role: "WORKER" }, effect: "It becomes a worker and no longer counts toward the quorum." },
 } as const;
 
 export function NodeActions({ node }: { node: NodeRow }) {
@@ -56,7 +56,7 @@ const confirm = ({ id, name = "" }: NodeRow, verb: keyof typeof CHANGES) =>
     command: swarmctl("node", verb.toLowerCase(), name),
     submit: verb,
     run: () => changeNode(id, () => CHANGES[verb].spec),
-    done: `Changed ${name}.`,
+    done: `Updated ${name}.`,
   });
 
 const editLabels = ({ id, name = "", labels }: NodeRow) =>
@@ -65,11 +65,11 @@ const editLabels = ({ id, name = "", labels }: NodeRow) =>
     body: <LabelsField initial={pairsOf(labels)} />,
     submit: "Save",
     run: (entries) => changeNode(id, (spec) => ({ annotations: { ...spec?.annotations, labels: entries.labels() } })),
-    done: `Changed ${name}.`,
+    done: `Updated ${name}.`,
   });
 
 const remove = ({ id, name = "" }: NodeRow) =>
-  askToRemove("node", name, "It must be a worker, and down. It can come back only by joining again.", async () => {
+  askToRemove("node", name, "It must be a worker that is down. To return, it must join the cluster again.", async () => {
     await call("Control/RemoveNode", { node_id: id });
     goTo("nodes");
   });

@@ -11,8 +11,10 @@ export function NodeTrouble({ node }: { node: NodeRow }) {
   if (node.state !== "READY") {
     return (
       <div class="reason">
-        <p>The node does not report to the managers{node.message && `: ${node.message}`}</p>
-        <small>What to do: check that the machine and its swarmd run, and reach a manager. If it is gone for good, remove the node.</small>
+        <p>The node is not reporting to the managers{node.message && `: ${node.message}`}</p>
+        <small>
+          What to do: check that the machine and its swarmd are running and can reach a manager. If it is permanently lost, remove the node.
+        </small>
       </div>
     );
   }

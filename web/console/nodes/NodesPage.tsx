@@ -47,7 +47,7 @@ export function NodesPage() {
       />
       {useRights().has("ADMINISTRATOR") && (
         <Card title="Add a node">
-          <p>This command installs Skep on a machine, and joins it to the cluster.</p>
+          <p>This command installs Skep on a machine and joins it to the cluster.</p>
           <Command line="swarmctl node add ssh://USER@HOST" />
         </Card>
       )}

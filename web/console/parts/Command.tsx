@@ -9,7 +9,7 @@ export function CopyButton({ text }: { text: string }) {
       await navigator.clipboard.writeText(text);
       announce("Copied.");
     } catch {
-      announce("The browser does not let the page copy. Select the text and copy it.");
+      announce("The browser denied access to the clipboard. Select the text and copy it.");
     }
   }
   return (

@@ -17,7 +17,7 @@ export class Entries extends FormData {
   }
 
   newPassword(): string {
-    return this.text("password") === this.text("again") ? this.text("password") : fail("The two passwords differ.");
+    return this.text("password") === this.text("again") ? this.text("password") : fail("The passwords do not match.");
   }
 }
 
@@ -101,7 +101,7 @@ export function Check({ label, name, initial }: { label: string; name: string; i
 }
 
 export function LabelsField({ initial }: { initial: string[] }) {
-  return <Field label="Labels" name="labels" type="lines" initial={initial.join("\n")} hint="One KEY=VALUE on each line." isOptional />;
+  return <Field label="Labels" name="labels" type="lines" initial={initial.join("\n")} hint="One KEY=VALUE per line." isOptional />;
 }
 
 export function NewPasswordFields() {

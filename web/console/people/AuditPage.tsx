@@ -8,7 +8,7 @@ import { NOTHING, visible } from "../text/format";
 export function AuditPage() {
   const list = useList("Audit/List", {});
   return (
-    <Page title="Audit">
+    <Page title="Audit log">
       <List
         title="Who changed what"
         list={list}

@@ -14,7 +14,7 @@ export function PeoplePage() {
   const list = useList("People/List", {});
   return (
     <Page
-      title="People"
+      title="Users"
       actions={
         managesUsers && (
           <button class="primary" onClick={create}>

@@ -29,7 +29,7 @@ const KINDS = {
     title: "Configs",
     right: "OPERATOR",
     maxBytes: 1000 * 1024,
-    purpose: "A config is a file that the cluster gives to tasks.",
+    purpose: "A config is a file that the cluster mounts into tasks.",
     create: (spec: ConfigSpec) => call("Control/CreateConfig", { spec }),
     remove: (id?: string) => call("Control/RemoveConfig", { config_id: id }),
   },
@@ -83,7 +83,7 @@ const create = (noun: Noun, labels: string[]) =>
           label="Or a file"
           name="file"
           type="file"
-          hint={`Less than ${bytes(KINDS[noun].maxBytes)}. Its bytes are stored as they are.`}
+          hint={`Less than ${bytes(KINDS[noun].maxBytes)}. The content is stored unchanged.`}
           isOptional
         />
         <LabelsField initial={labels} />
@@ -101,6 +101,6 @@ const create = (noun: Noun, labels: string[]) =>
 async function dataOf(entries: Entries, maxBytes: number): Promise<string> {
   const file = entries.get("file") as File;
   const text = entries.text("text");
-  if (Boolean(file.name) === Boolean(text)) fail("Give either a text or a file.");
+  if (Boolean(file.name) === Boolean(text)) fail("Enter text or choose a file, but not both.");
   return toBase64(text ? encodeText(text) : await readFile(file, maxBytes));
 }

@@ -37,7 +37,7 @@ const scale = (service: Service) =>
 const restart = (service: Service) =>
   ask({
     title: `Restart ${nameOf(service)}?`,
-    body: <p>New tasks replace all its tasks, as in an update.</p>,
+    body: <p>All of its tasks are replaced in a rolling update.</p>,
     command: swarmctl("service", "update", nameOf(service), "--force"),
     submit: "Restart",
     run: () =>
@@ -45,21 +45,21 @@ const restart = (service: Service) =>
         ...spec,
         task: { ...spec.task, force_update: String(BigInt(spec.task?.force_update ?? 0) + 1n) },
       })),
-    done: "The restart has begun.",
+    done: "Restart started.",
   });
 
 const rollBack = (service: Service) =>
   ask({
-    title: `Roll ${nameOf(service)} back?`,
+    title: `Roll back ${nameOf(service)}?`,
     body: (
       <p>
-        These fields get the values that they had before the last update: <Chips of={differences(service.spec, service.previous_spec)} />
+        These fields revert to their previous values: <Chips of={differences(service.spec, service.previous_spec)} />
       </p>
     ),
     command: swarmctl("service", "rollback", nameOf(service)),
     submit: "Roll back",
     run: () => changeService(service.id, (spec) => spec, "PREVIOUS"),
-    done: "The rollback has begun.",
+    done: "Rollback started.",
   });
 
 const remove = (service: Service) =>

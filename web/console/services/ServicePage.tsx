@@ -77,7 +77,7 @@ function Overview({ service, spec }: Shown) {
         of={{
           Tasks: taskCount(service),
           Mode: service.mode,
-          [spec.task?.generic ? "Program" : "Image"]: service.image,
+          [spec.task?.generic ? "Command" : "Image"]: service.image,
           Ports: <Chips of={portsOf(service)} />,
           Labels: <Chips of={pairsOf(service.labels)} />,
           Created: <Ago time={service.created_at} />,

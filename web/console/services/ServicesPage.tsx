@@ -36,7 +36,7 @@ export function ServiceList({ title }: { title: string }) {
       list={list}
       rows={list.answer?.rows}
       keyOf={(service) => service.id}
-      empty="There are no services yet. A service keeps containers or programs running on the nodes."
+      empty="There are no services yet. A service keeps containers or processes running on the nodes."
       columns={[
         [
           "Name",
@@ -59,7 +59,7 @@ export function ServiceList({ title }: { title: string }) {
         ["Failures", (service) => count(service.failures), "extra"],
         ...usage,
         ["Ports", (service) => <Chips of={portsOf(service)} />, "extra"],
-        ["Changed", (service) => <Ago time={service.updated_at} />, "extra"],
+        ["Modified", (service) => <Ago time={service.updated_at} />, "extra"],
       ]}
     />
   );

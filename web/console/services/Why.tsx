@@ -9,8 +9,8 @@ import { count } from "../text/format";
 import { Fixes } from "./Fixes";
 
 const TITLES: Partial<Record<ServiceRow_State, string>> = {
-  FAILING: "Why it fails",
-  UNSTABLE: "Why it crashes",
+  FAILING: "Why it is failing",
+  UNSTABLE: "Why it is crashing",
   STARTING: "In progress",
   UPDATING: "In progress",
 };
@@ -21,11 +21,11 @@ export function Why({ service }: { service: ServiceRow }) {
   const filters = reasons.find((reason) => reason.filters)?.filters;
   return (
     <Card
-      title={TITLES[service.state ?? "UNKNOWN"] ?? "Why it waits"}
+      title={TITLES[service.state ?? "UNKNOWN"] ?? "Why it is pending"}
       actions={
         (service.state === "FAILING" || service.state === "UNSTABLE") && (
           <a class="button" href={pathTo("services", service.id, "logs")}>
-            Read its logs
+            View logs
           </a>
         )
       }
@@ -41,7 +41,7 @@ export function Why({ service }: { service: ServiceRow }) {
           keyOf={(filter) => filter.filter}
           empty=""
           columns={[
-            ["Refused for", (filter) => filter.filter],
+            ["Filter", (filter) => filter.filter],
             ["Nodes", (filter) => count(filter.nodes), "number"],
             ["Reason", (filter) => filter.summary, "wide"],
           ]}

@@ -4,7 +4,7 @@ import { State, type Tone } from "../parts/State";
 const LOOKS: Record<PartitionHealth, [Tone, string]> = {
   HEALTHY: ["good", "healthy"],
   UNDER_REPLICATED: ["warning", "under-replicated"],
-  UNDER_MIN_IN_SYNC: ["bad", "too few in sync"],
+  UNDER_MIN_IN_SYNC: ["bad", "below min ISR"],
   OFFLINE: ["bad", "offline"],
 };
 

@@ -28,7 +28,7 @@ function Brokers() {
       list={list}
       rows={list.answer?.rows}
       keyOf={(broker) => broker.id}
-      empty="No node is a broker. Start swarmd with --streams 9092 to serve Kafka's clients."
+      empty="No node is a broker. Start swarmd with --streams 9092 to serve Kafka clients."
       columns={[
         ["Broker", (broker) => broker.id ?? 0],
         [
@@ -77,7 +77,7 @@ function Topics() {
         ],
         ["Partitions", (topic) => count(topic.partitions), "extra number"],
         ["Moving", (topic) => count(topic.moving_partitions), "extra number"],
-        ["Replicas", (topic) => count(topic.replication_factor), "extra number"],
+        ["Replication factor", (topic) => count(topic.replication_factor), "extra number"],
         ["Size", (topic) => bytes(topic.size_bytes), "number"],
       ]}
     />

@@ -16,7 +16,7 @@ export function TopicPage({ name }: { name: string }) {
         <Facts
           of={{
             Partitions: count(topic.partitions),
-            Replicas: count(topic.replication_factor),
+            "Replication factor": count(topic.replication_factor),
             Size: bytes(topic.size_bytes),
             Settings: <Chips of={pairsOf(topic.settings)} />,
           }}

@@ -33,7 +33,7 @@ export function Attached<N extends keyof Libraries>({ name, attach }: Props<N>) 
       {ended && (
         <p class="note idle" role="status">
           <State tone="idle">{ended}</State>
-          <button onClick={() => setAttempt(attempt + 1)}>Connect again</button>
+          <button onClick={() => setAttempt(attempt + 1)}>Reconnect</button>
         </p>
       )}
       <div ref={place} class="attached" onKeyDownCapture={leave} />

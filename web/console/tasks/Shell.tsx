@@ -35,7 +35,7 @@ function openShell(taskId: string, { Terminal, FitAddon }: Libraries["terminal"]
     { task_id: taskId, exec },
     {
       onOutput: (bytes) => new Promise((resolve) => terminal.write(bytes, resolve)),
-      onEnd: ({ error, exit_code = 0 }) => onEnd(error ?? `The shell ended with exit code ${exit_code}.`),
+      onEnd: ({ error, exit_code = 0 }) => onEnd(error ?? `The shell exited with code ${exit_code}.`),
     },
   );
   terminal.onData((text) => void channel.write(encodeText(text)));

@@ -41,7 +41,8 @@ export function TaskChoice({ title, service, taskId, View }: Props) {
   const running = answer?.rows?.filter((task) => task.state === "RUNNING") ?? [];
   const first = useRef(taskId);
   const chosen = (first.current ||= running[0]?.id);
-  if (!chosen) return <Card title={title}>{answer ? <p class="empty">No task of this service runs.</p> : <Pending error={error} />}</Card>;
+  if (!chosen)
+    return <Card title={title}>{answer ? <p class="empty">This service has no running tasks.</p> : <Pending error={error} />}</Card>;
   const choose = (id: string) => goTo("services", service.id, title.toLowerCase(), id);
   return (
     <Card title={title} actions={<Choice label="Task" value={chosen} options={taskOptions(running, chosen)} onChange={choose} />}>

@@ -48,7 +48,7 @@ export function TaskList({ service, nodeId }: { service?: ServiceRow; nodeId?: s
           value={shown}
           options={[
             ["all", "All"],
-            ["current", "Not ended"],
+            ["current", "Active"],
           ]}
           onChange={setShown}
         />
@@ -66,7 +66,7 @@ export function TaskList({ service, nodeId }: { service?: ServiceRow; nodeId?: s
           "wide",
         ],
         ["Since", (task) => <Ago time={task.since} />, "extra"],
-        ["Time line", (task) => <Life task={task} start={start} now={now} />, "extra"],
+        ["Timeline", (task) => <Life task={task} start={start} now={now} />, "extra"],
         ...usage,
         ["Open", (task) => task.service_id && <TaskLinks task={task} hasShell={hasShell} />, "buttons"],
       ]}

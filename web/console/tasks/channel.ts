@@ -28,7 +28,7 @@ export function openChannel(method: "Exec" | "Copy" | "Look", request: Connectio
           listener.onEnd(end);
         }
       },
-      onEnd: (error) => listener.onEnd({ error: error?.message ?? "The connection to the task broke." }),
+      onEnd: (error) => listener.onEnd({ error: error?.message ?? "The connection to the task was lost." }),
     },
   );
   let written = Promise.resolve();

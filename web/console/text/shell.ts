@@ -52,6 +52,6 @@ function unquote([, single, dollar, double, escaped, plain]: RegExpExecArray): s
 
 function whyNoPiece(character: string): string {
   if (character === "'") return "A single quote is not closed.";
-  if (character === '"') return "A double quote is not closed, or holds $ or `, which only a shell expands. Use single quotes.";
+  if (character === '"') return "A double quote is not closed, or contains $ or `, which only a shell expands. Use single quotes.";
   return `Only a shell understands ${character} here. Put it in single quotes.`;
 }

@@ -12,10 +12,10 @@ export function UsageCharts({ of, id, changes = [] }: { of: UsageSeriesRequest_O
   const { answer, error } = useWatch("Usage/Series", { of, id, range });
   return (
     <Card
-      title="Actual use"
+      title="Resource usage"
       actions={
         <Choice
-          label="Range of the charts"
+          label="Time range"
           value={range}
           options={[
             ["HOUR", "Last hour"],
@@ -32,7 +32,7 @@ export function UsageCharts({ of, id, changes = [] }: { of: UsageSeriesRequest_O
 
 function Charts({ series, changes }: { series: UsageSeries; changes: HistoryRow[] }) {
   const { times = [] } = series;
-  if (times.length < 2) return <p class="empty">There are too few measurements for a chart yet.</p>;
+  if (times.length < 2) return <p class="empty">There is not enough data for a chart yet.</p>;
   const common = { times, changes };
   return (
     <div class="charts">

@@ -79,7 +79,7 @@ internal sealed class ContainerExec : IExecProcess
                     int read = await _stream.ReadAsync(piece.AsMemory(0, (int)Math.Min(left, PieceBytes)), ct);
                     if (read == 0)
                     {
-                        throw new IOException("the engine ended the stream within a frame");
+                        throw new IOException("the engine closed the stream in the middle of a frame");
                     }
 
                     await write(header[0] == 2, piece.AsMemory(0, read));

@@ -34,7 +34,7 @@ internal sealed class ContainerFiles(EngineClient engine, string container)
             path = stat["linkTarget"]!.GetValue<string>();
         }
 
-        throw new TaskRejectedException($"{path}: too many links lead to each other");
+        throw new TaskRejectedException($"{path}: too many levels of symbolic links");
     }
 
     public async Task PackAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct)

@@ -26,7 +26,7 @@ internal static class ContainerRequest
         ContainerSpec spec = task.Spec.Container;
         if (spec.Image.Length == 0)
         {
-            throw new TaskRejectedException("image: the name of an image is required");
+            throw new TaskRejectedException("image: an image name is required");
         }
 
         return new Engine.CreateContainerParameters

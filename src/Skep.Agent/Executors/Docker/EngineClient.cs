@@ -111,7 +111,7 @@ internal sealed class EngineClient : IDisposable
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {
-            throw new TaskTemporaryException($"the engine at {_options.Socket} did not answer within {timeout.TotalSeconds} s", e);
+            throw new TaskTemporaryException($"the engine at {_options.Socket} did not respond within {timeout.TotalSeconds} s", e);
         }
     }
 
@@ -239,14 +239,14 @@ internal sealed class EngineClient : IDisposable
         // Another engine may answer next time.
         _session = null;
         Interlocked.Increment(ref _outages);
-        return new TaskTemporaryException($"the engine at {_options.Socket} does not answer: {Reason(e.GetBaseException())}", e);
+        return new TaskTemporaryException($"the engine at {_options.Socket} is not responding: {Reason(e.GetBaseException())}", e);
     }
 
     private static string Reason(Exception e) => e switch
     {
-        SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => "there is no such socket",
-        SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "nobody listens on its socket",
-        JsonException => $"the server there does not speak the engine's protocol: {e.Message}",
+        SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => "the socket does not exist",
+        SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "connection refused",
+        JsonException => $"the response is not valid for the Docker Engine API: {e.Message}",
         _ => e.Message,
     };
 

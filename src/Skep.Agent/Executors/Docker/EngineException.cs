@@ -44,6 +44,6 @@ internal sealed class EngineException(HttpStatusCode statusCode, string message,
             // Not JSON: use the text itself.
         }
 
-        return string.IsNullOrWhiteSpace(body) ? $"the engine answered {(int)statusCode} {statusCode}" : body.Trim();
+        return string.IsNullOrWhiteSpace(body) ? $"the engine returned {(int)statusCode} {statusCode}" : body.Trim();
     }
 }

@@ -19,13 +19,13 @@ internal static class EngineMountNamespace
             byte[] credentials = new byte[12];
             if (socket.GetRawSocketOption(SolSocket, SoPeerCred, credentials) < sizeof(int))
             {
-                return "the kernel does not report which process has the engine's socket";
+                return "the kernel does not report which process owns the engine's socket";
             }
 
             int pid = BinaryPrimitives.ReadInt32LittleEndian(credentials);
             if (pid <= 0)
             {
-                return "the engine is in a process namespace that this node cannot see";
+                return "the engine is in a PID namespace that this node cannot see";
             }
 
             return Namespace($"/proc/{pid}/ns/mnt") == Namespace("/proc/self/ns/mnt")
@@ -34,7 +34,7 @@ internal static class EngineMountNamespace
         }
         catch (SocketException e)
         {
-            throw new TaskTemporaryException($"the engine at {socketPath} does not answer: {e.Message}", e);
+            throw new TaskTemporaryException($"the engine at {socketPath} is not responding: {e.Message}", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -24,7 +24,7 @@ internal sealed class EngineTransport(string socketPath) : IDockerHandlerFactory
         CreateHandler(clientOptions, logger);
 
     public Task<WriteClosableStream> HijackStreamAsync(HttpContent content) =>
-        throw new NotSupportedException("no request of the agent takes over the connection");
+        throw new NotSupportedException("connection hijacking is not supported by this transport");
 
     /// <summary>This transport has no settings.</summary>
     internal sealed record None;

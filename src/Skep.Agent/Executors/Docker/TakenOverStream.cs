@@ -67,7 +67,7 @@ internal sealed class TakenOverStream : NetworkStream
             int more = read < buffer.Length ? await base.ReadAsync(buffer.AsMemory(read), ct) : 0;
             if (more == 0)
             {
-                throw new IOException("the engine closed the connection before it had answered");
+                throw new IOException("the engine closed the connection before it responded");
             }
 
             read += more;

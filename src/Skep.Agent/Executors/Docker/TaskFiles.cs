@@ -186,7 +186,7 @@ internal sealed partial class TaskFiles(string directory)
         {
             if (file is null || file.Name.Length == 0)
             {
-                throw new TaskRejectedException($"{what}: only files are supported as targets, and it names none");
+                throw new TaskRejectedException($"{what}: only files are supported as targets, and no file target is set");
             }
 
             return new Entry(

@@ -27,12 +27,12 @@ internal static class TaskNetwork
         {
             string driver = networks[0].Network?.DriverState?.Name ?? network.DriverConfig?.Name ?? "";
             throw new TaskRejectedException(
-                $"network {name}: this node does not support networks across nodes (driver {(driver.Length > 0 ? driver : "overlay")}); "
+                $"network {name}: this node does not support multi-host networks (driver {(driver.Length > 0 ? driver : "overlay")}); "
                 + "use host, bridge or none");
         }
 
         return networks.Count == 1 ? name : throw new TaskRejectedException(
-            $"networks: a task can use one of the node's own networks, not "
+            $"networks: a task can use only one node-local network, not "
             + $"{string.Join(" and ", networks.Select(n => n.Network?.Spec?.Annotations?.Name))} together");
     }
 

@@ -87,7 +87,7 @@ internal sealed class FrameStream(Socket socket) : IDisposable
                 uint length = BinaryPrimitives.ReadUInt32LittleEndian(_buffer.AsSpan(_at));
                 if (length is < Wire.HeadBytes or > Wire.MaxFrameBytes)
                 {
-                    throw new WireException($"a frame of {length} bytes");
+                    throw new WireException($"invalid frame size: {length} bytes");
                 }
                 if (_length - _at >= Wire.LengthBytes + length)
                 {

@@ -60,7 +60,7 @@ internal sealed class ProcessController : IController, IExecController, IReachab
         TaskReport end = await WaitForEndAsync(ct)
             ?? throw new TaskExitedException(
                 TaskReport.UnknownExitCode,
-                "nothing is left of the task on this node: the machine was restarted, or the state directory was deleted");
+                "the task no longer exists on this node: the machine was restarted, or the state directory was deleted");
         if (end.ExitCode != 0)
         {
             throw new TaskExitedException(end.ExitCode, Cause(end), StatusOf(end));
@@ -100,7 +100,7 @@ internal sealed class ProcessController : IController, IExecController, IReachab
         await GetContainerStatusAsync(ct) is { Pid: > 0 and { } pid }
             ? ProcessExec.Start(
                 pid, request, request.User.Length > 0 ? ProcessRequest.UserOf(request.User, [], _options, HostUsers.OfMachine) : null)
-            : throw new TaskRejectedException("the task's process has ended");
+            : throw new TaskRejectedException("the task's process has exited");
 
     public Task<PathKind> LookAtAsync(string path, CancellationToken ct) => _files.LookAtAsync(path, ct);
 

@@ -17,7 +17,7 @@ internal static class ProcessDisplay
     {
         if (!Environment.IsPrivilegedProcess)
         {
-            throw new TaskRejectedException("display: this node's swarmd must run as root to give processes one");
+            throw new TaskRejectedException("display: this node's swarmd must run as root to give a process task a display");
         }
 
         if (!Directory.Exists(TaskDisplay.Target))

@@ -76,7 +76,7 @@ internal sealed class ProcessExec : IExecProcess
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
         {
             terminal?.Dispose();
-            throw new TaskRejectedException($"the command cannot be started beside process {pid}: {e.Message}", e);
+            throw new TaskRejectedException($"the command cannot be started in the context of process {pid}: {e.Message}", e);
         }
     }
 

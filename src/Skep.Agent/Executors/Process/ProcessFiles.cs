@@ -34,7 +34,7 @@ internal sealed class ProcessFiles(Func<ExecRequest, Task<IExecProcess>> run)
     {
         if (end.ExitCode != 0)
         {
-            throw new TaskRejectedException($"{path}: {(end.Errors.Length > 0 ? end.Errors : $"tar ended with {end.ExitCode}")}");
+            throw new TaskRejectedException($"{path}: {(end.Errors.Length > 0 ? end.Errors : $"tar exited with {end.ExitCode}")}");
         }
     }
 

@@ -92,7 +92,7 @@ internal static class ProcessRequest
             ProcessSpec known = ProcessSpec.Parser.WithDiscardUnknownFields(true).ParseFrom(payload.Value);
             return known.CalculateSize() == spec.CalculateSize()
                 ? spec
-                : throw Rejected("generic.payload", "has fields that this node's version does not know: upgrade the node");
+                : throw Rejected("generic.payload", "has fields that this node's version does not support: upgrade the node");
         }
         catch (InvalidProtocolBufferException e)
         {
@@ -124,7 +124,7 @@ internal static class ProcessRequest
                 && port.PublishedPort != 0 && port.PublishedPort != port.TargetPort)
             {
                 throw Rejected("ports",
-                    $"{port.PublishedPort} in host mode cannot lead to {port.TargetPort}, because a process task listens on the host "
+                    $"{port.PublishedPort} in host mode cannot be mapped to {port.TargetPort}, because a process task listens on the host "
                     + "itself; publish the port that it listens on, or use ingress mode");
             }
         }

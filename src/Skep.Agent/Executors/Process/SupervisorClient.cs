@@ -204,7 +204,7 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
             }
             catch (SupervisorGoneException e)
             {
-                throw new SupervisorUnavailableException($"the supervisor ended {Attempts} times during one request", e);
+                throw new SupervisorUnavailableException($"the supervisor exited {Attempts} times during one request", e);
             }
         }
     }
@@ -239,7 +239,7 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
                 }
                 catch (Exception e) when (e is SupervisorGoneException or WireException)
                 {
-                    throw new SupervisorUnavailableException($"the supervisor's answer is invalid: {e.Message}", e);
+                    throw new SupervisorUnavailableException($"the supervisor's response is invalid: {e.Message}", e);
                 }
             }
         }

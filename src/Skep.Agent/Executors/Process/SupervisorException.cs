@@ -12,4 +12,4 @@ internal sealed class SupervisorException(ReplyCode code, string message) : Exce
 internal sealed class SupervisorUnavailableException(string message, Exception? inner = null) : Exception(message, inner);
 
 /// <summary>The connection ended before the answer arrived; the supervisor may have executed the request.</summary>
-internal sealed class SupervisorGoneException() : Exception("the connection to the supervisor ended");
+internal sealed class SupervisorGoneException() : Exception("the connection to the supervisor was closed");

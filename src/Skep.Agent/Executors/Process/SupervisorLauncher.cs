@@ -114,6 +114,6 @@ internal sealed partial class SupervisorLauncher(string stateDir, string program
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "started the supervisor of process tasks, pid {Pid}")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "started the process task supervisor, pid {Pid}")]
     private static partial void Started(ILogger logger, int pid);
 }

@@ -46,8 +46,8 @@ internal static class TaskFiles
         if (!StartRequest.IsPrivatePath(path))
         {
             throw ProcessRequest.Rejected(field,
-                $"{name}: target '{target.Name}' is not below {Directory}, the only place for these files; the other "
-                + "folders belong to the host");
+                $"{name}: target '{target.Name}' is not under {Directory}, the only location for these files; the other "
+                + "directories belong to the host");
         }
         return new PrivateFile(
             path, data.ToArray(), Owner(field, name, target.Uid), Owner(field, name, target.Gid),

@@ -32,7 +32,7 @@ internal sealed partial class Terminal : IDisposable
         if (Control(handle, SetLock, ref unlocked) != 0 || Control(handle, GetNumber, ref number) != 0)
         {
             handle.Dispose();
-            throw new IOException($"no terminal can be had: {Marshal.GetLastPInvokeErrorMessage()}");
+            throw new IOException($"cannot allocate a terminal: {Marshal.GetLastPInvokeErrorMessage()}");
         }
 
         var terminal = new Terminal(handle, string.Create(CultureInfo.InvariantCulture, $"/dev/pts/{number}"));

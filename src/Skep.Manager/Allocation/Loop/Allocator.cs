@@ -62,6 +62,6 @@ internal sealed partial class Allocator(ClusterStore store, TimeProvider time, I
     [LoggerMessage(
         EventId = 1201,
         Level = LogLevel.Debug,
-        Message = "Allocator wrote {Count} allocations; {Stale} of them were based on outdated objects and are repeated")]
+        Message = "Allocator wrote {Count} allocations; {Stale} were based on stale objects and will be retried")]
     private static partial void LogRound(ILogger logger, int count, int stale);
 }

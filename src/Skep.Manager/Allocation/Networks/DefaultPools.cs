@@ -25,19 +25,19 @@ public sealed record DefaultPools(IReadOnlyList<string> Pools, uint SubnetSize)
         uint size = subnetSize ?? Usual.SubnetSize;
         if (size is 0 or > SmallestSubnet)
         {
-            throw new FormatException($"{sizeFlag} {size}: expected 1 to {SmallestSubnet}, for instance 24 for subnets of 256 addresses");
+            throw new FormatException($"{sizeFlag} {size}: expected 1 to {SmallestSubnet}, for example 24 for subnets of 256 addresses");
         }
         var read = new List<Subnet>();
         foreach (string text in (pools.Count > 0 ? pools : Usual.Pools).SelectMany(static p => p.Split(',')))
         {
             if (Subnet.Parse(text.Trim()) is not { IsV6: false, PrefixLength: > 0 } pool)
             {
-                throw new FormatException($"{poolFlag} {text}: expected an IPv4 network, for instance 10.20.0.0/16");
+                throw new FormatException($"{poolFlag} {text}: expected an IPv4 network, for example 10.20.0.0/16");
             }
             if (size < pool.PrefixLength)
             {
                 throw new FormatException(
-                    $"{poolFlag} {text}: it has no room for a subnet with a prefix of {size}; give a larger pool, or {sizeFlag} "
+                    $"{poolFlag} {text}: the pool is too small for a /{size} subnet; use a larger pool, or {sizeFlag} "
                     + $"{pool.PrefixLength} or more");
             }
             if (read.Find(pool.Overlaps) is { PrefixLength: > 0 } other)
@@ -48,7 +48,7 @@ public sealed record DefaultPools(IReadOnlyList<string> Pools, uint SubnetSize)
         }
         return read.Count > MaxPools
             ? throw new FormatException(
-                $"{poolFlag}: {read.Count} pools are more than the {MaxPools} a cluster may have; give fewer, larger ones")
+                $"{poolFlag}: {read.Count} pools exceed the maximum of {MaxPools}; use fewer, larger pools")
             : new([.. read.Select(static p => p.ToString())], size);
     }
 }

@@ -136,7 +136,7 @@ internal sealed class NetworkTable
         }
         error = asked is null
             ? $"network {networkId} has no free address"
-            : $"address {asked} of network {networkId} is in use or not of its subnets";
+            : $"address {asked} of network {networkId} is in use or outside its subnets";
         return null;
     }
 
@@ -194,7 +194,7 @@ internal sealed class NetworkTable
                 if (taken.Any(wanted.Overlaps) || Overlapping(wanted) is not null)
                 {
                     return $"subnet {wanted} overlaps with "
-                        + $"{(Overlapping(wanted) is { } other ? $"network {other}" : "another of the network's")}";
+                        + $"{(Overlapping(wanted) is { } other ? $"network {other}" : "another subnet of this network")}";
                 }
                 subnet = wanted;
             }
@@ -204,7 +204,7 @@ internal sealed class NetworkTable
             }
             else
             {
-                return "the cluster's default address pools have no free subnet; name a subnet or remove a network";
+                return "the cluster's default address pools have no free subnet; specify a subnet or remove a network";
             }
             taken.Add(subnet);
             IPAMConfig given = config.Clone();

@@ -58,7 +58,7 @@ internal static class PublishedPorts
             if (port is null)
             {
                 table.Free(service.Id);
-                error = $"no port from {PortTable.FirstDynamic} to {PortTable.LastDynamic} is free; name a published port";
+                error = $"no port from {PortTable.FirstDynamic} to {PortTable.LastDynamic} is free; specify a published port";
                 return null;
             }
             ports[i].PublishedPort = port.Value;

@@ -18,7 +18,7 @@ internal static class Refusals
     public static readonly Status Stopped = new(StatusCode.Aborted, "dispatcher is stopped");
 
     /// <summary>The leader is busy with other registrations; the agent tries again after its back-off.</summary>
-    public static readonly Status Busy = new(StatusCode.Unavailable, "too many nodes are registering at once; try again");
+    public static readonly Status Busy = new(StatusCode.Unavailable, "too many nodes are registering concurrently; try again");
 
     /// <summary>The node registers too often.</summary>
     public static Status TooManyRegistrations(string nodeId) =>

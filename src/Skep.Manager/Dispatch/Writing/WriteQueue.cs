@@ -49,7 +49,7 @@ internal sealed partial class WriteQueue(ClusterStore store, int backlog, ILogge
     {
         while (_queue.Reader.TryRead(out Item item))
         {
-            item.Receipt.Fail(new StoreException(StoreErrorKind.Stopped, "the dispatcher stopped before the write was made"));
+            item.Receipt.Fail(new StoreException(StoreErrorKind.Stopped, "the dispatcher stopped before the write was committed"));
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed partial class WriteQueue(ClusterStore store, int backlog, ILogge
         }
     }
 
-    [LoggerMessage(EventId = 5001, Level = LogLevel.Error, Message = "what a node reported could not be stored")]
+    [LoggerMessage(EventId = 5001, Level = LogLevel.Error, Message = "failed to store a node's report")]
     private static partial void LogRefused(ILogger logger, Exception e);
 
     private readonly record struct Item(Action<WriteTransaction> Change, Receipt Receipt);

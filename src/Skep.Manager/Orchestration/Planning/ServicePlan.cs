@@ -28,7 +28,7 @@ internal sealed class ServicePlan
     public ServiceSnapshot Snapshot { get; }
 
     /// <summary>The service. Use it only if the service has not been removed.</summary>
-    public Service Service => Snapshot.Service ?? throw new InvalidOperationException($"service {Snapshot.ServiceId} is gone");
+    public Service Service => Snapshot.Service ?? throw new InvalidOperationException($"service {Snapshot.ServiceId} no longer exists");
 
     /// <summary>What the orchestrator remembers about the service.</summary>
     public ServiceMemory Memory { get; }

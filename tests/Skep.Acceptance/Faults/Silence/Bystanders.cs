@@ -44,7 +44,7 @@ internal sealed class Bystanders
         Assert.Equal(_before, await TasksAsync());
         Assert.All(_before, static task => Assert.True(Posix.Runs(task.Pid!.Value), $"the process of task {task.Id} has ended"));
         string logs = string.Concat(_cluster.Daemons.Select(static d => d.Log));
-        Assert.All(later, t => Assert.DoesNotContain($"node {t.NodeId} fell silent and is down", logs, StringComparison.Ordinal));
+        Assert.All(later, t => Assert.DoesNotContain($"node {t.NodeId} missed its heartbeats and is down", logs, StringComparison.Ordinal));
     }
 
     private async Task<List<(string, TaskState, int?)>> TasksAsync() =>

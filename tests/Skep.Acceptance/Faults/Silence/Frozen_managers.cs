@@ -28,7 +28,7 @@ public sealed class Frozen_managers
             await Wait.Until(
                 "the workers move to managers that respond",
                 () => Task.FromResult(workers.Zip(frozen).All(static pair =>
-                    pair.First.Log.Contains($"manager {pair.Second.Address} does not respond; moving", StringComparison.Ordinal))),
+                    pair.First.Log.Contains($"manager {pair.Second.Address} is not responding; moving", StringComparison.Ordinal))),
                 c.LogsAsync);
 
             // By then, a worker that had stayed with them would be overdue too.

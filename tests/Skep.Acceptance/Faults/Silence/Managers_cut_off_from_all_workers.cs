@@ -27,7 +27,7 @@ public sealed class Managers_cut_off_from_all_workers
         Daemon leader = await c.LeaderAsync();
         string[] atLeader = network.WrapperOf(c.Daemons.ToList().IndexOf(leader));
         Assert.Equal(NodeStatus.Types.State.Unknown, (await c.NodeAsync("node-5")).Status.State);
-        Assert.Contains("most nodes fell silent together", leader.Log, StringComparison.Ordinal);
+        Assert.Contains("most nodes became unresponsive at the same time", leader.Log, StringComparison.Ordinal);
         Assert.Equal(2, await SmallCluster.MetricAsync(leader, Metric, atLeader));
         await network.HealAsync();
 

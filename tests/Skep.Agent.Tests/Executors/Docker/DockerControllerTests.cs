@@ -128,7 +128,7 @@ public sealed class DockerControllerTests(EngineFixture fixture)
             Microsoft.Extensions.Logging.Abstractions.NullLogger<Agent.Executors.Docker.DockerExecutor>.Instance);
         await using IController controller = executor.CreateController(Shell("true"), run.Files);
         TaskTemporaryException temporary = await Assert.ThrowsAsync<TaskTemporaryException>(() => controller.PrepareAsync(Within()));
-        Assert.Contains("does not answer", temporary.Message, StringComparison.Ordinal);
+        Assert.Contains("is not responding", temporary.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<TaskTemporaryException>(() => executor.DescribeAsync(Within()));
     }
 

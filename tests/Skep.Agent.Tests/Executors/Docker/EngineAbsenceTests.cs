@@ -14,7 +14,7 @@ public sealed class EngineAbsenceTests : IDisposable
 
     [Fact]
     public async Task The_error_for_a_missing_socket_says_so() =>
-        Assert.Equal($"the engine at {EngineSocket} does not answer: there is no such socket", await ReasonAsync());
+        Assert.Equal($"the engine at {EngineSocket} is not responding: the socket does not exist", await ReasonAsync());
 
     [Fact]
     public async Task A_socket_that_nobody_listens_on_has_another_error_than_a_missing_one()
@@ -22,7 +22,7 @@ public sealed class EngineAbsenceTests : IDisposable
         using (var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
         {
             socket.Bind(new UnixDomainSocketEndPoint(EngineSocket));
-            Assert.Equal($"the engine at {EngineSocket} does not answer: nobody listens on its socket", await ReasonAsync());
+            Assert.Equal($"the engine at {EngineSocket} is not responding: connection refused", await ReasonAsync());
         }
     }
 
@@ -36,7 +36,7 @@ public sealed class EngineAbsenceTests : IDisposable
         listener.Listen();
         Task serving = ServeAsync(listener, answer);
 
-        Assert.StartsWith($"the engine at {EngineSocket} does not answer: ", await ReasonAsync(), StringComparison.Ordinal);
+        Assert.StartsWith($"the engine at {EngineSocket} is not responding: ", await ReasonAsync(), StringComparison.Ordinal);
 
         listener.Close();
         await serving;

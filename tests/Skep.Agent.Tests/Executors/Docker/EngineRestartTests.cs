@@ -41,7 +41,7 @@ public sealed class EngineRestartTests : IDisposable
         await using var run = new DockerRun(engine);
         await engine.KillAsync();
         using TaskManager manager = Manage(run, Shell("sleep 1000"));
-        await UntilAsync(m => m.State == TaskState.Preparing && m.Err.Contains("does not answer", StringComparison.Ordinal));
+        await UntilAsync(m => m.State == TaskState.Preparing && m.Err.Contains("is not responding", StringComparison.Ordinal));
         await engine.StartAgainAsync();
         await UntilAsync(TaskState.Running);
         Assert.Single(await engine.ContainersAsync());

@@ -61,7 +61,7 @@ public sealed class ProcessRequestTests
         { "secrets: s has no file as its target", With(s => s.Secrets.Add(new SecretReference { SecretName = "s" })) },
         { "configs: c has no file as its target", With(
             s => s.Configs.Add(new ConfigReference { ConfigName = "c", Runtime = new RuntimeTarget() })) },
-        { "configs: c: target '/etc/passwd' is not below /run/secrets/", With(
+        { "configs: c: target '/etc/passwd' is not under /run/secrets/", With(
             s => s.Configs.Add(new ConfigReference { ConfigName = "c", ConfigId = "c", File = new FileTarget { Name = "/etc/passwd" } })) },
         { "hostname: longer than", With(s => s.Hostname = new string('b', 65)) },
         { "pids_limit: -1 is below 0", With(s => s.PidsLimit = -1) },
@@ -101,7 +101,7 @@ public sealed class ProcessRequestTests
         Refuses("log_driver: 'syslog'", t => t.Spec.LogDriver = new Driver { Name = "syslog" });
         Refuses("resources.swap_bytes: ", t => t.Spec.Resources = new ResourceRequirements { SwapBytes = 1 });
         Refuses("resources.memory_swappiness: ", t => t.Spec.Resources = new ResourceRequirements { MemorySwappiness = 1 });
-        Refuses("ports: 80 in host mode cannot lead to 8080", t => t.Endpoint = new Endpoint
+        Refuses("ports: 80 in host mode cannot be mapped to 8080", t => t.Endpoint = new Endpoint
         {
             Ports = { new PortConfig { PublishMode = PortConfig.Types.PublishMode.Host, PublishedPort = 80, TargetPort = 8080 } },
         });

@@ -16,6 +16,6 @@ internal static partial class ImageLog
     [LoggerMessage(5224, LogLevel.Warning, "{Path} cannot be written, so a restart would forget the latest pulls: {Reason}")]
     public static partial void LedgerNotWritten(ILogger logger, string path, string reason);
 
-    [LoggerMessage(5225, LogLevel.Warning, "the engine does not list its images, so {Image} will not be removed when unused: {Reason}")]
+    [LoggerMessage(5225, LogLevel.Warning, "failed to list the engine's images, so {Image} will not be removed when unused: {Reason}")]
     public static partial void NotListed(ILogger logger, string image, string reason);
 }

@@ -3,7 +3,7 @@ using System.CommandLine;
 namespace Skep.CommandLine;
 
 /// <summary>
-/// <c>PROGRAM completion SHELL</c>: prints a completion script. All ask the program itself for completions, so they stay up to date.
+/// <c>PROGRAM completion SHELL</c>: prints a completion script. The scripts query the binary, so they never go stale.
 /// </summary>
 public static class CompletionCommand
 {
@@ -17,7 +17,7 @@ public static class CompletionCommand
         complete -F _PROGRAM PROGRAM
         """;
 
-    // Installed as a file, the script is the function itself at its first call.
+    // When installed as a file, zsh autoloads the script as the function's body on the first call.
     private const string Zsh = """
         #compdef PROGRAM
         # zsh completion for PROGRAM: source <(PROGRAM completion zsh)
@@ -39,7 +39,7 @@ public static class CompletionCommand
         complete --command PROGRAM --no-files --arguments '(__complete_PROGRAM)'
         """;
 
-    /// <param name="program">The program's name.</param>
+    /// <param name="program">The name of the binary.</param>
     public static Command Make(string program)
     {
         var group = new Command("completion", "Print a completion script for bash, zsh or fish");

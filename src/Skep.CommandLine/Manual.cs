@@ -1,122 +1,106 @@
 using System.CommandLine;
-using System.CommandLine.Help;
 using System.Text;
 
 namespace Skep.CommandLine;
 
-/// <summary>The manual pages of a program, made from its commands: one for the program, and one for each group of commands.</summary>
-/// <param name="Program">The program's name.</param>
-/// <param name="Section">The manual's section: 1 for what users run, 8 for daemons.</param>
+/// <summary>Renders a command tree as man pages: one for the binary, and one for each of its top-level commands.</summary>
+/// <param name="Program">The name of the binary.</param>
+/// <param name="Section">The man section: 1 for user commands, 8 for daemons.</param>
 public sealed record Manual(string Program, int Section, string Version)
 {
-    /// <summary>The pages as man(7) reads them, by the names of their files.</summary>
+    /// <summary>The pages in man(7) format, with their file names.</summary>
     public IEnumerable<(string Name, string Text)> PagesOf(Command root)
     {
         yield return ($"{Program}.{Section}", MainPage(root));
-        foreach (Command group in Visible(root).Where(HasPage))
+        foreach (Command group in root.VisibleSubcommands().Where(HasPage))
         {
             yield return ($"{PageOf(group)}.{Section}", GroupPage(group));
         }
     }
 
-    private static IEnumerable<Command> Visible(Command of) =>
-        of.Subcommands.Where(static c => !c.Hidden).OrderBy(static c => c.Name, StringComparer.Ordinal);
-
-    private static IEnumerable<Option> Flags(Command of) => of.Options.Where(static o => !o.Hidden && o is not HelpOption);
-
-    private static bool HasPage(Command command) =>
-        command.Subcommands.Count + command.Arguments.Count > 0 || Flags(command).Any();
+    private static bool HasPage(Command command) => command.Subcommands.Count + command.Arguments.Count > 0 || command.FlagGroups().Any();
 
     private string PageOf(Command group) => $"{Program}-{group.Name}";
 
     private string MainPage(Command root)
     {
-        StringBuilder page = Begin(Program, root);
-        AddUsage(page, root, Program);
-        page.Append(".SH COMMANDS\n");
-        foreach (Command command in Visible(root))
+        StringBuilder page = Start(Program, root, Program).Append(".SH COMMANDS\n");
+        foreach (Command command in root.VisibleSubcommands())
         {
             string words = Escape(command.Description ?? "");
             AddEntry(page, command.Name, "", HasPage(command) ? $"{words}: see \\fB{Escape(PageOf(command))}\\fP({Section})" : words);
         }
-        page.Append(".SH FLAGS\n");
-        AddFlags(page, root);
+        AddFlags(page.Append(".SH FLAGS\n"), root);
+        AddExamples(page, root, ".SH EXAMPLES");
         return page.ToString();
     }
 
     private string GroupPage(Command group)
     {
         string path = $"{Program} {group.Name}";
-        StringBuilder page = Begin(PageOf(group), group);
-        AddUsage(page, group, path);
-        if (Flags(group).Any())
+        StringBuilder page = Start(PageOf(group), group, path);
+        if (group.FlagGroups().Any())
         {
-            page.Append(".SH FLAGS\n");
-            AddFlags(page, group);
+            AddFlags(page.Append(".SH FLAGS\n"), group);
         }
+        AddExamples(page, group, ".SH EXAMPLES");
         if (group.Subcommands.Count > 0)
         {
-            page.Append(".SH COMMANDS\n");
-            AddCommands(page, group, path);
+            AddCommands(page.Append(".SH COMMANDS\n"), group, path);
         }
-        return page.Append(
-            $".SH SEE ALSO\n\\fB{Escape(Program)}\\fP({Section}), for the flags that all commands have\n").ToString();
+        return page.Append($".SH SEE ALSO\n\\fB{Escape(Program)}\\fP({Section}), for the global flags\n").ToString();
     }
 
-    private StringBuilder Begin(string name, Command command) => new StringBuilder()
+    private StringBuilder Start(string name, Command command, string path) => new StringBuilder()
         .Append($".TH {Escape(name.ToUpperInvariant())} {Section} \"\" \"Skep {Escape(Version)}\"\n")
-        // Neither hyphens within names of commands and flags, nor wide gaps between words.
+        // No hyphenation, which would split command and flag names, and no justification.
         .Append(".nh\n.ad l\n")
-        .Append($".SH NAME\n{Escape(name)} \\- {Escape((command.Description ?? "").Split(". ", 2)[0])}\n")
-        .Append(".SH SYNOPSIS\n");
+        .Append($".SH NAME\n{Escape(name)} \\- {Escape(command.Summary())}\n.SH SYNOPSIS\n")
+        .Append(command.IsRunnable() ? $".B {Escape(command.Usage(path))}\n.br\n" : "")
+        .Append(command.Subcommands.Count > 0 ? $".B {Escape(path)} [command]\n" : "")
+        .Append(command.Description is { } all && all != command.Summary() ? $".SH DESCRIPTION\n{Escape(all)}\n" : "");
 
-    private static void AddUsage(StringBuilder page, Command command, string path)
-    {
-        if (command.Subcommands.Count == 0 || command.Action is not null)
-        {
-            page.Append($".B {Escape(Usage(command, path))}\n.br\n");
-        }
-        if (command.Subcommands.Count > 0)
-        {
-            page.Append($".B {Escape(path)} [command]\n");
-        }
-        if (command.Description?.Contains(". ", StringComparison.Ordinal) == true)
-        {
-            page.Append($".SH DESCRIPTION\n{Escape(command.Description)}\n");
-        }
-    }
-
-    private static string Usage(Command command, string path) =>
-        $"{path}{string.Concat(command.Arguments.Select(static a => $" <{a.HelpName ?? a.Name}>"))} [flags]";
-
-    // Groups have groups in them, as `dataplane devices` is.
+    // Groups can be nested, as in `dataplane devices`.
     private static void AddCommands(StringBuilder page, Command group, string path)
     {
-        foreach (Command command in Visible(group))
+        foreach (Command command in group.VisibleSubcommands())
         {
             string full = $"{path} {command.Name}";
-            string others = command.Aliases.Count == 0 ? "" : $" (also {string.Join(", ", command.Aliases)})";
-            page.Append($".SS {Escape(Usage(command, full))}\n{Escape((command.Description ?? "") + others)}\n");
+            page.Append($".SS {Escape(command.Usage(full))}\n{Escape(command.DescriptionWithAliases())}\n");
             AddFlags(page, command);
+            AddExamples(page, command, ".PP\nExamples:");
             AddCommands(page, command, full);
         }
     }
 
     private static void AddFlags(StringBuilder page, Command command)
     {
-        foreach (Option flag in Flags(command))
+        List<IGrouping<string, Option>> groups = [.. command.FlagGroups(), .. command.GlobalFlags().GroupBy(static _ => "Global flags")];
+        foreach (IGrouping<string, Option> group in groups)
         {
-            // An update applies no defaults: settings without a flag keep their values.
-            string words = FlagText.Words(flag, namesDefault: command.Name != "update");
-            string names = FlagText.Letter(flag) is { } letter ? $"{letter}, {flag.Name}" : flag.Name;
-            AddEntry(page, names, flag.HelpName ?? "", Escape(words));
+            page.Append(groups.Count > 1 ? $".PP\n{Escape(group.Key)}:\n" : "");
+            foreach (Option flag in group)
+            {
+                string names = FlagText.Letter(flag) is { } letter ? $"{letter}, {flag.Name}" : flag.Name;
+                AddEntry(page, names, flag.HelpName ?? "", Escape(FlagText.Description(flag, command)));
+            }
+        }
+    }
+
+    private static void AddExamples(StringBuilder page, Command command, string heading)
+    {
+        if (CommandHelp.ExamplesOf(command) is [_, ..] examples)
+        {
+            // groff would turn an apostrophe into a typographic one, which shells do not accept.
+            string lines = string.Join('\n', examples.Select(Escape)).Replace("'", "\\(aq", StringComparison.Ordinal);
+            page.Append($"{heading}\n.nf\n{lines}\n.fi\n");
         }
     }
 
     private static void AddEntry(StringBuilder page, string name, string value, string escapedWords) =>
         page.Append($".TP\n\\fB{Escape(name)}\\fP{(value.Length > 0 ? $" \\fI{Escape(value)}\\fP" : "")}\n{escapedWords}\n");
 
-    /// <summary>Text that man(7) shows unchanged: a line with a dot or quote first would be a request, a bare dash a hyphen.</summary>
+    /// <summary>Escapes text for man(7), where a leading dot or quote starts a request and a bare dash is a hyphen.</summary>
     private static string Escape(string text)
     {
         string plain = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal)

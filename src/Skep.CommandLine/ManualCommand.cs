@@ -2,15 +2,14 @@ using System.CommandLine;
 
 namespace Skep.CommandLine;
 
-/// <summary><c>PROGRAM manual FOLDER</c>: writes the program's manual pages. Packages are made with it; people read the pages.</summary>
+/// <summary><c>PROGRAM manual DIRECTORY</c>: writes the man pages. It is hidden, because only packaging uses it.</summary>
 public static class ManualCommand
 {
-    /// <param name="manual">What the pages have in common.</param>
-    /// <param name="root">Makes the program's commands.</param>
+    /// <param name="root">Builds the command tree.</param>
     public static Command Make(Manual manual, Func<Command> root)
     {
-        var directory = new Argument<string>("folder") { HelpName = "folder" };
-        var command = new Command("manual", "Write the manual pages to a folder") { Hidden = true };
+        var directory = new Argument<string>("directory") { HelpName = "directory" };
+        var command = new Command("manual", "Write the man pages to a directory") { Hidden = true };
         command.Arguments.Add(directory);
         command.SetAction(parsed =>
         {

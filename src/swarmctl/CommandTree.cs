@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Help;
-using System.CommandLine.Parsing;
 using System.Reflection;
 using Skep.CommandLine;
 using Swarmctl.Clusters;
@@ -29,6 +28,11 @@ namespace Swarmctl;
 /// <summary>Builds the tree of commands, and runs a command line.</summary>
 internal static class CommandTree
 {
+    private const string Program = "swarmctl";
+
+    private const string Description =
+        "Manage Skep, a container orchestrator compatible with Docker Swarm, with Kafka- and ZooKeeper-compatible services built in";
+
     private static readonly (string Name, Func<Command> Make)[] Groups =
     [
         ("audit", AuditCommand.Make),
@@ -53,18 +57,18 @@ internal static class CommandTree
         ("top", UsageCommand.Make),
         ("user", UserCommands.All),
         ("volume", VolumeCommands.All),
-        ("completion", () => CompletionCommand.Make("swarmctl")),
-        ("manual", () => ManualCommand.Make(new Manual("swarmctl", 1, Version), Build)),
+        ("completion", () => CompletionCommand.Make(Program)),
+        ("manual", () => ManualCommand.Make(new Manual(Program, 1, Version), Build)),
         ("version", VersionCommand),
         (DialCommand.Name, DialCommand.Make),
         ("help", () => new Command("help", "Help about any command")),
     ];
 
     /// <summary>All commands, with help and completion.</summary>
-    public static RootCommand Build() => Fill(new RootCommand("Control a swarm cluster"), only: null);
+    public static RootCommand Build() => HelpDetails.AddTo(Fill(new RootCommand(Description), only: null));
 
     // Building every command, and the parser's own help, takes longer than running one.
-    private static Command BuildOnly(string group) => Fill(new Command("swarmctl"), group);
+    private static Command BuildOnly(string group) => Fill(new Command(Program), group);
 
     private static T Fill<T>(T root, string? only)
         where T : Command
@@ -107,21 +111,17 @@ internal static class CommandTree
             }
             ParseResult parsed = root.Parse(
                 words, new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
+            Command command = parsed.CommandResult.Command;
             if (parsed.Action is HelpAction)
             {
-                around.Output.Write(
-                    HelpText.Of(
-                        parsed.CommandResult.Command,
-                        "swarmctl" + Path(parsed),
-                        root,
-                        around.IsTerminal() ? Console.WindowWidth : int.MaxValue));
+                around.Output.Write(HelpText.Of(command, Program, around.IsTerminal() ? Console.WindowWidth : int.MaxValue));
                 return 0;
             }
             if (parsed.Errors.Count > 0)
             {
-                throw new UserException($"{parsed.Errors[0].Message}\nRun 'swarmctl{Path(parsed)} --help' for usage.");
+                throw new UserException($"{parsed.Errors[0].Message}\nRun '{HelpText.PathOf(command, Program)} --help' for usage.");
             }
-            if (first is "dataplane" or "gui" || parsed.CommandResult.Command.Name == NodeAddCommand.Name
+            if (first is "dataplane" or "gui" || command.Name == NodeAddCommand.Name
                 || (first == "service" && parsed.GetResult(FollowFlags.Detach) is { } detach
                     && !detach.GetValueOrDefault<bool>() && around.IsTerminal()))
             {
@@ -147,14 +147,4 @@ internal static class CommandTree
 
     private static string Version =>
         typeof(CommandTree).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "";
-
-    private static string Path(ParseResult parsed)
-    {
-        string path = "";
-        for (SymbolResult? at = parsed.CommandResult; at is CommandResult { Parent: not null } c; at = c.Parent)
-        {
-            path = " " + c.Command.Name + path;
-        }
-        return path;
-    }
 }

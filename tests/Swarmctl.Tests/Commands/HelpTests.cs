@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
+using Skep.CommandLine;
 using Swarmctl.Tests.Support;
 
 namespace Swarmctl.Tests.Commands;
@@ -29,7 +30,7 @@ public sealed partial class HelpTests
             (Command)root, (at, name) => Assert.Single(at.Subcommands, c => c.Name == name));
         string[] lines = Sections().Single(s => s.StartsWith(path + "\n", StringComparison.Ordinal)).Split('\n')[1..];
 
-        Assert.Equal(lines[0], command.Description);
+        Assert.True(command == root || lines[0] == command.Description, command.Description);
         foreach (Match listed in lines.Select(l => Subcommand().Match(l)).Where(m => m.Success))
         {
             Assert.Equal(listed.Groups[2].Value, Assert.Single(command.Subcommands, c => c.Name == listed.Groups[1].Value).Description);
@@ -59,6 +60,10 @@ public sealed partial class HelpTests
         Assert.Equal(0, result.ExitCode);
         Assert.Contains("Usage:", result.Output, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Help_starts_by_saying_what_Skep_is() =>
+        Assert.StartsWith("Manage Skep, a container orchestrator", await HelpAsync(), StringComparison.Ordinal);
 
     [Fact]
     public async Task Help_has_the_form_of_SwarmKits()
@@ -126,7 +131,7 @@ public sealed partial class HelpTests
     {
         RootCommand root = CommandTree.Build();
         Command create = root.Subcommands.Single(c => c.Name == "service").Subcommands.Single(c => c.Name == "create");
-        Assert.All(HelpText.Of(create, "swarmctl service create", root, 100).Split('\n'), line => Assert.InRange(line.Length, 0, 100));
+        Assert.All(HelpText.Of(create, "swarmctl", 100).Split('\n'), line => Assert.InRange(line.Length, 0, 100));
     }
 
     [Fact]

@@ -1,0 +1,24 @@
+using System.CommandLine;
+using Skep.CommandLine;
+using Swarmctl.Services;
+
+namespace Swarmctl;
+
+/// <summary>Adds flag groups and examples to the command tree. Only help needs them, so running a command does not pay for them.</summary>
+internal static class HelpDetails
+{
+    public static RootCommand AddTo(RootCommand root)
+    {
+        foreach (Command command in Find(root, "service").Subcommands.Where(c => c.Name is "create" or "update"))
+        {
+            foreach (IGrouping<string, Option> group in command.Options.ToLookup(ServiceFlags.TitleOf).Where(g => g.Key != ""))
+            {
+                command.FlagGroup(group.Key, group);
+            }
+        }
+        return root;
+    }
+
+    private static Command Find(Command root, string path) =>
+        path.Split(' ', StringSplitOptions.RemoveEmptyEntries).Aggregate(root, (at, name) => at.Subcommands.Single(c => c.Name == name));
+}

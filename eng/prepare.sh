@@ -1,4 +1,4 @@
-# Sourced by ./run and ./test: has the .NET SDK and the system's packages ready, or says in one line what to do.
+# Sourced by ./run and ./test: installs the .NET SDK and system packages, and builds.
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1
@@ -8,14 +8,32 @@ mkdir -p "$log"
 say() { printf '%s\n' "$*" >&2; }
 die() { say "$*"; exit 1; }
 
-# Runs a step of the build, and shows the end of its output only if it fails. The compiler ends too soon to gain from .NET's
-# profile-guided optimization, which would slow it down.
+# Runs a step of the build, and shows the end of its output only if it fails.
 quietly() {
   local name=$1; shift
-  if ! DOTNET_TieredPGO=0 "$@" >"$log/$name.log" 2>&1; then
-    tail -n 40 "$log/$name.log" >&2
-    die "'$*' failed; all of its output is in artifacts/log/$name.log"
-  fi
+  tuned "$@" >"$log/$name.log" 2>&1 || failed_step "$name"
+}
+
+failed_step() {
+  tail -n 40 "$log/$1.log" >&2
+  die "The step '$1' failed; its output is in artifacts/log/$1.log"
+}
+
+# The compiler exits too soon to gain from profile-guided optimization.
+tuned() { DOTNET_TieredPGO=0 "$@"; }
+
+# build PROJECT... -- FLAG...: builds the projects and what they refer to in one run, and prints each as it is done.
+build() {
+  local list='' line started=$SECONDS
+  while [ "$1" != -- ]; do list+="${list:+, }\"$1\""; shift; done
+  shift
+  echo "{ \"solution\": { \"path\": \"../Skep.slnx\", \"projects\": [ $list ] } }" >"$root/artifacts/build.slnf"
+  say "Building."
+  tuned dotnet build "$root/artifacts/build.slnf" -c Release -v m -tl:off -p:UseSharedCompilation=true \
+    -p:ShouldUnsetParentConfigurationAndPlatform=false "$@" 2>&1 | tee "$log/build.log" |
+    while IFS= read -r line; do
+      [[ $line != *' -> '* ]] || printf '%5d s%s\n' $((SECONDS - started)) "${line%% -> *}" >&2
+    done || failed_step build
 }
 
 has_sdk() { "$1" --list-sdks 2>/dev/null | grep -q '^10\.'; }
@@ -46,33 +64,32 @@ need_packages() {
   done
   [ ${#missing[@]} = 0 ] && return
   say "Installing ${missing[*]}."
-  apt_install "${missing[@]}" || say "Could not install ${missing[*]} (root and apt-get are needed); what needs them is left out."
+  apt_install "${missing[@]}" || say "Could not install ${missing[*]} (root and apt-get are needed); the tests that need them are skipped."
 }
 
 # One compiler for all projects instead of one each takes a third of the time; it is not left running.
 end_compiler() { dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1 || true; }
 
-# Builds the programs as any .NET program, for a look: seconds instead of minutes. They need the .NET runtime.
-build_programs() {
-  local project
-  mkdir -p "$root/artifacts/bin"
-  for project in swarmd Skep.Supervisor swarmctl; do
-    quietly "build-$project" dotnet publish "$root/src/$project" -c Release -o "$root/artifacts/bin" -v q -p:UseSharedCompilation=true -p:PublishAot=false -p:RunAnalyzers=false
-  done
+# Builds the binaries into artifacts/bin without ahead-of-time compilation, which takes minutes. They need the .NET runtime.
+build_binaries() {
+  build src/swarmd/swarmd.csproj src/swarmctl/swarmctl.csproj -- -p:RunAnalyzers=false -p:PublishAot=false -p:OutDir="$root/artifacts/bin/"
+  touch "$root/artifacts/bin/swarmctl"
   end_compiler
 }
 
-# Publishes the programs for production to bin/: compiled ahead of time.
+# Publishes the production binaries to bin/, compiled ahead of time.
 publish() {
   need_packages clang:clang zlib1g-dev:/usr/include/zlib.h
-  local aot=true
+  local flags=() project
   if ! command -v clang >/dev/null && ! command -v gcc >/dev/null; then
-    aot=false
-    say "No C linker here (clang or gcc): the programs are built without ahead-of-time compilation, start slower, take more memory and need the .NET runtime."
+    flags=(-p:PublishAot=false)
+    say "No C linker (clang or gcc) found: without ahead-of-time compilation, the binaries start slower, use more memory and need the .NET runtime."
   fi
   mkdir -p "$root/bin"
-  quietly publish-swarmd dotnet publish "$root/src/swarmd" -c Release -o "$root/bin" -v q -p:UseSharedCompilation=true -p:PublishAot=$aot
-  quietly publish-supervisor dotnet publish "$root/src/Skep.Supervisor" -c Release -o "$root/bin" -v q -p:UseSharedCompilation=true -p:PublishAot=$aot
-  quietly publish-swarmctl dotnet publish "$root/src/swarmctl" -c Release -o "$root/bin" -v q -p:UseSharedCompilation=true -p:PublishAot=$aot
+  for project in swarmd Skep.Supervisor swarmctl; do
+    say "Publishing $project."
+    quietly "publish-$project" dotnet publish "$root/src/$project" -c Release -o "$root/bin" -v q \
+      -p:UseSharedCompilation=true -p:RunAnalyzers=false "${flags[@]}"
+  done
   end_compiler
 }

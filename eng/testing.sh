@@ -3,7 +3,6 @@
 at_a_time=2 full='' passed=0 failed=0 skipped=0 failures=
 allowed_skips=tests/allowed-skips.txt
 declare -A running=()
-rm -f "$log"/*.xml
 
 # Raft, Skep.Raft and Skep.Raft.Tests name the same project.
 project_of() {
@@ -14,48 +13,53 @@ project_of() {
   die "there is no test project '$1': expected one of $(ls tests | grep -E 'Tests$|Acceptance' | tr '\n' ' ')"
 }
 
-need_test_packages() {
-  need_packages clang:clang zlib1g-dev:/usr/include/zlib.h docker.io:/usr/sbin/dockerd redis-server:redis-server busybox-static:/bin/busybox \
-    postgresql:/usr/lib/postgresql iproute2:/usr/sbin/ip nftables:/usr/sbin/nft openssl:openssl faketime:faketime zsh:zsh fish:fish groff-base:/usr/bin/groff \
-    python3-kafka:/usr/lib/python3/dist-packages/kafka/protocol/produce.py python3-snappy:/usr/lib/python3/dist-packages/snappy/snappy.py \
-    python3-lz4:/usr/lib/python3/dist-packages/lz4/frame/__init__.py kcat:/usr/bin/kcat \
-    python3-confluent-kafka:/usr/lib/python3/dist-packages/confluent_kafka/__init__.py docker-registry:/usr/bin/docker-registry \
-    python3-kazoo:/usr/lib/python3/dist-packages/kazoo/client.py libzookeeper-mt-dev:/usr/include/zookeeper/zookeeper.h gcc:gcc qemu-user:qemu-x86_64 \
-    dpdk-dev:/usr/bin/dpdk-testpmd dpdk:/usr/bin/dpdk-devbind.py zookeeper-bin:/usr/lib/zookeeper/bin/cli_mt zookeeper:/usr/share/java/zookeeper.jar default-jre-headless:/usr/bin/java \
-    debootstrap:/usr/sbin/debootstrap dpkg:dpkg-deb xvfb:Xvfb xauth:xauth x11-apps:xcalc x11-utils:xwininfo x11-xserver-utils:xhost xdotool:xdotool xclip:xclip zenity:zenity openssh-server:/usr/sbin/sshd \
-    tigervnc-standalone-server:Xvnc nxagent:nxagent chromium:chromium nodejs:node npm:npm curl:curl
-  [ -z "$programs" ] || need_node_clients
-}
-
-# The programs for Node.js that the acceptance tests run against Skep.
-need_node_clients() {
-  local lock folder
-  for lock in tests/Skep.Acceptance/*/clients/package-lock.json; do
-    folder=$(dirname "$lock")
-    [ "$folder/node_modules/.package-lock.json" -nt "$lock" ] ||
-      npm ci --prefix "$folder" --no-audit --no-fund --loglevel=error >>"$log/npm-clients.log" 2>&1 ||
-      say "Could not install the packages of $folder; their tests are left out."
+# Reads project files, and prints the test projects among them that are not marked [assembly: Integration].
+with_unit_tests() {
+  local project
+  grep -E '^tests/[^/]*\.(Tests|Acceptance)/' | while read -r project; do
+    grep -rqsF --include=Assembly.cs '[assembly: Integration]' "${project%/*}" || echo "$project"
   done
 }
 
-use_programs() {
+# packages_of TIER PROJECT... prints PACKAGE:FILE for each row of tests/packages.txt that these tests need.
+packages_of() {
+  awk -v tier="$1" -v projects=" ${*:2} " '
+    BEGIN { gsub(/Skep\.|\.Tests/, "", projects) }
+    !/^#/ && (tier == "full" || tier == $3) { for (i = 4; i <= NF; i++) if (index(projects, " " $i " ")) { print $1 ":" $2; break } }
+  ' tests/packages.txt
+}
+
+need_test_packages() {
+  need_packages $(packages_of "$@")
+  [[ $1 != full || " $* " != *" Skep.Acceptance "* ]] || need_node_clients
+}
+
+# The Node.js clients that the acceptance tests run against Skep.
+need_node_clients() {
+  local lock directory
+  for lock in tests/Skep.Acceptance/*/clients/package-lock.json; do
+    directory=$(dirname "$lock")
+    [ "$directory/node_modules/.package-lock.json" -nt "$lock" ] ||
+      npm ci --prefix "$directory" --no-audit --no-fund --loglevel=error >>"$log/npm-clients.log" 2>&1 ||
+      say "Could not install the packages of $directory; their tests are skipped."
+  done
+}
+
+use_binaries() {
   wait "$1" || exit 1
   wait_for_release_build
   export PATH="$PWD/bin:$PATH" SKEP_BIN="$PWD/bin"
 }
 
-# The test projects, those that took longest the last time first.
-by_length() {
+# Reads test projects, and sorts them by the time that they took in the last run.
+longest_first() {
   local project
-  for project in tests/*.Tests tests/Skep.Acceptance; do
-    project=$(basename "$project")
-    echo "$(seconds_of "$project") $project"
-  done | sort -rn | cut -d ' ' -f 2
+  while read -r project; do echo "$(seconds_of "$project") $project"; done | sort -rn | cut -d ' ' -f 2
 }
 
 seconds_of() { sed -nE 's/.* Total: .* Time: ([0-9]+).*/\1/p' "$log/$1.txt" 2>/dev/null | tail -n 1 | grep . || echo 30; }
 
-# Starts a project's tests as soon as there is room.
+# Starts a project's tests as soon as a slot is free.
 start_tests() {
   local project=$1; shift
   while [ ${#running[@]} -ge "$at_a_time" ]; do finish_one; done
@@ -86,7 +90,7 @@ count() {
   number() { sed -nE "s/.*$1: *([0-9]+).*/\1/p" <<<"$line" | grep . || echo 0; }
   if [ -z "$line" ]; then
     tail -n 40 "$out"
-    say "$project ended with $status before it had counted its tests; all it said is in $out"
+    say "$project exited with $status before it had counted its tests; its output is in $out"
     failed=$((failed + 1))
     return
   fi
@@ -120,7 +124,7 @@ summary() {
   local slowest
   slowest=$(grep -hoE '<test [^>]*' "$log"/*.xml 2>/dev/null | sed -nE 's/.* name="([^"]*)".* time="([0-9.]+)".*/\2 s  \1/p' | sort -rn | head -n 10 || true)
   say $'The slowest tests:\n'"$slowest"
-  # The logs of a cluster are long: what failed is said once more where it is looked for.
+  # The logs of a cluster are long: repeat the failures at the end.
   [ "$failed" = 0 ] || say "$failures"
   echo "$passed passed, $failed failed, $skipped skipped"
   [ "$failed" = 0 ]

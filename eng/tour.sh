@@ -1,6 +1,6 @@
 # Sourced by ./run: the tour.
 
-export PATH="$programs:$PATH"
+export PATH="$binaries:$PATH"
 export SWARM_NO_RESOLVE_IMAGE=1 # the tour uses the images that the engine has
 state=$(mktemp -d /tmp/skep.XXXXXX)
 declare -A daemons ports
@@ -20,7 +20,7 @@ clean_up() {
   rm -rf "$state"
 }
 
-# Tries a command every quarter of a second, for so many seconds.
+# Retries a command every 250 ms, for the given number of seconds.
 until_true() {
   local tries=$(($1 * 4)); shift
   while ! "$@" >/dev/null 2>&1; do
@@ -35,7 +35,7 @@ nodes_ready() { [ "$(swarmctl node ls | grep -c ' READY')" = 3 ] && managers_rea
 managers_reachable() { [ "$(swarmctl node ls | grep -cw REACHABLE)" = "$1" ]; }
 leader() { swarmctl node ls | awk '/REACHABLE \*/ { print $2 }'; }
 
-# Each node manages: it has a control socket of its own and a port for the others.
+# Each node is a manager, with its own control socket and ports.
 start() {
   local name=$1; shift
   ports[$name]=${ports[$name]:-$(free_port)}
@@ -53,7 +53,7 @@ free_port() {
   echo $free
 }
 
-# A redis for the engine: the real image if it is here or can be had, else one made of Debian's redis-server.
+# Uses the real Redis images if they are present or can be pulled, or builds them from Debian's redis-server.
 redis_images() {
   docker image inspect redis:3.0.5 redis:3.0.6 >/dev/null 2>&1 && return
   if timeout 60 docker pull -q redis:3.0.5 >/dev/null 2>&1 && timeout 60 docker pull -q redis:3.0.6 >/dev/null 2>&1; then return; fi
@@ -64,13 +64,18 @@ redis_images() {
     # shellcheck disable=SC2086
     tar -chf - $files 2>/dev/null | docker import -c 'CMD ["/usr/bin/redis-server","--save","","--port","6379"]' - "redis:$tag" >/dev/null || return 1
   done
-  say "(redis:3.0.5 and redis:3.0.6 are stand-ins made of this machine's redis-server: the registry was out of reach.)"
+  say "(redis:3.0.5 and redis:3.0.6 are built from this machine's redis-server: the registry was unreachable.)"
+}
+
+console_link() {
+  tell "The console is at http://127.0.0.1:${ports[node-1-console]}. This link logs you in once; the command creates another"
+  SWARM_SOCKET=$(socket_of node-1) show swarmctl console --link
 }
 
 trap clean_up EXIT
 trap 'exit 130' INT TERM
 
-tell "A manager, and two more that join with its token"
+tell "Start a manager, and join two more with its token"
 export SWARM_SOCKET=$(socket_of node-1)
 start node-1
 until_true 30 swarmctl cluster ls || { tail -n 20 "$state/node-1.log"; die "The manager did not start; its log is above."; }
@@ -80,47 +85,48 @@ start node-2 --join-addr "127.0.0.1:${ports[node-1]}" --join-token "$token"
 start node-3 --join-addr "127.0.0.1:${ports[node-1]}" --join-token "$token"
 until_true 60 nodes_ready || { tail -n 20 "$state"/node-?.log; die "The managers did not join; the logs are above."; }
 show swarmctl node ls
+console_link
 
 if docker version >/dev/null 2>&1 && redis_images; then
   service=redis
-  tell "A redis on the container engine of this machine"
-  show swarmctl service create --name redis --image redis:3.0.5 --detach=false
+  tell "Run Redis on this machine's container engine"
+  show swarmctl service create --name redis --update-monitor 1s --detach=false redis:3.0.5
   change=(--image redis:3.0.6)
 else
   service=clock
-  tell "No container engine answers here, so tasks are processes of the host, each in its own cgroup"
-  show swarmctl service create --name clock --runtime process --command /bin/sh --args "-c,\"while :; do date; sleep 1; done\"" --detach=false
+  tell "No container engine is running, so tasks are host processes, each in its own cgroup"
+  show swarmctl service create --name clock --update-monitor 1s --runtime process --command /bin/sh --args "-c,\"while :; do date; sleep 1; done\"" --detach=false
   change=(--args "-c,\"while :; do date --utc; sleep 1; done\"")
 fi
 show swarmctl service ls
 
-tell "Six of it"
+tell "Scale to six replicas"
 show swarmctl service update $service --replicas 6 --detach=false
 show swarmctl service inspect $service
 
-tell "A rolling update, two at a time"
+tell "Run a rolling update, two tasks at a time"
 show swarmctl service update $service "${change[@]}" --update-parallelism 2 --update-delay 1s --detach=false
 show swarmctl service inspect $service
 printf '%s$ swarmctl service logs --tail 1 %s%s\n' "$dim" $service "$plain"
 swarmctl service logs --tail 1 $service 2>&1 | head -n 12 || true
 
-tell "A topic for Kafka's clients, with a copy on each node"
+tell "Create a topic for Kafka clients, with a replica on each node"
 export SWARM_STREAMS="127.0.0.1:${ports[node-1-streams]},127.0.0.1:${ports[node-2-streams]},127.0.0.1:${ports[node-3-streams]}"
-until_true 20 swarmctl streams create orders --replicas 3 || die "The topic was not made within 20 s."
+until_true 20 swarmctl streams create orders --replicas 3 || die "The topic was not created within 20 s."
 printf '%s$ echo before | swarmctl streams produce orders%s\n' "$dim" "$plain"
 echo before | swarmctl streams produce orders
 show swarmctl streams ls
 
-tell "The leader is killed (-9), and another leads"
+tell "Kill the leader, and another manager takes over"
 show swarmctl node ls
 killed=$(leader)
 for name in node-1 node-2 node-3; do [ "$name" = "$killed" ] || SWARM_SOCKET=$(socket_of "$name"); done
-printf '%s$ kill -9 %s   # %s; what follows is asked of another manager%s\n' "$dim" "${daemons[$killed]}" "$killed" "$plain"
+printf '%s$ kill -9 %s   # %s; the next commands go to another manager%s\n' "$dim" "${daemons[$killed]}" "$killed" "$plain"
 began=$(date +%s%N)
 kill -9 "${daemons[$killed]}"
 wait "${daemons[$killed]}" 2>/dev/null || true
-until_true 30 sh -c 'echo hello | swarmctl config create greeting || swarmctl config inspect greeting' || die "No write was taken within 30 s."
-printf 'The next write was taken %s ms after the kill.\n' $((($(date +%s%N) - began) / 1000000))
+until_true 30 sh -c 'echo hello | swarmctl config create greeting || swarmctl config inspect greeting' || die "No write was accepted within 30 s."
+printf 'The next write was accepted %s ms after the kill.\n' $((($(date +%s%N) - began) / 1000000))
 until_true 10 managers_reachable 2 || true
 show swarmctl node ls
 printf '%s$ echo after | swarmctl streams produce orders%s\n' "$dim" "$plain"
@@ -133,19 +139,18 @@ printf '%s$ swarmd -d %s …   # started again%s\n' "$dim" "$state/$killed" "$pl
 show swarmctl node ls
 swarmctl config remove greeting >/dev/null
 
-tell "A service that asks for more than any node has says so"
+tell "Find out why a service cannot be scheduled"
 show swarmctl service create --name greedy --runtime process --command /bin/sleep --args 1000 --memory-reservation 512g
-until_true 10 sh -c 'swarmctl service why greedy | grep -q "asks"' || true
+until_true 10 sh -c 'swarmctl service why greedy | grep -q "512 GiB"' || true
 show swarmctl service why greedy
 show swarmctl service remove greedy
 
-tell "The console is at http://127.0.0.1:${ports[node-1-console]}. This link logs in once; the command makes another"
-SWARM_SOCKET=$(socket_of node-1) show swarmctl console --link || true
+console_link
 
 if [ -n "$once" ]; then
   exit 0
 fi
-tell "The cluster stays until Ctrl-C. In another shell:"
-printf '  export PATH=%s:$PATH SWARM_SOCKET=%s\n  swarmctl service inspect %s\n  swarmctl node drain node-2\n' "$programs" "$SWARM_SOCKET" $service
+tell "The cluster runs until Ctrl-C. In another shell:"
+printf '  export PATH=%s:$PATH SWARM_SOCKET=%s\n  swarmctl service inspect %s\n  swarmctl node drain node-2\n' "$binaries" "$SWARM_SOCKET" $service
 printf '  docker swarm join --token %s ADDRESS:%s   # from a Docker Engine that reaches this machine\n' "$(swarmctl cluster inspect default | sed -n 's/^ *Worker: //p')" "${ports[node-1]}"
 wait

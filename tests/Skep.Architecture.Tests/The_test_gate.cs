@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace Skep.Architecture.Tests;
@@ -8,7 +7,6 @@ public sealed partial class The_test_gate : IDisposable
 {
     private const string Script =
         """
-        set -euo pipefail
         say() { printf '%s\n' "$*"; }
         log=$PWD/log
         . "$0/eng/testing.sh"
@@ -96,15 +94,7 @@ public sealed partial class The_test_gate : IDisposable
         Write("results/Example.txt", $"=== TEST EXECUTION SUMMARY ===\n   Example  {counts}\n");
         Write("results/Example.xml", $"<assemblies><assembly><collection>{string.Concat(tests)}</collection></assembly></assemblies>");
 
-        var start = new ProcessStartInfo("bash", ["-c", Script, Repository.Root, full ? "1" : ""])
-        {
-            WorkingDirectory = _root,
-            RedirectStandardOutput = true,
-        };
-        using Process bash = Process.Start(start)!;
-        string output = bash.StandardOutput.ReadToEnd();
-        bash.WaitForExit();
-        return (bash.ExitCode, output);
+        return Bash.Run(_root, Script, full ? "1" : "");
 
         static string Test(string method, string result) =>
             $"""<test id="1" name="Example.Tests.{method}(x: 1)" result="{result}" time="0.1" type="Example.Tests" method="{method}" />""";

@@ -24,6 +24,7 @@ public sealed class Manual_pages
         Assert.DoesNotContain(Manual.PagesOf(Tool()), static p => p.Text.Contains("secret", StringComparison.Ordinal));
 
     [Fact]
+    [Integration]
     public async Task Are_shown_by_man_without_a_warning()
     {
         Assert.SkipUnless(File.Exists("/usr/bin/groff"), "groff is not installed");

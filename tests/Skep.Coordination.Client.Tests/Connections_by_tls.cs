@@ -5,6 +5,7 @@ using Skep.Coordination.Client.Tests.Infrastructure;
 
 namespace Skep.Coordination.Client.Tests;
 
+[FullOnly]
 public sealed class Connections_by_tls(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

@@ -8,6 +8,7 @@ using Skep.Jute;
 namespace Skep.Coordination.Client.Tests;
 
 /// <summary>What the package's README shows, compiled and run; a test holds the two to each other.</summary>
+[FullOnly]
 public sealed class Samples(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

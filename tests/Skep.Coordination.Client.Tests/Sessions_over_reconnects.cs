@@ -3,6 +3,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Client.Tests;
 
+[FullOnly]
 public sealed class Sessions_over_reconnects(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

@@ -7,6 +7,7 @@ namespace Skep.Coordination.Client.Tests;
 /// <summary>
 /// A client with <see cref="CoordinationClientOptions.RenewSession"/> goes on after its session, and tells what went with it.
 /// </summary>
+[FullOnly]
 public sealed class Sessions_that_are_renewed(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

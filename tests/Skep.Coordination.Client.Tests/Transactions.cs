@@ -3,6 +3,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Client.Tests;
 
+[FullOnly]
 public sealed class Transactions(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

@@ -3,6 +3,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Client.Tests;
 
+[FullOnly]
 public sealed class Watches_on_znodes(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

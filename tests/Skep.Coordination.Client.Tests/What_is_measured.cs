@@ -5,6 +5,7 @@ using Skep.Coordination.Client.Tests.Infrastructure;
 
 namespace Skep.Coordination.Client.Tests;
 
+[FullOnly]
 public sealed class What_is_measured(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

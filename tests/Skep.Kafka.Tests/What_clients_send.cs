@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Skep.Kafka.Tests;
 
 /// <summary>Requests as python3-kafka writes them, byte for byte, and batches of records as it packs them.</summary>
+[FullOnly]
 public sealed class What_clients_send
 {
     private const string Library = "/usr/lib/python3/dist-packages/kafka/protocol/produce.py";

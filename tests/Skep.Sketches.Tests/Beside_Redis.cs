@@ -1,6 +1,7 @@
 namespace Skep.Sketches.Tests;
 
 /// <summary>The real redis-server is the judge of what a HyperLogLog of Redis is.</summary>
+[Integration]
 public sealed class Beside_Redis(RedisServer redis) : IClassFixture<RedisServer>
 {
     public static TheoryData<int> Cardinalities => [0, 1, 2, 10, 100, 500, 1_000, 1_500, 2_000, 5_000, 20_000, 50_000, 100_000, 300_000];

@@ -3,6 +3,7 @@ using Skep.Streams.Tests.Simulation;
 namespace Skep.Streams.Tests;
 
 /// <summary>Random faults, of which a seed replays any run.</summary>
+[Integration]
 public sealed class Replicas_in_a_storm
 {
     private const int Seeds = 300;

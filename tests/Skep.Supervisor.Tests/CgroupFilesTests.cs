@@ -6,6 +6,7 @@ using Skep.Supervisor.Protocol;
 namespace Skep.Supervisor.Tests;
 
 /// <summary>The kernel's files are read whole: a process id that is cut in two is the id of another process.</summary>
+[Integration]
 public sealed class CgroupFilesTests : IDisposable
 {
     // The kernel gives no process an id above 4194304.

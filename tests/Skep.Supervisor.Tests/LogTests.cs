@@ -7,6 +7,7 @@ using static Skep.Supervisor.Tests.SupervisorHarness;
 
 namespace Skep.Supervisor.Tests;
 
+[Integration]
 public sealed class LogTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using static Skep.Supervisor.Tests.SupervisorHarness;
 
 namespace Skep.Supervisor.Tests;
 
+[Integration]
 public sealed class PrivacyTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using static Skep.Supervisor.Tests.SupervisorHarness;
 
 namespace Skep.Supervisor.Tests;
 
+[Integration]
 public sealed class ProtocolTests
 {
     public static TheoryData<string, byte[]> Garbage => new()

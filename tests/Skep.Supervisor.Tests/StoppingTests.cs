@@ -3,6 +3,7 @@ using static Skep.Supervisor.Tests.SupervisorHarness;
 
 namespace Skep.Supervisor.Tests;
 
+[Integration]
 public sealed class StoppingTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using static Skep.Supervisor.Tests.SupervisorHarness;
 
 namespace Skep.Supervisor.Tests;
 
+[Integration]
 public sealed class SurvivalTests
 {
     [Fact]

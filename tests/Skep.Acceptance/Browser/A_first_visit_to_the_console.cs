@@ -6,6 +6,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Skep.Acceptance.Browser;
 
+[FullOnly]
 public sealed class A_first_visit_to_the_console
 {
     [Fact]

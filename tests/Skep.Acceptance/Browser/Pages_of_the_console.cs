@@ -5,6 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Skep.Acceptance.Browser;
 
+[FullOnly]
 public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture<ConsoleCluster>
 {
     private const string Markup = "<img src=x>=1+1";

@@ -9,6 +9,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Skep.Acceptance.Browser;
 
+[FullOnly]
 public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixture<ConsoleCluster>
 {
     private static readonly JsonParser Json = new(

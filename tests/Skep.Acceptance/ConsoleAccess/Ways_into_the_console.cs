@@ -9,6 +9,7 @@ namespace Skep.Acceptance.ConsoleAccess;
 public sealed class Ways_into_the_console
 {
     [Fact]
+    [FullOnly]
     public async Task Swarmctl_brings_it_over_ssh_from_a_manager_that_serves_none()
     {
         ConsoleTab.Need();
@@ -28,6 +29,7 @@ public sealed class Ways_into_the_console
     }
 
     [Fact]
+    [FullOnly]
     public async Task A_real_provider_of_OpenID_Connect_logs_in_users_who_have_a_role()
     {
         const string Secret = "s3cr:t+/=";

@@ -9,6 +9,7 @@ using Skep.Jute;
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>A manager that serves by TLS: with the cluster's certificates, and with its owner's.</summary>
+[FullOnly]
 public sealed class Clients_by_TLS : IAsyncDisposable
 {
     private static readonly TimeSpan Refusal = TimeSpan.FromSeconds(1);

@@ -5,6 +5,7 @@ using Skep.TestEngine;
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>Nobody is locked in: <c>swarmctl</c> takes a tree from ZooKeeper's files to Skep, and back.</summary>
+[FullOnly]
 public sealed class In_from_ZooKeeper_and_out_again
 {
     private const int Seed = 4712;

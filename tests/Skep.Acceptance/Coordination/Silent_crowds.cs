@@ -7,6 +7,7 @@ using Skep.Coordination.Client;
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>Clients that connect in thousands, say nothing, and leave.</summary>
+[FullOnly]
 public sealed partial class Silent_crowds
 {
     private const int Crowd = 5_000;

@@ -4,6 +4,7 @@ using Skep.Coordination.Client;
 
 namespace Skep.Acceptance.Coordination;
 
+[FullOnly]
 public sealed class Znodes_in_backups
 {
     [Fact]

@@ -1,2 +1,4 @@
-// Mostly they wait.
-[assembly: Xunit.v3.Parallelization(MaxThreads = 3)]
+[assembly: Integration]
+
+// The tests mostly wait.
+[assembly: Xunit.v3.Parallelization(MaxThreads = 5)]

@@ -8,6 +8,7 @@ namespace Skep.Acceptance.Install;
 /// <c>node add</c> over a real ssh server, and the package by curl. A stand-in for <c>sudo</c> takes the place of <c>swarmd install</c>, so
 /// that nothing is installed on the machine that tests: it waits for the daemon that the test starts with the settings it was given.
 /// </summary>
+[FullOnly]
 public sealed class Machines_added_over_ssh(OneNode nodes) : IClassFixture<OneNode>, IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);

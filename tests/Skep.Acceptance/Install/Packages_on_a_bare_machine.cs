@@ -3,6 +3,7 @@ using Skep.Acceptance.Harness;
 namespace Skep.Acceptance.Install;
 
 /// <summary>What the packages bring to a machine that has nothing of Skep, and what is left when they go.</summary>
+[FullOnly]
 public sealed class Packages_on_a_bare_machine(Packages packages) : IClassFixture<Packages>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);

@@ -3,6 +3,7 @@ using Skep.Acceptance.Harness;
 namespace Skep.Acceptance.Install;
 
 /// <summary>Nehalem has no AVX. qemu64, the default of many virtual machines, also lacks SSE4.2 with its instruction for CRC-32C.</summary>
+[FullOnly]
 public sealed class Processors_without_AVX2
 {
     [Fact]

@@ -4,6 +4,7 @@ using Skep.Api;
 namespace Skep.Acceptance.Install;
 
 /// <summary><c>swarmctl cluster upgrade</c>, on nodes that each have programs of their own.</summary>
+[FullOnly]
 public sealed class Upgrades_of_a_cluster
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);

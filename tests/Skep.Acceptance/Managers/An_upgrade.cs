@@ -7,6 +7,7 @@ using Skep.Jute;
 namespace Skep.Acceptance.Managers;
 
 /// <summary>Managers of the latest release are stopped and started as this build, one after another.</summary>
+[FullOnly]
 public sealed class An_upgrade
 {
     [Fact]

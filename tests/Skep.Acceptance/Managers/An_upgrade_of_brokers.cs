@@ -7,6 +7,7 @@ using Skep.Kafka;
 namespace Skep.Acceptance.Managers;
 
 /// <summary>Three managers of the latest release, which are brokers, become this build one after another while clients work.</summary>
+[FullOnly]
 public sealed class An_upgrade_of_brokers
 {
     private const string Topic = "steady";

@@ -5,6 +5,7 @@ using Skep.TestEngine;
 namespace Skep.Acceptance.Managers;
 
 /// <summary><c>swarmctl streams</c> and <c>coordination</c> without <c>--server</c>, on a cluster with unusual ports.</summary>
+[FullOnly]
 public sealed class Servers_that_commands_find
 {
     [Fact]

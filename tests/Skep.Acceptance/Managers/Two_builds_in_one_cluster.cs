@@ -5,6 +5,7 @@ using Skep.Coordination.Client;
 namespace Skep.Acceptance.Managers;
 
 /// <summary>Managers of the latest release and of this build that stay in one cluster for a while.</summary>
+[FullOnly]
 public sealed class Two_builds_in_one_cluster
 {
     private readonly string[] _servers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{SkepCluster.FreePort()}")];

@@ -10,6 +10,7 @@ using static Skep.Acceptance.Offers.TestFrameworks;
 namespace Skep.Acceptance.Offers;
 
 [Collection(nameof(TestFrameworks))]
+[FullOnly]
 public sealed class Real_frameworks
 {
     [Fact]

@@ -2,6 +2,7 @@ using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Running;
 
+[FullOnly]
 public sealed class Homes_after_an_upgrade
 {
     private const string Sleep = "exec sleep 100000";

@@ -102,6 +102,7 @@ public sealed class Services_of_containers(ContainerNodes nodes) : IClassFixture
     }
 
     [Fact]
+    [FullOnly]
     public async Task A_container_has_windows_and_gives_files()
     {
         (SkepCluster c, DockerEngine engine) = await nodes.GetAsync();

@@ -7,6 +7,7 @@ using Skep.Acceptance.Harness;
 namespace Skep.Acceptance.Running;
 
 /// <summary><c>swarmctl gui</c> brings the windows of programs in the cluster to the user's screen, and guards that screen.</summary>
+[FullOnly]
 public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNodes>, IAsyncDisposable
 {
     private static readonly string[] Sum = ["1", "2", "plus", "3", "equal"];

@@ -4,6 +4,7 @@ using Skep.Acceptance.Managers.Storms;
 namespace Skep.Acceptance.Streams;
 
 /// <summary>Three machines that are managers and brokers, with small segments. SKEP_STORM_SEED replays the schedule of faults.</summary>
+[FullOnly]
 public sealed class Brokers_in_a_storm
 {
     private const string Topic = "storm";

@@ -3,6 +3,7 @@ using Skep.TestEngine;
 
 namespace Skep.Acceptance.Volumes;
 
+[FullOnly]
 public sealed class Volumes_after_an_upgrade
 {
     [Fact]

@@ -10,6 +10,7 @@ using Skep.TestEngine;
 namespace Skep.Agent.Tests.Ingress;
 
 /// <summary>A port in ingress mode, from the assignment to a container's answer.</summary>
+[Integration]
 public sealed class PublishedServiceTests(EngineFixture fixture)
 {
     [Fact]

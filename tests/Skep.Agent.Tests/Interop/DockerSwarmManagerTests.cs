@@ -15,6 +15,7 @@ using Skep.TestEngine;
 namespace Skep.Agent.Tests.Interop;
 
 /// <summary>The agent as a worker of a real Docker Swarm.</summary>
+[Integration]
 public sealed class DockerSwarmManagerTests(EngineFixture fixture)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -4,6 +4,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Client.Tests.Recipes;
 
+[FullOnly]
 public sealed class Locks(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

@@ -6,6 +6,7 @@ using Skep.Jute;
 namespace Skep.Coordination.Client.Tests.Recipes;
 
 /// <summary>Recipes while connections are cut all the time.</summary>
+[FullOnly]
 public sealed class Storms(ServerFixture fixture) : ServerTest(fixture)
 {
     private const int Items = 60;

@@ -9,6 +9,7 @@ namespace Skep.Coordination.Tests.Differential;
 /// The same seeded stream of writes below quotas to a real ZooKeeper that enforces them and to our tree: the same errors, the
 /// same figures.
 /// </summary>
+[FullOnly]
 public sealed class Quotas_are_as_zookeepers
 {
     private static readonly string[] Paths = ["/a", "/a/b", "/a/b/c", "/a/d", "/ab", "/e", "/e/f"];

@@ -12,6 +12,7 @@ namespace Skep.Coordination.Tests.Differential;
 /// The same seeded stream of operations from two sessions to a real ZooKeeper and to our tree: errors, paths, data, ACLs, every field
 /// of Stat but the two times, and the events of watches in their order.
 /// </summary>
+[FullOnly]
 public sealed class The_tree_answers_as_zookeeper_does : IDisposable
 {
     private static readonly string[] Strange =

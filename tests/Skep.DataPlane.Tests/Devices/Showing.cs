@@ -113,6 +113,7 @@ public sealed partial class Showing
     public void A_machine_without_a_PCI_bus_has_none() => Assert.Empty(new DeviceTree("/nowhere").List());
 
     [Fact]
+    [FullOnly]
     public async Task This_machines_devices_are_those_that_dpdk_devbind_shows()
     {
         const string devbind = "/usr/bin/dpdk-devbind.py";

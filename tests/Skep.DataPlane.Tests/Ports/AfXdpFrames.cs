@@ -9,6 +9,7 @@ using Skep.DataPlane.Tests.Workers;
 namespace Skep.DataPlane.Tests.Ports;
 
 /// <summary>Frames by AF_XDP at one end of a cable, a packet socket at the other.</summary>
+[Integration]
 public sealed class AfXdpFrames
 {
     private const int Many = 3000;

@@ -9,6 +9,7 @@ using Skep.Linux;
 namespace Skep.DataPlane.Tests.Ports;
 
 /// <summary>What opening and closing an AF_XDP port does to the device, and what is said where it cannot be opened.</summary>
+[Integration]
 public sealed class AfXdpOpening
 {
     private static readonly byte[] Frame = Frames.Ethernet(Frames.Client, Frames.Us, 0x88B5, new byte[60]);

@@ -9,6 +9,7 @@ using Skep.DataPlane.Tests.Workers;
 namespace Skep.DataPlane.Tests.Ports;
 
 /// <summary>A device that goes down and comes up again under an open port.</summary>
+[Integration]
 public sealed class LinkState
 {
     private static readonly byte[] Sign = Frames.Ethernet(Frames.Client, Frames.Us, 0x88B5, new byte[60]);

@@ -8,6 +8,7 @@ using Skep.DataPlane.Tests.Workers;
 namespace Skep.DataPlane.Tests.Ports;
 
 /// <summary>A device whose frames come to several workers, each by a port of its own.</summary>
+[Integration]
 public sealed class Sharing
 {
     private static readonly IpAddr Service = IpAddr.Parse("198.51.100.1");

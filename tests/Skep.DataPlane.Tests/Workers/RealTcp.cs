@@ -7,6 +7,7 @@ using Skep.DataPlane.Packets;
 namespace Skep.DataPlane.Tests.Workers;
 
 /// <summary>The kernel's own TCP at both ends, ours in the middle.</summary>
+[Integration]
 public sealed class RealTcp
 {
     [Theory]

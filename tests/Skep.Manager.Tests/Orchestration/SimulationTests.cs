@@ -9,6 +9,7 @@ namespace Skep.Manager.Tests.Orchestration;
 /// drained, lost and come back, leaders change; at every moment what must hold holds, and when the storm is over all comes to
 /// rest. A seed that fails prints itself and gives the same storm again.
 /// </summary>
+[Integration]
 public sealed class SimulationTests
 {
     private static readonly int Seeds = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 } ? 250 : 10;

@@ -9,6 +9,7 @@ using static Docker.Swarmkit.V1.PortConfig.Types;
 namespace Skep.Manager.Tests.Scheduling;
 
 /// <summary>Random clusters live through random changes; after every round what was decided is held against brute force.</summary>
+[Integration]
 public sealed class SchedulerSimulation
 {
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);

@@ -9,6 +9,7 @@ using Skep.V1;
 namespace Skep.Manager.Tests.Why;
 
 /// <summary>Random services are changed at random: what was told before is what the orchestrator and the scheduler make of it.</summary>
+[Integration]
 public sealed class WillFitSimulation
 {
     [Fact]

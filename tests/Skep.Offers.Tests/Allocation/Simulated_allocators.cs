@@ -7,6 +7,7 @@ using Skep.Scheduling;
 namespace Skep.Offers.Tests.Allocation;
 
 /// <summary>The allocator alone, with random roles, weights, agents and holdings. A failure names the seed that replays it.</summary>
+[Integration]
 public sealed class Simulated_allocators
 {
     private const long Cpu = 1_000_000_000;

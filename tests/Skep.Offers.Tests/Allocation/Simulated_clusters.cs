@@ -17,6 +17,7 @@ namespace Skep.Offers.Tests.Allocation;
 /// Services, frameworks, nodes and leaders act in a random order, while the scheduler lags behind the store. A failure names the seed that
 /// replays it.
 /// </summary>
+[Integration]
 public sealed class Simulated_clusters
 {
     [Fact]

@@ -2,6 +2,7 @@ using System.Diagnostics;
 
 namespace Skep.Raft.Tests.Host;
 
+[Integration]
 public sealed class FullDiskTests
 {
     [Fact]

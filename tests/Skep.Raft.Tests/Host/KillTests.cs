@@ -3,6 +3,7 @@ using System.Globalization;
 
 namespace Skep.Raft.Tests.Host;
 
+[Integration]
 public sealed class KillTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -4,6 +4,7 @@ using Skep.Simulation;
 
 namespace Skep.Raft.Tests.Log;
 
+[Integration]
 public sealed class LogStormTests
 {
     private static readonly bool Soak = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 };

@@ -4,6 +4,7 @@ using Skep.Store.Durability;
 
 namespace Skep.Store.Tests.Durability;
 
+[Integration]
 public sealed class FullDiskTests
 {
     [Fact]

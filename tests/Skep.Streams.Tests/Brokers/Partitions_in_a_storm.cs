@@ -3,6 +3,7 @@ using Skep.Streams.Replication;
 namespace Skep.Streams.Tests.Brokers;
 
 /// <summary>Random faults, of which a seed replays any run.</summary>
+[Integration]
 public sealed class Partitions_in_a_storm
 {
     private const int Brokers = 3;

@@ -1,6 +1,7 @@
 namespace Skep.Streams.Tests.Cluster;
 
 /// <summary>The real broker under random faults, against a model of the log. SKEP_STREAMS_SEED replays a run.</summary>
+[Integration]
 public sealed class Brokers_in_a_storm
 {
     [Fact]

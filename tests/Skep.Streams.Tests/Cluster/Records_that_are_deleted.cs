@@ -1,5 +1,6 @@
 namespace Skep.Streams.Tests.Cluster;
 
+[Integration]
 public sealed class Records_that_are_deleted
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace Skep.Streams.Tests.Groups;
 
 /// <summary>Random faults, of which a seed replays any run.</summary>
+[Integration]
 public sealed class Groups_in_a_storm
 {
     [Fact]

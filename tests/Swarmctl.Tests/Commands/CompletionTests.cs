@@ -37,6 +37,7 @@ public sealed class CompletionTests
     }
 
     [Fact]
+    [Integration]
     public async Task Zsh_reads_its_script()
     {
         Assert.SkipUnless(File.Exists("/bin/zsh"), "zsh is not installed");
@@ -47,6 +48,7 @@ public sealed class CompletionTests
     }
 
     [Fact]
+    [Integration]
     public async Task Fish_completes()
     {
         Assert.SkipUnless(File.Exists("/usr/bin/fish"), "fish is not installed");

@@ -4,6 +4,7 @@ using Skep.TestEngine;
 
 namespace Swarmctl.Tests.Coordination;
 
+[FullOnly]
 public sealed class Commands_on_a_tree
 {
     [Fact]

@@ -7,6 +7,7 @@ using Swarmctl.Coordination.ZooKeeperFiles;
 namespace Swarmctl.Tests.Coordination;
 
 /// <summary>Queues that have had more jobs than an import can make creations for.</summary>
+[FullOnly]
 public sealed class Counters_that_are_far_on : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-counters-").FullName;

@@ -6,6 +6,7 @@ using Swarmctl.Coordination.ZooKeeperFiles;
 
 namespace Swarmctl.Tests.Coordination;
 
+[FullOnly]
 public sealed class Moving_between_servers
 {
     private const int Seed = 4711;

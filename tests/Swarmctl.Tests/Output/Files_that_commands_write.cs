@@ -39,6 +39,7 @@ public sealed class Files_that_commands_write : IDisposable
     }
 
     [Fact]
+    [Integration]
     public void A_replaced_file_keeps_its_owner_if_the_user_may_change_owners()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root gives files away");

@@ -9,6 +9,7 @@ namespace Skep.Acceptance.Coordination.Storms;
 /// fixes when; SKEP_SOAK says how long it goes on, in seconds (1: five minutes).
 /// </summary>
 [Collection(nameof(Alone))]
+[FullOnly]
 public sealed class Sessions_in_a_storm
 {
     private const int Sessions = 500;

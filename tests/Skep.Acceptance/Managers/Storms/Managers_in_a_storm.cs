@@ -15,6 +15,7 @@ public sealed class Alone;
 /// both wait for most of their time.
 /// </summary>
 [Collection(nameof(Alone))]
+[FullOnly]
 public sealed class Managers_in_a_storm
 {
     private static readonly TimeSpan MaxRecovery = TimeSpan.FromSeconds(10);

@@ -6,6 +6,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 
 namespace Skep.Agent.Tests.Executors.Docker;
 
+[Integration]
 public sealed class ContainerLogTests(EngineFixture fixture)
 {
     [Fact]

@@ -5,6 +5,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 
 namespace Skep.Agent.Tests.Executors.Docker;
 
+[Integration]
 public sealed class DockerControllerTests(EngineFixture fixture)
 {
     private async Task<DockerRun> NewRunAsync() => new(await fixture.GetAsync());

@@ -7,6 +7,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 namespace Skep.Agent.Tests.Executors.Docker;
 
 /// <summary>What a spec says is what the container has, or the task is refused with the field's name.</summary>
+[Integration]
 public sealed class DockerFieldTests(EngineFixture fixture)
 {
     private async Task<JsonElement> InspectAsync(DockerRun run, SwarmTask task)

@@ -9,6 +9,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 namespace Skep.Agent.Tests.Executors.Docker;
 
 /// <summary>The engine goes and comes back while tasks run on it. It has an engine of its own, since others would fall with it.</summary>
+[Integration]
 public sealed class EngineRestartTests : IDisposable
 {
     private readonly List<(TaskState State, string Err)> _moves = [];

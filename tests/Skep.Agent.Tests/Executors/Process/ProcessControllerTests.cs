@@ -8,6 +8,7 @@ using static Skep.Agent.Tests.Executors.Process.ProcessTasks;
 
 namespace Skep.Agent.Tests.Executors.Process;
 
+[Integration]
 public sealed class ProcessControllerTests
 {
     [Fact]

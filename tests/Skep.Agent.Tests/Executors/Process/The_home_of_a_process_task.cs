@@ -6,6 +6,7 @@ using static Skep.Agent.Tests.Executors.Process.ProcessTasks;
 
 namespace Skep.Agent.Tests.Executors.Process;
 
+[Integration]
 public sealed class The_home_of_a_process_task
 {
     private const string Where = """echo "$HOME $PWD $MESOS_SANDBOX" """;

@@ -13,6 +13,7 @@ using Skep.DataPlane.Workers;
 
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
+[FullOnly]
 public sealed class DpdkBalancing
 {
     [Fact]

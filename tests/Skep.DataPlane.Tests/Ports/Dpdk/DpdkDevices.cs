@@ -8,6 +8,7 @@ using Skep.DataPlane.Tests.Workers;
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
 /// <summary>Virtual devices that are also the kernel's, which stands at their far side and knows nothing of mbufs.</summary>
+[FullOnly]
 public sealed class DpdkDevices
 {
     private const ushort Ours = 0x88B5;

@@ -8,6 +8,7 @@ using Skep.DataPlane.Ports.Dpdk.Native;
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
 /// <summary>Our structures beside those of DPDK's headers, as the C compiler lays them out.</summary>
+[FullOnly]
 public sealed class DpdkLayouts
 {
     private static readonly (Type Type, string Native, (string Field, string NativeField)[] Fields)[] Structures =

@@ -5,6 +5,7 @@ using Skep.DataPlane.Ports.Dpdk.Native;
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
 /// <summary>Mbufs that other programs and drivers may hand over, put into a ring by hand.</summary>
+[FullOnly]
 public sealed unsafe class DpdkMbufs
 {
     [Fact]

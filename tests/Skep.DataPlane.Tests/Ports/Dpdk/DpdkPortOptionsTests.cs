@@ -5,6 +5,7 @@ using Skep.DataPlane.Ports.Dpdk;
 
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
+[FullOnly]
 public sealed class DpdkPortOptionsTests
 {
     [Fact]

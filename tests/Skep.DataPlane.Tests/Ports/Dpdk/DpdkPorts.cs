@@ -6,6 +6,7 @@ using Skep.DataPlane.Ports.Dpdk;
 
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
+[FullOnly]
 public sealed class DpdkPorts
 {
     [Fact]

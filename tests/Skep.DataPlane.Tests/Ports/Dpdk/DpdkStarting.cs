@@ -3,6 +3,7 @@ using Skep.DataPlane.Ports.Dpdk;
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
 /// <summary>What people are told when DPDK cannot be had.</summary>
+[FullOnly]
 public sealed class DpdkStarting : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-dpdk").FullName;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Skep.Kafka;
 using Skep.Streams.Replication;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 
 namespace Skep.Streams.Brokers;
@@ -37,8 +38,8 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
         {
             while (await _frames.NextAsync(ct) is { } frame)
             {
+                using var outgoing = Outgoing.Defer();
                 Take(frame, isVersion1);
-                Outgoing.Send();
             }
         }
         finally
@@ -63,6 +64,8 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
             return;
         }
 
+        // A read may find corrupt records, which fails the requests that wait for them.
+        using var outgoing = Outgoing.Defer();
         int frame = writer.BeginFrame();
         while (writer.Length < BudgetBytes && _ready.TryDequeue(out (PartitionId Partition, Replica? Replica, ReplicaRequest Request) next))
         {
@@ -70,9 +73,6 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
         }
 
         writer.EndFrame(frame);
-
-        // A read may have found corrupt records, which others wait for.
-        Outgoing.Send();
     }
 
     protected override void OnBroken() => _stream.Dispose();

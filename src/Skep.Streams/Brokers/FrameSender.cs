@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Skep.Kafka;
+using Skep.Streams.Sending;
 
 namespace Skep.Streams.Brokers;
 

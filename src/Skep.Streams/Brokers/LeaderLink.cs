@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Kafka;
 using Skep.Linux;
 using Skep.Streams.Metadata;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 using Skep.V1;
 
@@ -123,17 +124,19 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
         };
         _asker = asker;
         _broker.Faults.Resolve(Unreachable, "it is connected again");
-        foreach (Replica replica in _replicas.Values)
+        using (Outgoing.Defer())
         {
-            asker.Ask(replica);
+            foreach (Replica replica in _replicas.Values)
+            {
+                asker.Ask(replica);
+            }
         }
 
-        Outgoing.Send();
         while (await frames.NextAsync(ct) is { } frame)
         {
             onResponse();
+            using var outgoing = Outgoing.Defer();
             Take(frame, isVersion1);
-            Outgoing.Send();
         }
     }
 
@@ -182,8 +185,8 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
         // A delay of less than a millisecond would end at once, and this method would call itself.
         await Task.Delay(pause + TimeSpan.FromMilliseconds(1), _broker.Time);
         _paused.TryRemove(replica, out _);
+        using var outgoing = Outgoing.Defer();
         Ask(replica);
-        Outgoing.Send();
     }
 
     [LoggerMessage(EventId = 2611, Level = LogLevel.Debug, Message = "The connection to broker {Leader} broke: {Reason}")]

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Skep.Streams.Metadata;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 using Skep.V1;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
@@ -79,8 +80,11 @@ internal sealed partial class LocalBroker
             {
                 if (Interlocked.Exchange(ref running, 1) == 0)
                 {
-                    Try(part, action, static a => a());
-                    Outgoing.Send();
+                    using (Outgoing.Defer())
+                    {
+                        Try(part, action, static a => a());
+                    }
+
                     Volatile.Write(ref running, 0);
                 }
             },

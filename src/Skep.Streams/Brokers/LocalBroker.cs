@@ -5,6 +5,7 @@ using Skep.Linux;
 using Skep.Streams.Access;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 using Skep.V1;
 
@@ -42,7 +43,6 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         Faults = new BrokerFaults(time, NameOf, logger);
         _directory = DataDirectory.Open(
             options.Disk ?? new PosixDisk(options.Directory), Fail, options.Storage ?? new(() => DiskCapacity.Of(options.Directory), time));
-        _directory.Journal.AfterRound = Outgoing.Send;
         Managers = new ManagersLink(options.ConnectManagers, this, Faults, time, logger);
         Guard = new AccessGuard(() => Metadata.Access, time, logger);
         _throttle = new MoveThrottle(options.MoveBytesPerSecond, () => Now, () => Disk);
@@ -177,12 +177,13 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         }
 
         // Until the epoch is stored, the broker serves nobody.
-        foreach (Replica replica in _replicas.Values)
+        using (Outgoing.Defer())
         {
-            replica.Forget();
+            foreach (Replica replica in _replicas.Values)
+            {
+                replica.Forget();
+            }
         }
-
-        Outgoing.Send();
 
         // Connections to leaders begin with the epoch.
         foreach (LeaderLink leader in _leaders.Values)
@@ -290,12 +291,14 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             await leader.DisposeAsync();
         }
 
-        foreach (Replica replica in _replicas.Values)
+        using (Outgoing.Defer())
         {
-            replica.Forget();
+            foreach (Replica replica in _replicas.Values)
+            {
+                replica.Forget();
+            }
         }
 
-        Outgoing.Send();
         _directory.Dispose();
     }
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Kafka;
 using Skep.Linux;
 using Skep.Streams.Metadata;
+using Skep.Streams.Sending;
 using Skep.V1;
 
 namespace Skep.Streams.Brokers;
@@ -263,8 +264,11 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         if (_unseen is { } number && !_isPartial)
         {
             _unseen = null;
-            _listener.OnMetadata(_metadata);
-            Outgoing.Send();
+            using (Outgoing.Defer())
+            {
+                _listener.OnMetadata(_metadata);
+            }
+
             Send(new BrokerMessage { Seen = number });
         }
     }

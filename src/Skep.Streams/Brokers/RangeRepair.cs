@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 using Skep.V1;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
@@ -101,14 +102,13 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
         outcome = replica.MatchedState is { } now && now.LeaderEpoch == state.LeaderEpoch && now.Replicas.All(state.Replicas.Contains)
             ? outcome
             : MissingState.Repairing;
+        using var outgoing = Outgoing.Defer();
         foreach (MissingRange range in ranges)
         {
             // A verdict stands until another attempt has heard from all live replicas.
             MissingState next = outcome == MissingState.Repairing && range.State == MissingState.Lost ? range.State : outcome;
             replica.SetMissing(range with { State = next, RetryAt = broker.Now + PauseAfter(next) });
         }
-
-        Outgoing.Send();
     }
 
     private static Kind KindOf(MissingState state) => state switch
@@ -151,13 +151,13 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
                         break;
                     }
 
+                    using var outgoing = Outgoing.Defer();
                     if (records is null || replica.Repair(leaderEpoch, records.Value.Span) is not { } next)
                     {
                         return false;
                     }
 
                     from = next;
-                    Outgoing.Send();
                 }
             }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Skep.Kafka;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 
 namespace Skep.Streams.Brokers;
@@ -16,8 +17,11 @@ internal sealed class RepairLink(Stream stream) : IDisposable
         var writer = new KafkaWriter();
         while (await frames.NextAsync(ct) is { } request)
         {
-            Respond(request, find, writer);
-            Outgoing.Send();
+            using (Outgoing.Defer())
+            {
+                Respond(request, find, writer);
+            }
+
             await stream.WriteAsync(writer.Written, ct);
         }
     }

@@ -1,6 +1,7 @@
 using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Brokers;
+using Skep.Streams.Sending;
 
 namespace Skep.Streams.Clients;
 
@@ -59,7 +60,6 @@ internal sealed class ClientConnection : FrameSender
                 await login.WaitAsync(ct);
             }
 
-            Outgoing.Send();
             await UntilRoomAsync(ct);
         }
     }
@@ -115,6 +115,7 @@ internal sealed class ClientConnection : FrameSender
     // Returns false where Kafka closes the connection: the call or its version is not served.
     private bool Take(Memory<byte> frame)
     {
+        using var outgoing = Outgoing.Defer();
         if (_login.TakesBareMessages)
         {
             var bare = new Answer(this, 0, SaslAuthenticateRequest.Api, version: 0) { IsBare = true, ReadAt = _router.Now };

@@ -3,6 +3,7 @@ using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Brokers;
 using Skep.Streams.Metadata;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 
 namespace Skep.Streams.Clients;
@@ -53,8 +54,8 @@ internal sealed class FetchCalls(LocalBroker broker)
             }
         }
 
+        using var outgoing = Outgoing.Defer();
         answer.End(ToResponse(asked, answer), () => asked.ForEach(static a => a.Return()));
-        Outgoing.Send();
     }
 
     private List<Asked> Find(FetchRequest request, Answer answer)

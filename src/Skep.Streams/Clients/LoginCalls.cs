@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Brokers;
+using Skep.Streams.Sending;
 
 namespace Skep.Streams.Clients;
 
@@ -80,13 +81,13 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
         }
 
         bool isRefused = result == LoginResult.Refused;
+        using var outgoing = Outgoing.Defer();
         answer.End(new SaslAuthenticateResponse
         {
             ErrorCode = isRefused ? KafkaError.SaslAuthenticationFailed : (short)0,
             ErrorMessage = isRefused ? said : null,
             AuthBytes = isRefused ? default : Encoding.UTF8.GetBytes(said),
         });
-        Outgoing.Send();
     }
 
     private async Task AnswerBareAsync(Answer answer, ReadOnlyMemory<byte> message)
@@ -100,8 +101,8 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
             return;
         }
 
+        using var outgoing = Outgoing.Defer();
         answer.End(Encoding.UTF8.GetBytes(said));
-        Outgoing.Send();
     }
 
     [LoggerMessage(EventId = 2626, Level = LogLevel.Warning,

@@ -4,6 +4,7 @@ using Skep.Streams.Brokers;
 using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
+using Skep.Streams.Sending;
 using Skep.V1;
 
 namespace Skep.Streams.Clients;
@@ -71,6 +72,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
             ? now.Names.Values.Select(id => now.Topics[id]).Where(
                 t => rights.Allow(StreamsOperation.Describe, StreamsResource.Topic, t.Name)).Select(t => Describe(now, t, request, rights))
             : request.Topics!.Select(Find);
+        using var outgoing = Outgoing.Defer();
         answer.End(new MetadataResponse
         {
             Brokers = [.. new AddressBook(broker, answer.Connection.Peer).All.Select(
@@ -80,7 +82,6 @@ internal sealed class MetadataCalls(LocalBroker broker)
             Topics = [.. topics],
             ClusterAuthorizedOperations = int.MinValue,
         });
-        Outgoing.Send();
     }
 
     /// <summary>Any broker passes requests of groups on to the managers, so the asked one is as good as another.</summary>

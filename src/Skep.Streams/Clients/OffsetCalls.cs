@@ -2,6 +2,7 @@ using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Brokers;
 using Skep.Streams.Metadata;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 
 namespace Skep.Streams.Clients;
@@ -37,15 +38,19 @@ internal sealed class OffsetCalls(LocalBroker broker)
     public async Task HandleAsync(Answer answer, DeleteRecordsRequest request)
     {
         TimeSpan expires = broker.Now + TimeSpan.FromMilliseconds(Math.Clamp(request.TimeoutMs, 1_000, 300_000));
-        Task<DeletedRecordsPartition[]>[] topics = [.. request.Topics.Select(
-            t => Task.WhenAll(t.Partitions.Select(p => DeleteAsync(answer, t.Name, p.Index, p.Offset, expires))))];
-        Outgoing.Send();
+        Task<DeletedRecordsPartition[]>[] topics;
+        using (Outgoing.Defer())
+        {
+            topics = [.. request.Topics.Select(
+                t => Task.WhenAll(t.Partitions.Select(p => DeleteAsync(answer, t.Name, p.Index, p.Offset, expires))))];
+        }
+
         DeletedRecordsPartition[][] deleted = await Task.WhenAll(topics);
+        using var outgoing = Outgoing.Defer();
         answer.End(new DeleteRecordsResponse
         {
             Topics = [.. request.Topics.Zip(deleted, static (t, d) => new DeletedRecordsTopic { Name = t.Name, Partitions = d })],
         });
-        Outgoing.Send();
     }
 
     public void Handle(Answer answer, OffsetForLeaderEpochRequest request) => answer.End(new OffsetForLeaderEpochResponse

@@ -1,6 +1,7 @@
 using Skep.Kafka;
 using Skep.Streams.Brokers;
 using Skep.Streams.Managers;
+using Skep.Streams.Sending;
 using Skep.V1;
 
 namespace Skep.Streams.Clients;
@@ -41,13 +42,13 @@ internal sealed class ProducerIds(LocalBroker broker)
         }
 
         long? id = await NextAsync();
+        using var outgoing = Outgoing.Defer();
         answer.End(new InitProducerIdResponse
         {
             ErrorCode = id is null ? KafkaError.CoordinatorNotAvailable : (short)0,
             ProducerId = id ?? -1,
             ProducerEpoch = id is null ? (short)-1 : (short)0,
         });
-        Outgoing.Send();
     }
 
     private async Task<long?> NextAsync()

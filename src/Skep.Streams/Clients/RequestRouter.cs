@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Skep.Kafka;
 using Skep.Streams.Brokers;
 using Skep.Streams.Metadata;
+using Skep.Streams.Sending;
 using Skep.V1;
 
 namespace Skep.Streams.Clients;
@@ -130,7 +131,7 @@ internal sealed class RequestRouter(LocalBroker broker)
             return;
         }
 
+        using var outgoing = Outgoing.Defer();
         answer.End(said);
-        Outgoing.Send();
     }
 }

@@ -1,4 +1,5 @@
 using Skep.Linux;
+using Skep.Streams.Sending;
 
 namespace Skep.Streams.Storage;
 
@@ -40,9 +41,6 @@ internal sealed class Journal : IDisposable
 
     /// <summary>Whether a round waits for a free journal file, because the disk is full.</summary>
     public bool IsStalled { get; private set; }
-
-    /// <summary>Called when the logs have heard what is on disk.</summary>
-    public Action AfterRound { get; set; } = static () => { };
 
     /// <summary>Takes data that has been written to a log's file. The log hears when it is on disk.</summary>
     /// <param name="log">The log, which ends behind the data.</param>
@@ -197,6 +195,7 @@ internal sealed class Journal : IDisposable
                 return false;
             }
 
+            using var outgoing = Outgoing.Defer();
             foreach ((PartitionLog log, LogPlace end, int cuts) in round.Written)
             {
                 log.NoteSynced(end, cuts);
@@ -204,7 +203,6 @@ internal sealed class Journal : IDisposable
 
             round.Then.ForEach(static then => then());
             round.Clear();
-            AfterRound();
             return true;
         }
         catch (Exception e)

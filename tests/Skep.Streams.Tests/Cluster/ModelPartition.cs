@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Skep.Kafka;
 using Skep.Streams.Brokers;
 using Skep.Streams.Replication;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 using Skep.Streams.Tests.Brokers;
 
@@ -160,12 +161,11 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         // Reading it finds what the scrubber has not found yet.
         broker.Process.Run(() =>
         {
+            using var outgoing = Outgoing.Defer();
             for (long? offset = 0; offset is { } at;)
             {
                 offset = replica.Scrub(at, long.MaxValue, 10_000).Next;
             }
-
-            Outgoing.Send();
         });
         if (replica.Missing.Any(static m => m.State != MissingState.Lost))
         {
@@ -181,12 +181,11 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
     {
         broker.Process.Run(() =>
         {
+            using var outgoing = Outgoing.Defer();
             while (Check(offset, read(offset)) is var next && next > offset)
             {
                 offset = next;
             }
-
-            Outgoing.Send();
         });
         return offset;
     }
@@ -276,6 +275,7 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         {
             broker.Process.Run(() =>
             {
+                using var outgoing = Outgoing.Defer();
                 try
                 {
                     request(broker.Broker!.Find(id)!);
@@ -285,8 +285,6 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
                 {
                     // The client's connection is closed.
                 }
-
-                Outgoing.Send();
             });
         }
     }

@@ -1,4 +1,5 @@
 using Skep.Streams.Brokers;
+using Skep.Streams.Sending;
 
 namespace Skep.Streams.Tests.Cluster;
 
@@ -68,8 +69,7 @@ internal sealed class Scheduler(int seed)
         }
 
         process.Run(action);
-        bool hasSent = Outgoing.IsEmpty;
-        Outgoing.Send();
-        Assert.True(hasSent || process.IsDead, $"{process.Machine} had something to send, and did not");
+        using var leftovers = Outgoing.Defer();
+        Assert.True(Outgoing.IsEmpty || process.IsDead, $"{process.Machine} had something to send, and did not");
     }
 }

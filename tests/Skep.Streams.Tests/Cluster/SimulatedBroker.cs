@@ -1,6 +1,7 @@
 using System.Net;
 using Skep.Simulation;
 using Skep.Streams.Brokers;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 using Skep.Streams.Tests.Storage;
 
@@ -92,8 +93,8 @@ internal sealed class SimulatedBroker(SimulatedCluster cluster, int id)
     {
         Process.Kill(isSilent: false);
         Disk.Files.CrashIn = null;
+        using var outgoing = Outgoing.Defer();
         Broker?.Data.Dispose();
-        Outgoing.Send();
         Broker = null;
     }
 

@@ -3,9 +3,7 @@ using Skep.Coordination.Serving;
 
 namespace Skep.Coordination;
 
-/// <summary>
-/// A member's figures as metrics: those that ZooKeeper has too under the names that it gives them to Prometheus, and our own.
-/// </summary>
+/// <summary>A member's metrics: ZooKeeper's, under its Prometheus names, and Skep's own.</summary>
 internal sealed class CoordinationMeter : IDisposable
 {
     private readonly Meter _meter = new("Skep.Coordination");
@@ -14,7 +12,7 @@ internal sealed class CoordinationMeter : IDisposable
     {
         foreach ((string name, string description, Func<MemberView, double?> read) in NamedFigures.All)
         {
-            // Gauges all, as most are in ZooKeeper: the exporter would add _total to a counter's name.
+            // All are gauges, as most are in ZooKeeper: the exporter would add _total to a counter's name.
             _meter.CreateObservableGauge(
                 name, () => member.Look(read) is { } figure ? [new(figure)] : Array.Empty<Measurement<double>>(), null, description);
         }

@@ -10,60 +10,55 @@ public sealed record CoordinationOptions
     /// <summary>This member of the group.</summary>
     public required ulong MemberId { get; init; }
 
-    /// <summary>Where clients are served; null serves none here: the member takes part in the group all the same.</summary>
+    /// <summary>The client address; null serves no clients, but the member still takes part in the group.</summary>
     public IPEndPoint? Listen { get; init; }
 
-    /// <summary>The host by which clients are told to reach this member; null where the address of <see cref="Listen"/> says it.</summary>
+    /// <summary>The host that is advertised to clients; null uses the address of <see cref="Listen"/>.</summary>
     public string? AdvertisedHost { get; init; }
 
     /// <summary>
-    /// Whether reads are never out of date, as if each followed a <c>sync</c> (Chubby's rule); a session may choose for itself.
+    /// Whether reads are never stale, as if each followed a <c>sync</c> (Chubby's rule); a session may choose for itself.
     /// </summary>
     public bool LinearizableReads { get; init; }
 
-    /// <summary>
-    /// How connections are secured, asked for at each of them with this machine's address that it came to; null for not at all.
-    /// </summary>
+    /// <summary>Returns the TLS options for each connection, given the local address that it arrived on; null for plaintext.</summary>
     public Func<IPAddress, SslServerAuthenticationOptions>? Tls { get; init; }
 
-    /// <summary>Whose certificate, already verified, is a superuser's.</summary>
+    /// <summary>Whether a verified certificate belongs to a superuser.</summary>
     public Func<X509Certificate2, bool> IsSuperuser { get; init; } = static _ => false;
 
-    /// <summary>Whether passwords are taken on connections that can be overheard.</summary>
+    /// <summary>Whether passwords are accepted on unencrypted connections.</summary>
     public bool AllowPasswordsInClear { get; init; }
 
-    /// <summary>The passwords of users who may prove by SASL (DIGEST-MD5) who they are; null where SASL is not spoken.</summary>
+    /// <summary>The passwords for SASL (DIGEST-MD5) authentication; null disables SASL.</summary>
     public IReadOnlyDictionary<string, string>? SaslUsers { get; init; }
 
-    /// <summary>The file of the audit log: what this member's clients wrote and tried to write; null for none.</summary>
+    /// <summary>The audit log file for the writes of this member's clients; null for none.</summary>
     public string? AuditFile { get; init; }
 
-    /// <summary>Four-letter words that are answered.</summary>
+    /// <summary>The enabled four-letter words.</summary>
     public IReadOnlySet<string> Words { get; init; } = DefaultWords;
 
-    /// <summary>Connections that one address may have; 0 for any number.</summary>
+    /// <summary>Connections that one address may have; 0 for no limit.</summary>
     public int MaxConnectionsPerAddress { get; init; } = 60;
 
-    /// <summary>
-    /// The longest request that is taken, in bytes (ZooKeeper's <c>jute.maxbuffer</c>); 1,024 to <see cref="BufferBytesLimit"/>.
-    /// </summary>
+    /// <summary>The maximum request size, in bytes (ZooKeeper's <c>jute.maxbuffer</c>); 1,024 to <see cref="BufferBytesLimit"/>.</summary>
     public int MaxBufferBytes { get; init; } = Jute.JuteFrame.DefaultMaxBytes;
 
     /// <summary>
-    /// The most that <see cref="MaxBufferBytes"/> may be: with what the group writes around it, a request is one entry of 4 MiB
-    /// of the managers' log.
+    /// The upper limit of <see cref="MaxBufferBytes"/>: with its overhead, a request must fit into one 4 MiB entry of the managers' log.
     /// </summary>
     public const int BufferBytesLimit = (4 * 1024 * 1024) - 1024;
 
-    /// <summary>The least that it may be: what begins a session fits into it.</summary>
+    /// <summary>The lower limit: a connect request must fit.</summary>
     public const int MinBufferBytes = 1024;
 
     /// <summary>Whether hard quotas refuse writes while this member leads (ZooKeeper's <c>enforceQuota</c>).</summary>
     public bool EnforceQuotas { get; init; }
 
-    /// <summary>What is answered unless told otherwise: what tells how a member is, and nothing of its clients.</summary>
+    /// <summary>The default words: those that show a member's health and nothing about its clients.</summary>
     public static IReadOnlySet<string> DefaultWords { get; } = new HashSet<string> { "srvr", "ruok", "isro", "mntr" };
 
-    /// <summary>All four-letter words there are.</summary>
+    /// <summary>All supported four-letter words.</summary>
     public static IReadOnlySet<string> AllWords => Serving.FourLetterWords.All;
 }

@@ -10,12 +10,12 @@ using Skep.Raft;
 namespace Skep.Coordination;
 
 /// <summary>
-/// One member of the coordination service: znodes, sessions and watches agreed on by a Raft group, served to clients of ZooKeeper's
-/// protocol. Made first, since the group is opened with its <see cref="Machine"/>; served from <see cref="StartAsync"/> on.
+/// One member of the coordination service: znodes, sessions and watches, replicated by a Raft group and served over ZooKeeper's protocol.
+/// Create it first, open the group with its <see cref="Machine"/>, then call <see cref="StartAsync"/>.
 /// </summary>
 public sealed class CoordinationService : IAsyncDisposable
 {
-    /// <summary>The group of the znodes, of all groups in the managers' log.</summary>
+    /// <summary>The Raft group for znodes.</summary>
     public const ulong GroupId = 2;
 
     // A command holds many writes, and a snapshot the whole tree.
@@ -43,8 +43,7 @@ public sealed class CoordinationService : IAsyncDisposable
     private long _lookedAtLearners;
     private long _lookedAtFiles;
 
-    /// <param name="options">How it is served.</param>
-    /// <param name="time">The clock; must be monotonic, and not drift by more than a twentieth from the other members'.</param>
+    /// <param name="time">The clock; must be monotonic, and not drift by more than 5 % from the other members'.</param>
     public CoordinationService(CoordinationOptions options, TimeProvider time, ILoggerFactory logs)
     {
         (_options, _time, _logger, _consensus) =
@@ -78,10 +77,10 @@ public sealed class CoordinationService : IAsyncDisposable
             static me => ((CoordinationService)me!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>What the group is to be opened with.</summary>
+    /// <summary>The group's state machine.</summary>
     public IStateMachine Machine { get; }
 
-    /// <summary>How the group is to be opened; its founders are for others to say.</summary>
+    /// <summary>The group's options; the caller sets the bootstrap members.</summary>
     public ReplicaGroupOptions GroupOptions => new()
     {
         GroupId = GroupId,
@@ -90,16 +89,16 @@ public sealed class CoordinationService : IAsyncDisposable
         SnapshotEveryEntries = SnapshotEveryEntries,
     };
 
-    /// <summary>Shows figures, sessions and znodes to people who have no session.</summary>
+    /// <summary>Shows statistics, sessions and znodes to users without a session.</summary>
     public Inspector Inspector => new(_member);
 
     /// <summary>Where clients are served; null while they are not.</summary>
     public IPEndPoint? Endpoint => _listener?.Endpoint;
 
-    /// <summary>Begins to serve clients, where an address was given.</summary>
+    /// <summary>Starts serving clients, if an address is configured.</summary>
     /// <exception cref="System.Net.Sockets.SocketException">The address cannot be listened on.</exception>
-    /// <exception cref="IOException">The audit log cannot be written to.</exception>
-    /// <exception cref="UnauthorizedAccessException">The audit log must not be written to.</exception>
+    /// <exception cref="IOException">The audit log cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">Write permission for the audit log is missing.</exception>
     public Task StartAsync(ReplicaGroup group, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
@@ -130,7 +129,7 @@ public sealed class CoordinationService : IAsyncDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try
         {
-            // Another manager may lead this group, and this member may be behind.
+            // Another manager may lead this group, and this member may lag.
             while (true)
             {
                 try
@@ -150,7 +149,7 @@ public sealed class CoordinationService : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends all connections; their sessions live on in the group until their time is over.</summary>
+    /// <summary>Closes all connections; their sessions remain in the group until they expire.</summary>
     public async ValueTask DisposeAsync()
     {
         await _ticker.DisposeAsync();

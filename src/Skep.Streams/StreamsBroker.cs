@@ -36,9 +36,8 @@ public sealed class StreamsBroker : IAsyncDisposable
     private readonly Task _clientsClosed;
     private readonly ConcurrentDictionary<ClientConnection, LoginCalls> _connected = [];
 
-    /// <param name="options">How the node is a broker.</param>
     /// <exception cref="IOException">The data folder cannot be used.</exception>
-    /// <exception cref="InvalidDataException">The data folder is damaged, or of a later version.</exception>
+    /// <exception cref="InvalidDataException">The data folder is damaged, or from a later version.</exception>
     /// <exception cref="SocketException">An address cannot be listened on.</exception>
     public StreamsBroker(StreamsBrokerOptions options, TimeProvider time, ILoggerFactory logs)
     {
@@ -66,7 +65,7 @@ public sealed class StreamsBroker : IAsyncDisposable
     /// <summary>Where clients are served.</summary>
     public IPEndPoint Endpoint => _clients.Endpoint;
 
-    /// <summary>Fails when the disk has: the broker then serves nobody, and the node goes on.</summary>
+    /// <summary>Faults when the disk fails: the broker then stops serving, and the node continues.</summary>
     public Task Failure => _broker.Failure;
 
     /// <summary>Publishes the broker's metrics until the result is disposed of.</summary>
@@ -74,7 +73,7 @@ public sealed class StreamsBroker : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // The leaderships go first. Clients hear of it by the answers to their requests.
+        // Leaderships are handed over first. Clients learn of it from their responses.
         await _broker.DisposeAsync();
         await _idleCheck.DisposeAsync();
         _stopping.TrySetResult();
@@ -84,7 +83,7 @@ public sealed class StreamsBroker : IAsyncDisposable
         _authenticator.Dispose();
     }
 
-    // librdkafka keeps asking a broker that accepts connections, and tries the others only when it is refused.
+    // librdkafka keeps using a broker that accepts connections, and tries the others only when it is refused.
     private async Task CloseClientsAsync()
     {
         await ((Task)Task.WhenAny(_broker.Failure, _stopping.Task)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -155,7 +154,7 @@ public sealed class StreamsBroker : IAsyncDisposable
         }
     }
 
-    // Also a request that waits for records must not bring them to a user who has been removed.
+    // Even a fetch that is already waiting must not return records to a removed user.
     private void EndRemoved(StreamsMetadata metadata)
     {
         if (ReferenceEquals(metadata.Access.Users, _broker.Metadata.Access.Users))

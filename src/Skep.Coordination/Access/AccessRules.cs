@@ -3,10 +3,10 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Access;
 
-/// <summary>Who may do what to a znode: the schemes world, ip, digest, x509, auth and super, checked in ZooKeeper's order.</summary>
+/// <summary>Authorization for znodes: the schemes world, ip, digest, x509, auth and super, checked in ZooKeeper's order.</summary>
 internal static class AccessRules
 {
-    /// <summary>May one who has these identities do this? Any of the permissions asked for is enough.</summary>
+    /// <summary>Whether these identities have any of the requested permissions.</summary>
     public static bool Allows(IReadOnlyList<Acl> acl, Permissions wanted, IReadOnlyList<AclId> identities)
     {
         if (acl.Count == 0)
@@ -36,7 +36,7 @@ internal static class AccessRules
         return false;
     }
 
-    /// <summary>Is it one who may do everything?</summary>
+    /// <summary>Whether the identities include a superuser.</summary>
     public static bool IsSuper(IReadOnlyList<AclId> identities)
     {
         for (int i = 0; i < identities.Count; i++)
@@ -49,7 +49,9 @@ internal static class AccessRules
         return false;
     }
 
-    /// <summary>The ACL as it is kept: duplicates left out, "auth" replaced by who asks. Null where it is no valid ACL.</summary>
+    /// <summary>
+    /// The ACL to store: without duplicates, and with "auth" replaced by the caller's identities. Null if the ACL is invalid.
+    /// </summary>
     public static Acl[]? Resolve(IReadOnlyList<Acl> acl, IReadOnlyList<AclId> identities)
     {
         if (acl is [{ Id: { Scheme: "world", Name: "anyone" } } open])
@@ -80,7 +82,7 @@ internal static class AccessRules
         return kept.Count == 0 ? null : [.. kept];
     }
 
-    /// <summary>The ACL as one sees it who may read but not administer: without the digests of passwords.</summary>
+    /// <summary>The ACL for a caller with read but not admin permission: without password digests.</summary>
     public static IReadOnlyList<Acl> Redacted(IReadOnlyList<Acl> acl) =>
         [.. acl.Select(a => a.Id.Scheme == "digest" ? a with { Id = a.Id with { Name = a.Id.Name.Split(':')[0] + ":x" } } : a)];
 
@@ -123,7 +125,7 @@ internal static class AccessRules
         string[] parts = text.Split('/', 2);
         network = [];
         bits = 0;
-        // Java's parser wants all four numbers; .NET's would take "10" as an address.
+        // Java's parser requires all four numbers; .NET's would accept "10" as an address.
         if (!IPAddress.TryParse(parts[0], out IPAddress? address) || (!parts[0].Contains(':') && parts[0].Count(c => c == '.') != 3))
         {
             return false;

@@ -2,7 +2,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Access;
 
-/// <summary>Each different ACL kept once, counted by the znodes that have it: a million znodes share one number.</summary>
+/// <summary>Interns ACLs with reference counts, so that a million znodes share one id.</summary>
 internal sealed class AclTable
 {
     private readonly Dictionary<string, int> _ids = [];
@@ -14,7 +14,7 @@ internal sealed class AclTable
 
     public Acl[] this[int id] => _entries[id].Acl;
 
-    /// <summary>The number of an ACL, with one use added.</summary>
+    /// <summary>Returns the id of an ACL, and adds a reference.</summary>
     public int Add(Acl[] acl)
     {
         if (_last.Id >= 0 && _last.Acl.AsSpan().SequenceEqual(acl))
@@ -38,7 +38,7 @@ internal sealed class AclTable
         return id;
     }
 
-    /// <summary>Adds uses, or takes them away; what nobody uses is forgotten.</summary>
+    /// <summary>Changes the reference count; an unreferenced ACL is removed.</summary>
     public void Use(int id, int by)
     {
         (string key, Acl[] acl, int uses) = _entries[id];

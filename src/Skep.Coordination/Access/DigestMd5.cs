@@ -4,32 +4,30 @@ using System.Text;
 namespace Skep.Coordination.Access;
 
 /// <summary>
-/// The server's part of SASL's DIGEST-MD5 (RFC 2831) as ZooKeeper's clients speak it: one realm, one quality of protection ("auth"),
-/// nothing taken up again. Historic (RFC 6331): what is kept secret on the way is the password, not that it could be guessed at.
+/// The server side of SASL DIGEST-MD5 (RFC 2831) as ZooKeeper's clients use it: one realm, one quality of protection ("auth"), no
+/// subsequent authentication. It is historic (RFC 6331): it hides the password in transit, but allows offline guessing.
 /// </summary>
 internal static class DigestMd5
 {
-    /// <summary>The realm and the host that clients name: what ZooKeeper calls itself to SASL.</summary>
+    /// <summary>The realm and host that clients specify: ZooKeeper's name for itself in SASL.</summary>
     public const string Realm = "zk-sasl-md5";
 
-    /// <summary>The longest token that is looked at, in bytes (RFC 2831, 2.1.2).</summary>
+    /// <summary>The maximum token size (RFC 2831, 2.1.2).</summary>
     public const int MaxTokenBytes = 4096;
 
     private const string Uri = "zookeeper/" + Realm;
     private const string OnlyUse = "00000001";
     private const string Quality = "auth";
 
-    /// <summary>What the client is to answer.</summary>
-    /// <param name="nonce">Never the same twice.</param>
+    /// <summary>The challenge for the client.</summary>
+    /// <param name="nonce">Must be unique.</param>
     public static byte[] Challenge(string nonce) =>
         Encoding.ASCII.GetBytes($"realm=\"{Realm}\",nonce=\"{nonce}\",charset=utf-8,algorithm=md5-sess");
 
-    /// <summary>Looks at a client's answer to a challenge.</summary>
-    /// <param name="token">The answer.</param>
-    /// <param name="nonce">The challenge's.</param>
-    /// <param name="passwordOf">A user's password; null for nobody's.</param>
-    /// <returns>Who it is, and the proof that this side knows the password too.</returns>
-    /// <exception cref="SaslRefusedException">It is no right answer.</exception>
+    /// <summary>Verifies a client's response to a challenge.</summary>
+    /// <param name="passwordOf">Returns a user's password; null for an unknown user.</param>
+    /// <returns>The user, and the proof that the server knows the password too.</returns>
+    /// <exception cref="SaslRefusedException">The response is invalid.</exception>
     public static (string User, byte[] Proof) Answer(ReadOnlySpan<byte> token, string nonce, Func<string, string?> passwordOf)
     {
         if (token.Length > MaxTokenBytes)
@@ -51,7 +49,7 @@ internal static class DigestMd5
             throw new SaslRefusedException($"{user} cannot act as {authorized}: impersonation is not supported");
         }
 
-        // As much is done for a user that there is not, so that the time taken does not tell.
+        // An unknown user takes the same work, so that timing reveals nothing.
         string? password = passwordOf(user);
         byte[] session = Session(
             Secret(user, Realm, password ?? "", isUtf8), nonce, Said("cnonce"), authorized is { Length: > 0 } ? other : null);
@@ -67,11 +65,11 @@ internal static class DigestMd5
     internal static byte[] Secret(string user, string realm, string password, bool isUtf8) =>
         Hash([.. Bytes(user, isUtf8), (byte)':', .. Bytes(realm, isUtf8), (byte)':', .. Bytes(password, isUtf8)]);
 
-    /// <summary>H(A1); what the client said, a byte a character.</summary>
+    /// <summary>H(A1), from the client's values with one byte per character.</summary>
     internal static byte[] Session(byte[] secret, string nonce, string cnonce, string? authzid) =>
         Hash([.. secret, .. Encoding.Latin1.GetBytes(authzid is null ? $":{nonce}:{cnonce}" : $":{nonce}:{cnonce}:{authzid}")]);
 
-    /// <summary>What proves that one has the session's key.</summary>
+    /// <summary>The digest that proves knowledge of the session key.</summary>
     internal static string Response(byte[] session, string a2, string nonce, string cnonce) =>
         Hex(Hash(
             Encoding.Latin1.GetBytes($"{Hex(session)}:{nonce}:{OnlyUse}:{cnonce}:{Quality}:{Hex(Hash(Encoding.Latin1.GetBytes(a2)))}")));
@@ -84,10 +82,10 @@ internal static class DigestMd5
         }
     }
 
-    // What was said is kept a byte a character until it is known what the bytes stand for.
+    // Values are kept with one byte per character until their charset is known.
     private static string Text(string bytes, bool isUtf8) => isUtf8 ? Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(bytes)) : bytes;
 
-    // In Latin-1 wherever that can be (RFC 2831, 2.1.2.1), so that it comes to the same however the client encodes.
+    // Latin-1 where possible (RFC 2831, 2.1.2.1), so that the result does not depend on the client's encoding.
     private static byte[] Bytes(string text, bool isUtf8) =>
         text.All(static c => c <= 0xFF) ? Encoding.Latin1.GetBytes(text)
         : isUtf8 ? Encoding.UTF8.GetBytes(text)

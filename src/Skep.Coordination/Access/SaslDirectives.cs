@@ -2,13 +2,13 @@ using System.Text;
 
 namespace Skep.Coordination.Access;
 
-/// <summary>The list of <c>name=value</c>, the value in quotes or not, of which DIGEST-MD5's messages consist (RFC 2831, 7.1).</summary>
+/// <summary>Parses DIGEST-MD5 messages: lists of <c>name=value</c> with optionally quoted values (RFC 2831, 7.1).</summary>
 internal static class SaslDirectives
 {
     private const int MaxDirectives = 32;
 
-    /// <summary>Reads them; the values a byte a character.</summary>
-    /// <exception cref="SaslRefusedException">The bytes are no such list, or name something twice.</exception>
+    /// <summary>Parses the directives; values have one byte per character.</summary>
+    /// <exception cref="SaslRefusedException">The list is malformed, or has a duplicate name.</exception>
     public static Dictionary<string, string> Read(ReadOnlySpan<byte> token)
     {
         var found = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);

@@ -5,8 +5,8 @@ using System.Text;
 namespace Skep.Coordination.Access;
 
 /// <summary>
-/// A certificate's subject as ZooKeeper's ACLs have it, which is as Java writes RFC 2253: what is most special comes first, and what has no
-/// keyword there is told by its number and in hex.
+/// A certificate's subject as in ZooKeeper's ACLs, which use Java's RFC 2253 format: the most specific part first, and attributes without a
+/// keyword as an OID with a hex value.
 /// </summary>
 internal static class SubjectName
 {

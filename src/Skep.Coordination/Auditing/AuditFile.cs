@@ -6,12 +6,12 @@ using Microsoft.Extensions.Logging;
 namespace Skep.Coordination.Auditing;
 
 /// <summary>
-/// The file of the audit log. Lines wait for it beside the writes that they tell of; where it cannot take them they are lost, and counted
-/// in it once it can. It is opened anew for what has gathered, so that it can be moved away at any time (logrotate needs to tell nobody).
+/// The audit log file. Lines are queued and written asynchronously. If the file cannot be written they are lost, and their number is
+/// recorded once it can. It is reopened for each batch, so that logrotate can move it at any time without a signal.
 /// </summary>
 internal sealed partial class AuditFile : IAsyncDisposable
 {
-    /// <summary>Lines that wait at most.</summary>
+    /// <summary>The capacity of the queue.</summary>
     public const int MaxWaiting = 65_536;
 
     private const int MaxBatch = 4_096;
@@ -25,8 +25,8 @@ internal sealed partial class AuditFile : IAsyncDisposable
     private long _lost;
     private long _noticed;
 
-    /// <exception cref="IOException">It cannot be written to.</exception>
-    /// <exception cref="UnauthorizedAccessException">It must not be.</exception>
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">Write permission is missing.</exception>
     public AuditFile(string path, TimeProvider time, ILogger logger)
     {
         (_path, _time, _logger) = (path, time, logger);
@@ -34,7 +34,7 @@ internal sealed partial class AuditFile : IAsyncDisposable
         _writing = Task.Run(WriteAsync);
     }
 
-    /// <summary>Takes a line; never waits.</summary>
+    /// <summary>Queues a line; never blocks.</summary>
     public void Add(string line)
     {
         if (!_lines.Writer.TryWrite($"{Now()}\t{line}\n"))
@@ -43,7 +43,7 @@ internal sealed partial class AuditFile : IAsyncDisposable
         }
     }
 
-    /// <summary>Writes what waits.</summary>
+    /// <summary>Writes the queued lines.</summary>
     public async ValueTask DisposeAsync()
     {
         _lines.Writer.TryComplete();
@@ -77,7 +77,7 @@ internal sealed partial class AuditFile : IAsyncDisposable
             }
             if (isTorn)
             {
-                // Part of a line may be there from the last time.
+                // The last write may have left a partial line.
                 text.Insert(0, '\n');
             }
             int count = 0;

@@ -6,31 +6,28 @@ using Skep.Jute;
 namespace Skep.Coordination.Auditing;
 
 /// <summary>
-/// What the audit log says of writes: <c>key=value</c> by tabs, with the keys, operations and order of ZooKeeper's (zookeeperAuditLogs).
-/// Otherwise than there, nodes with a time to live count too, the entries of an ACL are separated by commas and show no passwords' digests,
-/// and what would begin a line, a value or a name of its own is escaped.
+/// Formats audit log lines: tab-separated <c>key=value</c>, with the keys, operations and order of ZooKeeper's (zookeeperAuditLogs). Unlike
+/// there, TTL nodes are logged too, ACL entries are separated by commas and omit password digests, and separators in values are escaped.
 /// </summary>
 internal static class AuditLines
 {
     private const string Success = "success", Failure = "failure", Unknown = "unknown";
 
-    /// <summary>A server begins or ends to serve.</summary>
+    /// <summary>A server starts or stops.</summary>
     public static string OfServer(string operation, string result) =>
         $"user={Escaped(Environment.UserName)}\toperation={operation}\tresult={result}";
 
-    /// <summary>An ephemeral goes with its session.</summary>
+    /// <summary>An ephemeral node is deleted with its session.</summary>
     public static string OfEphemeral(long sessionId, string path) =>
         $"session={Session(sessionId)}\tuser="
         + $"{Escaped(Environment.UserName)}\toperation=ephemeralZNodeDeletionOnSessionCloseOrExpire\tznode="
         + $"{Escaped(path)}\tresult={Success}";
 
-    /// <summary>A client's write, done or refused: a line, or one for each part of a multi that was done.</summary>
-    /// <param name="sessionId">The client's session.</param>
-    /// <param name="identities">Who it has proved to be.</param>
-    /// <param name="address">Where it is.</param>
-    /// <param name="op">What it asked for.</param>
-    /// <param name="body">The request behind its header.</param>
-    /// <param name="answer">What came of it; null where that cannot be told.</param>
+    /// <summary>A client's write, applied or rejected: one line, or one for each operation of an applied multi.</summary>
+    /// <param name="identities">Its authenticated identities.</param>
+    /// <param name="op">The operation.</param>
+    /// <param name="body">The request without its header.</param>
+    /// <param name="answer">The outcome; null if it is unknown.</param>
     public static IEnumerable<string> OfRequest(
         long sessionId, IReadOnlyList<AclId> identities, string address, OpCode op, ReadOnlyMemory<byte> body, Answer? answer)
     {
@@ -68,7 +65,7 @@ internal static class AuditLines
             OpCode.SetAcl => ("setAcl", $"\tacl={Escaped(Text(request.Acl))}"),
             _ => ("", ""),
         };
-        // One that was made may have got a number behind its name.
+        // A created node may have a sequence number appended to its name.
         string path = result == Success && made is { Length: > 0 } ? made : request.Path;
         return operation.Length == 0 ? null : $"{who}\toperation={operation}\tznode={Escaped(path)}{more}\tresult={result}";
     }
@@ -88,7 +85,7 @@ internal static class AuditLines
 
     private static string Text(IReadOnlyList<Acl> acl) => string.Join(',', Entries(acl));
 
-    /// <summary>The entries of an ACL as people write them, without the hashes of passwords.</summary>
+    /// <summary>The entries of an ACL in their usual notation, without password hashes.</summary>
     public static IEnumerable<string> Entries(IReadOnlyList<Acl> acl)
     {
         const string letters = "rwcda", shown = "cdrwa";
@@ -97,12 +94,12 @@ internal static class AuditLines
             + $"{string.Concat(shown.Where(l => (a.Perms & (1 << letters.IndexOf(l, StringComparison.Ordinal))) != 0))}");
     }
 
-    /// <summary>What people call an identity.</summary>
+    /// <summary>The user name of an identity.</summary>
     public static string UserOf(AclId identity) => identity.Scheme == "digest" ? identity.Name.Split(':')[0] : identity.Name;
 
     private static string Session(long id) => $"0x{id:x}";
 
-    // Names stand between commas.
+    // Names are separated by commas.
     private static string EscapedName(string name) => Escaped(name).Replace(",", "\\u002c", StringComparison.Ordinal);
 
     private static string Escaped(string text)

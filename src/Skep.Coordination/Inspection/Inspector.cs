@@ -6,8 +6,8 @@ using Skep.Jute;
 namespace Skep.Coordination.Inspection;
 
 /// <summary>
-/// Shows a member's state to people who have no session. It reads znodes as a client without any identity does, and holds the member's
-/// lock only to copy. Thread-safe.
+/// Shows a member's state to users without a session. It reads znodes as a client without any identity does, and holds the member's lock
+/// only to copy. Thread-safe.
 /// </summary>
 public sealed class Inspector
 {
@@ -17,7 +17,7 @@ public sealed class Inspector
 
     internal Inspector(Member member) => _member = member;
 
-    /// <summary>The member's figures.</summary>
+    /// <summary>The member's statistics.</summary>
     public MemberSummary Summary() => _member.Look(static v => new MemberSummary(
         Ensemble.ClientAddresses(EnsembleNode.Read(v.Tree)),
         v.GroupStatus.LeaderId != 0,
@@ -47,7 +47,7 @@ public sealed class Inspector
         return new ZnodeSummary(znode.Stat, data[..Math.Min(data.Length, maxDataBytes)].ToArray(), AuditLines.Entries(acl.Acl));
     });
 
-    /// <summary>The names of at most so many children of a znode, in no order; none if the znode is missing or not readable.</summary>
+    /// <summary>The names of at most this many children of a znode, in no order; none if the znode is missing or not readable.</summary>
     public IReadOnlyList<string> Children(string path, int max) => _member.Look(v =>
     {
         v.Tree.GetChildren(Anyone, path, out GetChildren2Response answer, max);

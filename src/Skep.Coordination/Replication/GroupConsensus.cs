@@ -2,11 +2,10 @@ using Skep.Raft;
 
 namespace Skep.Coordination.Replication;
 
-/// <summary>The group as a member sees it, on <see cref="ReplicaGroup"/>. Nobody leads before it is there.</summary>
-/// <param name="memberId">This member.</param>
+/// <summary><see cref="IConsensus"/> on a <see cref="ReplicaGroup"/>. There is no leader until the group is open.</summary>
 internal sealed class GroupConsensus(ulong memberId) : IConsensus
 {
-    // A follower of an idle group answers several heartbeats in this time.
+    // A follower of an idle group acknowledges several heartbeats in this time.
     private const int MaxSilenceMs = 2_000;
     private ReplicaGroup? _group;
     private Learners _learners = Learners.None;
@@ -45,7 +44,7 @@ internal sealed class GroupConsensus(ulong memberId) : IConsensus
         ? now.Voters.Concat(now.Learners).FirstOrDefault(m => m.Id == memberId)?.Address ?? ""
         : "";
 
-    /// <summary>Has <see cref="Learners"/> be as things are; to be called every second or two.</summary>
+    /// <summary>Refreshes <see cref="Learners"/>. Call it every second or two.</summary>
     public void LookAtLearners()
     {
         if (Group is { Status: { IsReady: true } status } group
@@ -59,7 +58,7 @@ internal sealed class GroupConsensus(ulong memberId) : IConsensus
         ? [.. now.Voters.Concat(now.OutgoingVoters).Concat(now.Learners).Select(static m => m.Id).Distinct().Where(id => id != memberId)]
         : [];
 
-    // Asked at each batch of writes: a handful of learners at most, of whom mostly there are none.
+    // Called for each batch of writes; there are a few learners at most, and usually none.
     private bool Observes(RaftConfiguration configuration)
     {
         foreach (RaftMember learner in configuration.Learners)

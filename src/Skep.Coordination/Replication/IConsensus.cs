@@ -1,16 +1,16 @@
 namespace Skep.Coordination.Replication;
 
 /// <summary>What a member sees of its group.</summary>
-/// <param name="LeaderId">Who leads as far as is known; 0 for nobody.</param>
+/// <param name="LeaderId">The leader; 0 if unknown.</param>
 /// <param name="Leads">Whether this member leads, and has applied all that was committed before it did.</param>
 /// <param name="Members">How many members vote.</param>
 /// <param name="Observes">Whether this member is in the group and does not vote.</param>
 internal readonly record struct GroupStatus(ulong LeaderId, ulong Term, bool Leads, int Members, bool Observes = false);
 
 /// <summary>The other members as a leader sees them; none elsewhere.</summary>
-/// <param name="Connected">Those that answer.</param>
-/// <param name="SyncedFollowers">Those of them that vote and have what the leader has, or nearly so.</param>
-/// <param name="SyncedObservers">Those of them that do not vote and have what the leader has, or nearly so.</param>
+/// <param name="Connected">Those that respond.</param>
+/// <param name="SyncedFollowers">The connected voters that are caught up.</param>
+/// <param name="SyncedObservers">The connected non-voters that are caught up.</param>
 internal sealed record Learners(int Connected, int SyncedFollowers, int SyncedObservers)
 {
     public static readonly Learners None = new(0, 0, 0);
@@ -21,13 +21,13 @@ internal interface IConsensus
 {
     GroupStatus GroupStatus { get; }
 
-    /// <summary>The other members, as this one knew them some seconds ago at most.</summary>
+    /// <summary>The other members, as of a few seconds ago at most.</summary>
     Learners Learners => Learners.None;
 
-    /// <summary>Who is in the group, a line for each as ZooKeeper's configuration has it; another text when that changes.</summary>
+    /// <summary>The members, one line each as in ZooKeeper's configuration; a new string when they change.</summary>
     string Members { get; }
 
-    /// <summary>All members but this one, those that do not vote too.</summary>
+    /// <summary>All other members, including non-voters.</summary>
     IReadOnlyList<ulong> Others { get; }
 
     /// <summary>This member's address in <see cref="Members"/>; "" where it has none.</summary>
@@ -37,18 +37,18 @@ internal interface IConsensus
     /// Proposes a command; it waits for <see cref="ProposeQueued"/>. The bytes are copied during the call. The outcome shows when the
     /// command is applied, if it ever is.
     /// </summary>
-    /// <param name="awaitedBy">Members that are to be told at once that it is committed: their clients wait for it.</param>
-    /// <param name="decided">Called when it was applied here or will perhaps never be, on any thread.</param>
+    /// <param name="awaitedBy">Members whose clients wait for it; they learn of the commit immediately.</param>
+    /// <param name="decided">Called on any thread when it was applied here, or may never be.</param>
     void Propose(ReadOnlyMemory<byte> command, ulong[] awaitedBy, Action decided);
 
     /// <summary>
-    /// Has the group take the commands that were proposed, perhaps on this thread: to be called without locks. After
-    /// a message of another member was handled, the group calls it itself.
+    /// Submits the proposed commands to the group, possibly on this thread; call it without locks. The group calls it itself after handling
+    /// a message from another member.
     /// </summary>
     void ProposeQueued();
 
     /// <summary>Finds out what was committed by now (ReadIndex).</summary>
-    /// <param name="done">Called with true when this member has applied all of that, with false where no leader answers.</param>
+    /// <param name="done">Called with true when this member has applied all of that, or with false if no leader responds.</param>
     void ReadIndex(Action<bool> done);
 
     /// <summary>Takes a snapshot of what this member has applied, soon, so that it never reads those commands from the log again.</summary>

@@ -4,31 +4,30 @@ using Skep.Jute;
 namespace Skep.Coordination.Replication;
 
 /// <summary>
-/// Is told the outcome of each write, in the order in which the group applied them. Every member hears of all writes, and answers its own
-/// clients.
+/// Receives the outcome of each write, in the order of application. Every member sees all writes, and responds to its own clients.
 /// </summary>
 internal interface IOutcomes
 {
-    /// <summary>A connection took a session up, or began it; null where there is none of that number and password.</summary>
+    /// <summary>A connection opened or resumed a session; null if no session has that id and password.</summary>
     void Attached(long token, long sessionId, Session? session);
 
     /// <summary>A client's request was applied, or refused.</summary>
     void Answered(long sessionId, int epoch, long number, in Answer answer);
 
-    /// <summary>A session is over, closed or expired, and its ephemerals with it: the changes are theirs.</summary>
+    /// <summary>A session was closed or has expired; the changes are the deletions of its ephemeral nodes.</summary>
     void Ended(long sessionId, IReadOnlyList<Change> changes);
 
-    /// <summary>The tree changed; told before the answer to what changed it.</summary>
+    /// <summary>The tree changed. Called before the response to the write.</summary>
     void Changed(Change change);
 
-    /// <summary>A write went beyond a quota, done or refused.</summary>
+    /// <summary>A write exceeded a quota, and was applied or rejected.</summary>
     void WentOver(in OverQuota over);
 }
 
-/// <summary>What a write answers with.</summary>
-/// <param name="Op">The request's type: it decides what the answer looks like.</param>
-/// <param name="Zxid">The write's own.</param>
-/// <param name="Err">Why it was not done; Ok for a multi also where a part of it failed.</param>
+/// <summary>The response to a write.</summary>
+/// <param name="Op">The request's type, which determines the response's format.</param>
+/// <param name="Zxid">The write's zxid.</param>
+/// <param name="Err">The error; Ok for a multi, even if one of its operations failed.</param>
 /// <param name="Result">Of a single write.</param>
 /// <param name="Parts">Of a multi.</param>
 internal readonly record struct Answer(OpCode Op, long Zxid, ErrorCode Err, MultiResult Result, MultiResponse Parts)

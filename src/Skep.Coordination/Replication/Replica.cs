@@ -4,21 +4,18 @@ using Skep.Jute;
 namespace Skep.Coordination.Replication;
 
 /// <summary>
-/// The tree of one member and how the group's commands change it. Pure: every member that applies the same commands has the same tree
-/// and tells the same outcomes. One thread at a time.
+/// One member's tree, and how commands change it. Pure: members that apply the same commands have the same tree and outcomes. Not
+/// thread-safe.
 /// </summary>
-/// <param name="outcomes">Who is told of them.</param>
 internal sealed class Replica(IOutcomes outcomes)
 {
     /// <summary>The znodes and sessions.</summary>
     public ZnodeTree Tree { get; private set; } = ZnodeTree.New();
 
-    /// <summary>Goes on with another tree.</summary>
+    /// <summary>Replaces the tree.</summary>
     public void Take(ZnodeTree tree) => Tree = tree;
 
-    /// <summary>
-    /// Applies the writes of one command. What is no write that this build knows changes nothing, here as at every member.
-    /// </summary>
+    /// <summary>Applies the writes of one command. A write that this build does not know changes nothing, on any member.</summary>
     public void Apply(ReadOnlyMemory<byte> command)
     {
         if (Write.ReadHead(command.Span) is not long timeMs)
@@ -54,7 +51,7 @@ internal sealed class Replica(IOutcomes outcomes)
             case WriteKind.Expire:
                 long sessionId = reader.ReadLong();
                 int epoch = reader.ReadInt();
-                // If the client has connected again meanwhile, the session has another epoch, and lives.
+                // If the client has connected again meanwhile, the session has another epoch, and stays open.
                 if (Tree.Sessions.GetValueOrDefault(sessionId)?.Epoch == epoch)
                 {
                     End(sessionId, Tree.LastZxid + 1);
@@ -62,7 +59,7 @@ internal sealed class Replica(IOutcomes outcomes)
                 break;
             case WriteKind.Own:
                 var op = (OpCode)reader.ReadInt();
-                // Earlier builds remove containers by this, too, without checking that they are still to be removed.
+                // Earlier builds remove containers this way too, without checking that they are still due.
                 Do(Caller.Own, op, Requests.ReadWrite(op, ref reader), timeMs);
                 break;
             case WriteKind.Passed:

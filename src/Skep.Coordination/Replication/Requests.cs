@@ -5,12 +5,12 @@ namespace Skep.Coordination.Replication;
 /// <summary>Which requests go through the group, and how their bodies are read.</summary>
 internal static class Requests
 {
-    /// <summary>Does it change the tree, or who the session is, so that the group must agree on it?</summary>
+    /// <summary>Whether a request changes the tree or the session's identities, and so needs consensus.</summary>
     public static bool IsWrite(OpCode op) => op is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl
         or OpCode.Delete or OpCode.SetData or OpCode.SetAcl or OpCode.Multi or OpCode.CloseSession or OpCode.RaiseSequence;
 
     /// <summary>Reads a single write's body.</summary>
-    /// <exception cref="JuteFormatException">The bytes are no such request.</exception>
+    /// <exception cref="JuteFormatException">The request is malformed.</exception>
     public static MultiOp ReadWrite(OpCode op, ref JuteReader reader)
     {
         switch (op)
@@ -28,7 +28,7 @@ internal static class Requests
         }
     }
 
-    /// <summary>Can every member read a write's body? Looked at before it goes to them.</summary>
+    /// <summary>Whether every member can parse a write's body. Checked before it is proposed.</summary>
     public static bool CanRead(OpCode op, ReadOnlyMemory<byte> body)
     {
         try

@@ -5,37 +5,37 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Replication;
 
-/// <summary>What a member asks the group to do. The numbers are on disk and on the wire between members: they never change.</summary>
+/// <summary>The type of a write. The numbers are stored on disk and sent between members, so they never change.</summary>
 internal enum WriteKind
 {
-    /// <summary>Begin a session.</summary>
+    /// <summary>Open a session.</summary>
     Open = 1,
 
-    /// <summary>Let a new connection take a session up.</summary>
+    /// <summary>Resume a session on a new connection.</summary>
     Attach = 2,
 
     /// <summary>A client's request.</summary>
     Request = 3,
 
-    /// <summary>End a session whose client has been silent for too long.</summary>
+    /// <summary>Expire a session.</summary>
     Expire = 4,
 
     /// <summary>A request of the service itself.</summary>
     Own = 5,
 
-    /// <summary>Remove a container or a node whose time to live is over, where that is so still.</summary>
+    /// <summary>Remove an empty container or an expired TTL node, if that is still due.</summary>
     Passed = 6,
 }
 
 /// <summary>
-/// Writes as bytes: each with its length before it, so that those of many members are put behind one another as they are. A command of
-/// the group is a head and such writes.
+/// The encoding of writes. Each is length-prefixed, so that those of many members can be concatenated. A command is a header followed by
+/// writes.
 /// </summary>
 internal static class Write
 {
     private const byte Version = 1;
 
-    // The same, and hard quotas refuse: a number of its own, so that what was applied without stays so when it is applied again.
+    // The same, with hard quotas enforced. It has its own number, so that a replay gives the same result as the first application.
     private const byte EnforcingVersion = 2;
 
     /// <summary>Bytes before the first write of a command: the format's number, and the leader's time.</summary>
@@ -78,11 +78,10 @@ internal static class Write
     /// <summary>The body of a client's request, as <see cref="Request"/> was given it.</summary>
     public static ReadOnlyMemory<byte> BodyOf(byte[] request) => request.AsMemory(RequestHeadBytes);
 
-    /// <param name="sessionId">Whose it is.</param>
-    /// <param name="epoch">The session's, when the client asked.</param>
-    /// <param name="number">Its place among the requests of that epoch, from 1.</param>
-    /// <param name="op">What it asks for.</param>
-    /// <param name="body">The request behind its header.</param>
+    /// <param name="epoch">The session's epoch at the time of the request.</param>
+    /// <param name="number">Its sequence number among the requests of that epoch, from 1.</param>
+    /// <param name="op">The operation.</param>
+    /// <param name="body">The request without its header.</param>
     public static byte[] Request(long sessionId, int epoch, long number, OpCode op, ReadOnlySpan<byte> body)
     {
         byte[] bytes = GC.AllocateUninitializedArray<byte>(RequestHeadBytes + body.Length);
@@ -119,8 +118,8 @@ internal static class Write
         new PathRequest(path).Write(ref writer);
     });
 
-    /// <summary>Cuts the next write off.</summary>
-    /// <returns>False at the end, and where what follows is no whole write.</returns>
+    /// <summary>Splits off the next write.</summary>
+    /// <returns>False at the end, or if the next write is incomplete.</returns>
     public static bool TryTake(ref ReadOnlyMemory<byte> rest, out ReadOnlyMemory<byte> write)
     {
         write = default;

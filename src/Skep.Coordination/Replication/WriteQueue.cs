@@ -3,13 +3,13 @@ using System.Buffers;
 namespace Skep.Coordination.Replication;
 
 /// <summary>
-/// Takes writes to the group: a member's own to the leader, and at the leader those of all members into commands. Many writes become one
-/// command, and what comes while a command is under way waits for the next, so that the more writes there are the fewer disk syncs each
-/// costs. Writes may be lost here: a member sends again what it does not see applied. Thread-safe.
+/// Carries writes to the group: a member's own to the leader, and on the leader those of all members into commands. Writes that arrive
+/// while a command is in flight are batched into the next, so the syncs per write fall as the load rises. Writes may be lost here: a member
+/// resends those that it does not see applied. Thread-safe.
 /// </summary>
 internal sealed class WriteQueue
 {
-    /// <summary>Begins an aside that carries writes to the leader.</summary>
+    /// <summary>The first byte of a message that carries writes to the leader.</summary>
     public const byte AsideKind = 1;
 
     private const int MaxUnderWay = 4;
@@ -17,8 +17,8 @@ internal sealed class WriteQueue
     private const int MaxWaitingSizeBytes = 64 * 1024 * 1024;
 
     /// <summary>
-    /// Where the last command took less than this, writes wait until the command under way is decided. On a slow network they would wait
-    /// for too long, so several commands are under way there.
+    /// If the last command took less than this, writes wait until the command in flight is decided. On a slow network that would take too
+    /// long, so several commands are in flight there.
     /// </summary>
     private const long LongRoundMs = 5;
 
@@ -41,12 +41,12 @@ internal sealed class WriteQueue
     private long _waitingSizeBytes;
     private long _lastRoundMs;
 
-    /// <param name="consensus">The group.</param>
-    /// <param name="nowMs">A clock that only goes forward, in ms.</param>
+    /// <param name="nowMs">A monotonic clock, in ms.</param>
     /// <param name="wallMs">The time of day, in ms since 1970: commands carry the leader's.</param>
     /// <param name="enforcesQuotas">Whether hard quotas refuse writes while this member leads.</param>
-    /// <param name="startDelayTimer">Has <see cref="EndDelay"/> called after <see cref="BatchDelay.TimeoutMs"/>, on another thread;
-    /// null where no write waits for others to share its command.</param>
+    /// <param name="startDelayTimer">
+    /// Schedules <see cref="EndDelay"/> on another thread after <see cref="BatchDelay.TimeoutMs"/>; null disables the batch delay.
+    /// </param>
     public WriteQueue(
         IConsensus consensus, Func<long> nowMs, Func<long> wallMs, bool enforcesQuotas = false, Action? startDelayTimer = null)
     {
@@ -66,7 +66,9 @@ internal sealed class WriteQueue
         }
     }
 
-    /// <summary>Sends what was added to the leader. Where there is none it is dropped: the member sends it again to the next.</summary>
+    /// <summary>
+    /// Sends the added writes to the leader. Without a leader they are dropped, and the member resends them to the next one.
+    /// </summary>
     public void Flush()
     {
         bool isProposed = false;
@@ -84,7 +86,7 @@ internal sealed class WriteQueue
                 }
                 finally
                 {
-                    // Also after a fault: writes that could not be sent must not be sent later, before those that follow them.
+                    // Even after an error: writes that could not be sent must not be sent later, before those that follow them.
                     taken.ResetWrittenCount();
                     if (taken.Capacity > MaxCommandSizeBytes)
                     {
@@ -99,7 +101,7 @@ internal sealed class WriteQueue
         }
     }
 
-    // Sends writes in parts that fit into a command and a message, cut between two writes. Returns whether a command was proposed.
+    // Sends writes in parts that fit into a command and a message, split between two writes. Returns whether a command was proposed.
     private bool Send(ReadOnlyMemory<byte> writes, GroupStatus status)
     {
         bool isProposed = false;
@@ -128,7 +130,7 @@ internal sealed class WriteQueue
         return isProposed;
     }
 
-    /// <summary>The time is over for which writes wait for others to share their command: they are proposed.</summary>
+    /// <summary>The batch delay has expired: proposes the waiting writes.</summary>
     public void EndDelay()
     {
         lock (_gate)
@@ -146,7 +148,7 @@ internal sealed class WriteQueue
     }
 
     /// <summary>
-    /// Takes writes of another member, at the leader. The bytes belong to the queue from here on. The caller calls
+    /// Accepts another member's writes on the leader. The bytes belong to the queue from here on. The caller calls
     /// <see cref="IConsensus.ProposeQueued"/> afterwards.
     /// </summary>
     public void Receive(ulong from, ReadOnlyMemory<byte> writes) => Enqueue(writes, from);
@@ -188,8 +190,8 @@ internal sealed class WriteQueue
     {
         bool isProposed = false;
 
-        // One thread at a time, since commands have to be proposed in the order in which they are taken: of a session's writes the tree
-        // takes only the next one, and the others would be sent again much later.
+        // One thread at a time, because commands must be proposed in order: the tree accepts only a session's next write, and the others
+        // would be resent much later.
         lock (_proposing)
         {
             while (TakeCommand() is { } next)

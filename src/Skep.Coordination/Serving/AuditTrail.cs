@@ -6,16 +6,15 @@ using Skep.Jute;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// Tells the audit log what this member's clients wrote and with which outcome, as ZooKeeper's servers do. A client may hang up
-/// before its writes are applied, so they are kept here until then.
+/// Audits the writes of this member's clients and their outcomes, as ZooKeeper's servers do. A client may disconnect before its writes are
+/// applied, so they are kept here until then.
 /// </summary>
-/// <param name="write">Takes a line of the audit log; null where none is kept.</param>
-/// <param name="clients">Who the clients are.</param>
+/// <param name="write">Writes a line of the audit log; null if auditing is off.</param>
 internal sealed class AuditTrail(Action<string>? write, ClientTable clients)
 {
     private const int MaxWaitingSizeBytes = 16 * 1024 * 1024;
 
-    // Writes on their way to the group whose connection is gone, by session. A session has one connection at a time, and so one entry.
+    // Writes in flight whose connection is gone, by session. A session has one connection at a time, and so one entry.
     private readonly Dictionary<long, LeftBehind> _leftBehind = [];
     private int _leftBehindSizeBytes;
 
@@ -73,8 +72,7 @@ internal sealed class AuditTrail(Action<string>? write, ClientTable clients)
     }
 
     /// <summary>
-    /// Forgets the writes kept for a session that another connection took up, or that is over: those that were not applied by then
-    /// never will be.
+    /// Forgets the writes kept for a session that was resumed elsewhere or has ended: those not applied by then never will be.
     /// </summary>
     public void Forget(long sessionId)
     {
@@ -99,7 +97,7 @@ internal sealed class AuditTrail(Action<string>? write, ClientTable clients)
     }
 
     /// <summary>
-    /// A session is over, and its ephemeral nodes were deleted. Every member tells of them, since an expired session has no connection
+    /// A session has ended, and its ephemeral nodes were deleted. Every member logs them, because an expired session has no connection
     /// anywhere.
     /// </summary>
     public void AddEnd(long sessionId, IReadOnlyList<Change> changes)

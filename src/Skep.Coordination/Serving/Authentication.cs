@@ -7,15 +7,15 @@ using Skep.Jute;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// Lets clients prove who they are: by a name with its password (ZooKeeper's scheme <c>digest</c>), or by SASL. What is proved becomes
-/// a part of the session, by a write, so that every member knows it.
+/// Authenticates clients by user name and password (ZooKeeper's scheme <c>digest</c>) or by SASL. The identity is added to the session with
+/// a write, so that every member knows it.
 /// </summary>
 internal sealed class Authentication(
     MemberOptions options, RequestPipeline requests, ConnectionCloser closer, Outbox outbox)
 {
     private const int NonceBytes = 24;
 
-    /// <summary>Takes an <c>auth</c> packet: a proof, or with Skep's own scheme the choice of linearizable reads.</summary>
+    /// <summary>Handles an <c>auth</c> packet: credentials, or with Skep's own scheme the choice of linearizable reads.</summary>
     public void Authenticate(Connection connection, RequestHeader header, AuthPacket packet, long nowMs)
     {
         string? proof = packet.Auth is { } auth ? Encoding.UTF8.GetString(auth.Span) : null;
@@ -32,7 +32,7 @@ internal sealed class Authentication(
                 requests.AddWrite(connection, header.Xid, OpCode.Auth, Encode(identity), nowMs);
                 break;
             case "ip" or "x509":
-                // The connection itself has told both.
+                // Both identities come from the connection itself.
                 Answer(connection, header, ErrorCode.Ok);
                 break;
             case "skep" when proof is "reads=linearizable" or "reads=sequential":
@@ -47,14 +47,14 @@ internal sealed class Authentication(
     }
 
     /// <summary>
-    /// Takes a step of SASL (DIGEST-MD5). The client's first token is answered by a challenge, as ZooKeeper does; its second proves that
-    /// it knows the password, and the answer to that proves that this member knows it too.
+    /// Handles a step of SASL (DIGEST-MD5). As in ZooKeeper, the client's first token gets a challenge. Its second proves that it knows the
+    /// password, and the response proves that this member does too.
     /// </summary>
     public void StepSasl(Connection connection, RequestHeader header, SaslToken token, long nowMs)
     {
         if (options.PasswordOf is null)
         {
-            // As ZooKeeper answers where it has no users: the client goes on without a name.
+            // As in ZooKeeper without configured users: the client continues unauthenticated.
             AnswerSasl(connection, header, null, nowMs);
             return;
         }
@@ -98,7 +98,7 @@ internal sealed class Authentication(
         outbox.Wake(connection);
     }
 
-    // As a read, whose answer is its own body: so it keeps its place among the answers.
+    // Queued as a read whose body is the response, so that responses stay in order.
     private void AnswerSasl(Connection connection, RequestHeader header, byte[]? token, long nowMs) =>
         requests.AddRead(connection, header.Xid, OpCode.Sasl, Encode(new SaslToken(token)), nowMs);
 

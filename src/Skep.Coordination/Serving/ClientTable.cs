@@ -5,14 +5,13 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Serving;
 
-/// <summary>The clients that are connected to a member, found by their session, and who each of them has proved to be.</summary>
-/// <param name="replica">The tree, which knows the sessions of all members' clients.</param>
+/// <summary>A member's connected clients, indexed by session, and their identities.</summary>
 internal sealed class ClientTable(Replica replica)
 {
     private readonly HashSet<Connection> _all = [];
     private readonly Dictionary<long, Connection> _bySession = [];
 
-    // By the token that names a connection to the group until it has its session.
+    // Indexed by the token that identifies a connection to the group until it has a session.
     private readonly Dictionary<long, Connection> _attaching = [];
 
     /// <summary>Every connection, with a session or without.</summary>
@@ -31,16 +30,16 @@ internal sealed class ClientTable(Replica replica)
     /// <summary>The connection that has a session here; null where none has.</summary>
     public Connection? OfSession(long sessionId) => _bySession.GetValueOrDefault(sessionId);
 
-    /// <summary>A connection has asked the group for a session under its token.</summary>
+    /// <summary>A connection has requested a session under its token.</summary>
     public void AddAttaching(Connection connection) => _attaching[connection.Token] = connection;
 
-    /// <summary>Takes out the connection that asked the group for a session under a token; null where it is gone.</summary>
+    /// <summary>Removes the connection that requested a session under a token; null if it is gone.</summary>
     public Connection? TakeAttaching(long token) => _attaching.Remove(token, out Connection? connection) ? connection : null;
 
     /// <summary>A connection has its session.</summary>
     public void SetSession(Connection connection) => _bySession[connection.SessionId] = connection;
 
-    /// <summary>A connection is over, but for what is still to be sent to it. Returns whether it had its session until here.</summary>
+    /// <summary>A connection has ended, except for its unsent output. Returns whether it still had its session.</summary>
     public bool RemoveSession(Connection connection)
     {
         _attaching.Remove(connection.Token);

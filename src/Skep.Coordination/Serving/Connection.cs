@@ -5,42 +5,38 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Serving;
 
-/// <summary>How far a connection has come.</summary>
+/// <summary>The state of a connection.</summary>
 internal enum ConnectionState
 {
-    /// <summary>Nothing came yet.</summary>
+    /// <summary>Nothing has been received yet.</summary>
     New,
 
-    /// <summary>It asked for a session, which the group has yet to agree to.</summary>
+    /// <summary>It has requested a session, which is not committed yet.</summary>
     Attaching,
 
     /// <summary>It has a session.</summary>
     Open,
 
-    /// <summary>What it was told last is still to be sent; nothing more is taken from it.</summary>
+    /// <summary>Its last responses are being sent; nothing more is read.</summary>
     Closing,
 
-    /// <summary>It is over.</summary>
+    /// <summary>It is closed.</summary>
     Closed,
 }
 
-/// <summary>What carries a connection's bytes.</summary>
+/// <summary>The transport of a connection.</summary>
 internal interface IClientLink
 {
     /// <summary>
-    /// There is something to send, or room for further requests, or the connection is to be closed. Called without locks; returns soon.
+    /// Signals pending output, capacity for more requests, or that the connection must close. Called without locks; must not block.
     /// </summary>
     /// <param name="here">Whether to send on the calling thread.</param>
     void Wake(bool here);
 }
 
-/// <summary>
-/// One client's connection: its requests that are not answered yet, in their order, and the bytes to be sent to it. Protected by its
-/// member's lock.
-/// </summary>
-/// <param name="link">What carries its bytes.</param>
-/// <param name="peer">Who it is before it proves anything: its address, its certificate.</param>
-/// <param name="ofMember">The member's figures, which count it, too.</param>
+/// <summary>One client's connection: its pending requests in order, and its output. Protected by its member's lock.</summary>
+/// <param name="peer">Its identities before authentication: its address and certificate.</param>
+/// <param name="ofMember">The member's statistics, which include it.</param>
 internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFigures ofMember)
 {
     /// <summary>Requests of one connection that may wait.</summary>
@@ -61,7 +57,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
 
     public ConnectionState State { get; set; }
 
-    /// <summary>A random number that names the connection to the group while it asks for a session.</summary>
+    /// <summary>A random number that identifies the connection to the group while it requests a session.</summary>
     public long Token { get; set; }
 
     public long SessionId { get; set; }
@@ -70,22 +66,22 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
 
     public int TimeoutMs { get; set; }
 
-    /// <summary>Whether it has a session of this member alone, which cannot write.</summary>
+    /// <summary>Whether it has a read-only session, local to this member.</summary>
     public bool IsReadOnly { get; set; }
 
-    /// <summary>Who it is where it is read-only: what its session is known by was proved on another connection.</summary>
+    /// <summary>The identities of a read-only connection; those of its session were authenticated on another connection.</summary>
     public IReadOnlyList<AclId> OwnIdentities { get; set; } = peer.Identities;
 
     /// <summary>Whether its reads see all that was committed when they came (linearizable reads).</summary>
     public bool IsLinearizable { get; set; }
 
-    /// <summary>The request for a session: clients of ZooKeeper 3.4 are answered without the field that later ones have.</summary>
+    /// <summary>The connect request. ZooKeeper 3.4 clients get a response without the field that later versions added.</summary>
     public ConnectRequest Asked { get; set; }
 
-    /// <summary>The challenge that SASL gave it last, good for one answer; null where none is open.</summary>
+    /// <summary>The last SASL challenge, valid for one response; null if there is none.</summary>
     public string? SaslNonce { get; set; }
 
-    /// <summary>The write by which it asks the group for its session; null once it has one.</summary>
+    /// <summary>The write that requests its session; null once it has one.</summary>
     public byte[]? AttachWrite { get; set; }
 
     /// <summary>When its last bytes came.</summary>
@@ -94,13 +90,13 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
     /// <summary>When it was accepted.</summary>
     public long BegunMs { get; init; }
 
-    /// <summary>When its unanswered writes were last sent to the leader.</summary>
+    /// <summary>When its pending writes were last sent to the leader.</summary>
     public long SentMs { get; set; }
 
     /// <summary>How long after <see cref="SentMs"/> they are sent again; 0 where none wait.</summary>
     public int ResendAfterMs { get; set; }
 
-    /// <summary>Requests that are not answered yet, in the order in which they came.</summary>
+    /// <summary>The requests without a response yet, in order of arrival.</summary>
     public Queue<PendingRequest> Pending { get; } = new(0);
 
     /// <summary>Writes among them that were not sent to the leader yet, since a held read is before them.</summary>
@@ -112,23 +108,23 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
     /// <summary>The number of its last write.</summary>
     public long LastNumber { get; set; }
 
-    /// <summary>Whether it is among those that its member will wake.</summary>
+    /// <summary>Whether it is queued to be woken.</summary>
     public bool IsToBeWoken { get; set; }
 
-    /// <summary>Figures for whoever asks by four-letter words.</summary>
+    /// <summary>Statistics for the four-letter words.</summary>
     public ConnectionFigures Figures { get; } = new(ofMember);
 
     /// <summary>Bytes that wait to be sent.</summary>
     public int OutLength => _outLength;
 
-    /// <summary>Whether so much waits to be sent that no request is answered before some of it is gone.</summary>
+    /// <summary>Whether the output buffer is so full that responses must wait.</summary>
     public bool IsOutFull => _outLength >= MaxOutBytes;
 
     /// <summary>Whether nothing more is to be read from the client for now.</summary>
     public bool IsFull => State < ConnectionState.Closing
         && (Pending.Count >= MaxPending || IsOutFull || ofMember.OutstandingSizeBytes >= MaxPendingBytes);
 
-    /// <summary>Puts a request behind those that wait.</summary>
+    /// <summary>Appends a pending request.</summary>
     public void Enqueue(PendingRequest request)
     {
         Pending.Enqueue(request);
@@ -155,7 +151,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
         (UnsentWrites, HeldReads) = (0, 0);
     }
 
-    /// <summary>Answers with a header and whatever <paramref name="body"/> writes behind it.</summary>
+    /// <summary>Responds with a header, followed by what <paramref name="body"/> writes.</summary>
     public void Reply<TState>(int xid, long zxid, ErrorCode err, TState state, ReplyBody<TState> body) where TState : allows ref struct
     {
         int start = _outLength;
@@ -169,10 +165,10 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
         Figures.Send();
     }
 
-    /// <summary>Answers with a header alone.</summary>
+    /// <summary>Responds with only a header.</summary>
     public void Reply(int xid, long zxid, ErrorCode err) => Reply(xid, zxid, err, 0, static (int _, ref JuteWriter _) => { });
 
-    /// <summary>Puts bytes out as they are.</summary>
+    /// <summary>Queues raw bytes.</summary>
     public void Send(ReadOnlySpan<byte> bytes)
     {
         Grow(bytes.Length);
@@ -180,7 +176,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
         _outLength += bytes.Length;
     }
 
-    /// <summary>Takes what waits to be sent; the caller gives the array back to the shared pool.</summary>
+    /// <summary>Takes what waits to be sent; the caller returns the array to the shared pool.</summary>
     public (byte[] Buffer, int Length) TakeOutput()
     {
         (byte[], int) taken = (_out, _outLength);
@@ -203,7 +199,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
         _out = larger;
     }
 
-    /// <summary>Writes behind what is there.</summary>
+    /// <summary>Appends to the output.</summary>
     private sealed class Appender(Connection connection) : IBufferWriter<byte>
     {
         public void Advance(int count) => connection._outLength += count;
@@ -221,9 +217,9 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
 /// <summary>Writes an answer's body.</summary>
 internal delegate void ReplyBody<in TState>(TState state, ref JuteWriter writer) where TState : allows ref struct;
 
-/// <summary>Who a connection is before it proves anything.</summary>
+/// <summary>A connection's identity before authentication.</summary>
 /// <param name="Address">Its IP address.</param>
-/// <param name="Endpoint">Its address and port, for people.</param>
+/// <param name="Endpoint">Its address and port, for display.</param>
 /// <param name="Identities">Its address and, over TLS, its certificate.</param>
-/// <param name="MayProveByPassword">Whether what it says cannot be overheard.</param>
+/// <param name="MayProveByPassword">Whether the connection is encrypted or local.</param>
 internal sealed record ConnectionPeer(string Address, string Endpoint, IReadOnlyList<AclId> Identities, bool MayProveByPassword);

@@ -3,31 +3,25 @@ using System.Buffers.Binary;
 
 namespace Skep.Coordination.Serving;
 
-/// <summary>
-/// Closes connections. A client that did something wrong is turned away: the log is told what was wrong, and how to mend it.
-/// </summary>
-/// <param name="options">The longest request that is taken.</param>
-/// <param name="clients">Who is connected.</param>
-/// <param name="watches">What they watch.</param>
+/// <summary>Closes connections. When it rejects a client, it logs the problem and the fix.</summary>
 /// <param name="audit">Keeps their writes until the outcome is known.</param>
-/// <param name="figures">Counts faults.</param>
-/// <param name="outbox">Wakes connections and tells the log.</param>
+/// <param name="outbox">Wakes connections, and writes log messages.</param>
 internal sealed class ConnectionCloser(
     MemberOptions options, ClientTable clients, Watches.WatchTable watches, AuditTrail audit, MemberFigures figures, Outbox outbox)
 {
     /// <summary>How long a client may take to get a session.</summary>
     public const int HandshakeMs = 15_000;
 
-    /// <summary>A client that reads nothing is turned away once so much waits for it.</summary>
+    /// <summary>A client is disconnected once this much output is unread.</summary>
     public const int MaxOutBytes = 32 * 1024 * 1024;
 
-    /// <summary>The longest name with its password. It is kept with the session, in every snapshot.</summary>
+    /// <summary>The maximum length of a user name with its password. It is stored with the session, in every snapshot.</summary>
     public const int MaxProofLength = 64 * 1024;
 
-    /// <summary>Where the log is told why clients are turned away.</summary>
+    /// <summary>Logs why clients are rejected.</summary>
     public Refusals Refusals { get; } = new(options.Log, options.NowMs);
 
-    /// <summary>Takes nothing more from a client, and ends its connection once everything was sent that it has been told.</summary>
+    /// <summary>Stops reading from a client, and closes its connection once all output is sent.</summary>
     public void Close(Connection connection)
     {
         if (connection.State < ConnectionState.Closing)
@@ -38,7 +32,7 @@ internal sealed class ConnectionCloser(
         }
     }
 
-    /// <summary>Drops what a connection asked for and what it watches. Its session lives on until its time-out.</summary>
+    /// <summary>Drops a connection's pending requests and watches. Its session remains until its timeout.</summary>
     public void Forget(Connection connection)
     {
         audit.KeepWritesOf(connection);
@@ -49,7 +43,7 @@ internal sealed class ConnectionCloser(
         }
     }
 
-    /// <summary>Closes a connection whose bytes are no request.</summary>
+    /// <summary>Closes a connection that sent a malformed frame.</summary>
     /// <param name="left">The bytes, from the beginning of the frame.</param>
     /// <param name="why">What was wrong with them.</param>
     public void TurnAwayBadFrame(Connection connection, in ReadOnlySequence<byte> left, string why)
@@ -103,7 +97,7 @@ internal sealed class ConnectionCloser(
         $"it has {MaxOutBytes / 1024 / 1024} MiB of unread responses and events",
         "check whether the client hangs, or set fewer watches");
 
-    /// <summary>Closes the connection of a client that tried to prove who it is in a way that is not taken.</summary>
+    /// <summary>Closes a connection whose authentication attempt is not acceptable.</summary>
     public void TurnAwayUnproved(Connection connection, string scheme)
     {
         figures.ProofsFailed++;
@@ -117,7 +111,7 @@ internal sealed class ConnectionCloser(
         TurnAway(connection, wrong, remedy);
     }
 
-    /// <summary>Closes the connection of a client that did not prove by SASL who it is.</summary>
+    /// <summary>Closes a connection whose SASL authentication failed.</summary>
     public void TurnAwayBySasl(Connection connection, string why)
     {
         figures.ProofsFailed++;

@@ -2,7 +2,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Serving;
 
-/// <summary>What passed over a connection, counted for its member too.</summary>
+/// <summary>The statistics of a connection, which also count towards its member's.</summary>
 internal sealed class ConnectionFigures(MemberFigures ofMember)
 {
     public long Received { get; private set; }
@@ -11,7 +11,7 @@ internal sealed class ConnectionFigures(MemberFigures ofMember)
 
     public Latencies Latencies { get; } = new();
 
-    /// <summary>What was answered last; a session's beginning if nothing was since.</summary>
+    /// <summary>The last operation with a response; initially the start of the session.</summary>
     public (OpCode Op, int Xid, long Zxid, long LatencyMs, long AtMs) Last { get; private set; } = (OpCode.CreateSession, 0, 0, 0, 0);
 
     public void Receive()

@@ -3,18 +3,18 @@ using Skep.Coordination.Sessions;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// Looks at each connection from time to time: sends its unanswered writes again, and closes it where the client never got a session or
-/// where this member has lost the leader, so that the client finds another member before its session expires.
+/// Checks each connection periodically. It resends pending writes, and closes the connection if it never got a session or if this member
+/// has lost the leader, so that the client finds another member before its session expires.
 /// </summary>
 internal sealed class ConnectionUpkeep(
     ClientTable clients, RequestPipeline requests, LeaderContact contact, ConnectionCloser closer, MemberFigures figures, Outbox outbox)
 {
-    /// <summary>Thousands of connections that only ping are looked at this often, and not at each tick.</summary>
+    /// <summary>Thousands of connections that only ping are checked this often, not at each tick.</summary>
     private const int IdleEveryMs = 1_000;
     private long _lookedMs;
     private long _tickedMs;
 
-    /// <summary>Another member leads, or none: whatever waits for the group is sent again.</summary>
+    /// <summary>The leader has changed: resends everything that waits for the group.</summary>
     public void LeaderChanged(long nowMs)
     {
         _lookedMs = long.MinValue / 2;
@@ -24,11 +24,11 @@ internal sealed class ConnectionUpkeep(
         }
     }
 
-    /// <summary>Looks at the connections where that is due.</summary>
-    /// <param name="isCutOff">Whether this member is cut off from the group, and may serve read-only sessions.</param>
+    /// <summary>Checks the connections that are due.</summary>
+    /// <param name="isCutOff">Whether this member is partitioned from the group, and may serve read-only sessions.</param>
     public void Tick(bool isCutOff, long nowMs)
     {
-        // After a pause between ticks nobody can have confirmed that the leader is in contact: it is asked first.
+        // After a pause between ticks, contact with the leader cannot have been confirmed, so it is checked first.
         bool hasPaused = nowMs - _tickedMs > IdleEveryMs;
         _tickedMs = nowMs;
         if (figures.Outstanding > 0 || clients.HasAttaching || nowMs - contact.LastMs > MemberOptions.MinTimeoutMs / 3
@@ -58,7 +58,7 @@ internal sealed class ConnectionUpkeep(
             }
             else if (connection.Pending.Count >= Connection.MaxPending || figures.OutstandingSizeBytes >= Connection.MaxPendingBytes / 2)
             {
-                // There may be room for its requests again, since other connections' were answered.
+                // There may be capacity for its requests again, since those of other connections have completed.
                 outbox.Wake(connection);
             }
         }

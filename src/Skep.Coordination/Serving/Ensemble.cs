@@ -6,9 +6,9 @@ namespace Skep.Coordination.Serving;
 /// </summary>
 internal static class Ensemble
 {
-    /// <summary>The members' lines, each with where it serves clients.</summary>
+    /// <summary>The members' lines, each with its client address.</summary>
     /// <param name="members">The members' lines; parts about clients are ignored.</param>
-    /// <param name="told">The list as it is. The other members' client addresses are taken from it.</param>
+    /// <param name="told">The current list. The other members' client addresses are taken from it.</param>
     /// <param name="own">This member's address in the group.</param>
     /// <param name="client">Where this member serves clients; null where it does not.</param>
     public static string Tell(string members, string told, string own, string? client)
@@ -29,11 +29,11 @@ internal static class Ensemble
         return string.Join('\n', members.Split('\n').Select(line => line.Split(';')[0] + served.GetValueOrDefault(AddressIn(line), "")));
     }
 
-    /// <summary>Whether the lines say that a member serves clients there.</summary>
+    /// <summary>Whether the lines list this client address for a member.</summary>
     public static bool Tells(string told, string own, string client) =>
         told.Split('\n').Any(line => AddressIn(line) == own && line.EndsWith(";" + client, StringComparison.Ordinal));
 
-    /// <summary>Where the lines say that members serve clients.</summary>
+    /// <summary>The client addresses in the lines.</summary>
     public static List<string> ClientAddresses(string told) => [.. told.Split('\n').SelectMany(static line => line.Split(';', 2).Skip(1))];
 
     // Of server.1=[::1]:4242:0:participant it is [::1]:4242; "" where the line has none.

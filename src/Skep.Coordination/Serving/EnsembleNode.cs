@@ -7,8 +7,8 @@ using Skep.Jute;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// Keeps <c>/zookeeper/config</c>, where clients read (by getConfig) which members there are and where each serves clients. The leader
-/// writes who the members are, and each member its own client address.
+/// Keeps <c>/zookeeper/config</c>, where clients read (by getConfig) the list of members and where each serves clients. The leader writes
+/// who the members are, and each member its own client address.
 /// </summary>
 internal sealed class EnsembleNode(
     MemberOptions options, IConsensus consensus, Replica replica, RequestPipeline requests, Outbox outbox)
@@ -17,12 +17,12 @@ internal sealed class EnsembleNode(
     private const string VersionLine = "\nversion=";
 
     /// <summary>
-    /// Right after a start clients may be served before this member's address is in the node. A client that reads the node then is
-    /// answered after this time at most, with what is known.
+    /// Right after a start, clients may be served before this member's address is in the node. A read of the node then waits this long at
+    /// most, and returns what is known.
     /// </summary>
     private const int AddressTimeoutMs = 5_000;
 
-    // The path as it stands in requests: behind its length.
+    // The path as encoded in requests, with its length prefix.
     private static readonly byte[] PathInRequests = [0, 0, 0, (byte)ConfigPath.Length, .. "/zookeeper/config"u8];
 
     // Clients that wait for this member's address, the longest waiting first.
@@ -35,14 +35,14 @@ internal sealed class EnsembleNode(
     private (string Members, string? Client, long Zxid) _sentFor = ("", null, 0);
     private long _sentMs = long.MinValue / 2;
 
-    /// <summary>Another member leads, or none: the node is looked at again at once.</summary>
+    /// <summary>The leader has changed: the node is checked again immediately.</summary>
     public void LeaderChanged()
     {
         _upToDateFor = ("", null, 0);
         _sentMs = long.MinValue / 2;
     }
 
-    /// <summary>Changes the node where it does not say what this member knows.</summary>
+    /// <summary>Updates the node if it differs from what this member knows.</summary>
     /// <param name="leads">Whether this member leads.</param>
     public void Update(bool leads, long nowMs)
     {
@@ -77,7 +77,7 @@ internal sealed class EnsembleNode(
         return true;
     }
 
-    /// <summary>Answers the clients that wait for this member's address once it is there; to be called after each command.</summary>
+    /// <summary>Responds to the clients that wait for this member's address once it is in the node. Call it after each command.</summary>
     public void ReleaseIfAddressIsThere()
     {
         if (_awaitingAddress.Count > 0 && HasOwnAddress())
@@ -86,7 +86,7 @@ internal sealed class EnsembleNode(
         }
     }
 
-    /// <summary>Answers those, too, that have waited for too long.</summary>
+    /// <summary>Responds to those that have waited too long.</summary>
     public void ReleaseOverdue(long nowMs)
     {
         ReleaseIfAddressIsThere();

@@ -6,14 +6,12 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Serving;
 
-/// <summary>
-/// Answers ZooKeeper's four-letter words, which ask a member how it is, with the same text as ZooKeeper: monitoring tools read it.
-/// </summary>
-/// <param name="allowed">Those that are answered.</param>
-/// <param name="settings">What <c>conf</c> tells: one name=value a line.</param>
+/// <summary>Serves ZooKeeper's four-letter words with the same text as ZooKeeper, because monitoring tools parse it.</summary>
+/// <param name="allowed">The enabled words.</param>
+/// <param name="settings">The output of <c>conf</c>: one name=value per line.</param>
 internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string> settings)
 {
-    /// <summary>All that there are.</summary>
+    /// <summary>All supported words.</summary>
     public static readonly IReadOnlySet<string> All = new HashSet<string>
     {
         "conf", "cons", "crst", "dump", "envi", "isro", "mntr", "ruok", "srst", "srvr", "stat", "wchc", "wchp", "wchs",
@@ -21,7 +19,7 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
 
     private const string Version = "3.8.0-skep";
 
-    /// <summary>Are the first four bytes such a word? As a length they would be far too great.</summary>
+    /// <summary>Whether the first four bytes are such a word. As a frame length they would be far too large.</summary>
     public static bool TryRead(ReadOnlySequence<byte> bytes, out string word)
     {
         Span<byte> four = stackalloc byte[4];
@@ -176,7 +174,7 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
         return text.Append(')').ToString();
     }
 
-    // ZooKeeper's four letters for what was asked last; a number that is no request may be shorter.
+    // ZooKeeper's four-letter abbreviation of the last operation; that of an unknown opcode may be shorter.
     private static string Short(OpCode op) => op switch
     {
         OpCode.CreateSession => "SESS",

@@ -1,6 +1,6 @@
 namespace Skep.Coordination.Serving;
 
-/// <summary>How long answers took, in ms.</summary>
+/// <summary>Request latencies, in ms.</summary>
 internal sealed class Latencies
 {
     private long _answers, _sumMs;

@@ -4,10 +4,7 @@ using Skep.Coordination.Tree;
 
 namespace Skep.Coordination.Serving;
 
-/// <summary>
-/// What the leader does for the whole group: it ends sessions whose clients are silent for too long, and removes containers and nodes
-/// whose time to live is over.
-/// </summary>
+/// <summary>The leader's work for the whole group: it expires sessions, and removes empty containers and expired TTL nodes.</summary>
 internal sealed class LeaderDuties(
     MemberOptions options, Replica replica, SessionExpiry expiry, MemberFigures figures, Outbox outbox)
 {
@@ -19,7 +16,7 @@ internal sealed class LeaderDuties(
     public long? SinceMs { get; private set; }
 
     /// <summary>
-    /// The group's status changed. Where this member leads, every session gets its whole time-out again; elsewhere no deadlines are kept.
+    /// The group's status changed. If this member leads, every session gets its full timeout again; followers keep no deadlines.
     /// </summary>
     public void LeaderChanged(bool leads, long nowMs)
     {
@@ -28,7 +25,7 @@ internal sealed class LeaderDuties(
         expiry.Lead(leads ? replica.Tree.Sessions.Select(static session => (session.Key, session.Value.TimeoutMs)) : [], nowMs);
     }
 
-    /// <summary>Ends what is over by now.</summary>
+    /// <summary>Expires what is due.</summary>
     public void Tick(long nowMs)
     {
         foreach (long sessionId in expiry.Expired(nowMs))

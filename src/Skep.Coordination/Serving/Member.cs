@@ -9,16 +9,16 @@ using Skep.Jute;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// One member of the service: its copy of the tree, its clients, and its part in the group. Requests, commands, messages and ticks come
-/// in here, and are passed to the classes that handle them. One lock protects all of those; it is taken for a batch at a time. Nothing is
-/// sent while it is held: that waits in <see cref="Outbox"/>. There is no I/O here, so that simulations run members as they are.
+/// One member of the service: its copy of the tree, its clients, and its part in the group. Requests, commands, messages and ticks come in
+/// here, and are passed to the classes that handle them. One lock protects all of those; it is taken once per batch. Nothing is sent while
+/// it is held: that waits in <see cref="Outbox"/>. There is no I/O here, so that simulations run the real members.
 /// </summary>
 internal sealed class Member : IOutcomes
 {
     /// <summary>How often <see cref="Tick"/> is to be called, in ms.</summary>
     public const int TickMs = 200;
 
-    /// <summary>The cluster's own part of the tree.</summary>
+    /// <summary>The subtree reserved for the cluster.</summary>
     public const string OwnPath = "/skep";
 
     private const int PingXid = -2;
@@ -29,20 +29,20 @@ internal sealed class Member : IOutcomes
     // The group: who leads it, and how commands and messages get to its members.
     private readonly IConsensus _consensus;
 
-    // What the group agreed on: the tree, and how commands change it.
+    // The replicated state: the tree, and how commands change it.
     private readonly Replica _replica;
 
-    // Writes on their way to the leader, this member's own and, where it leads, all members'.
+    // Writes in flight to the leader: this member's, and on the leader those of all members.
     private readonly WriteQueue _writes;
 
-    // What is to be done once the lock is left.
+    // Work to do after the lock is released.
     private readonly Outbox _outbox;
 
     private readonly MemberFigures _figures = new();
     private readonly FourLetterWords _words;
     private readonly long _begunMs;
 
-    // The connected clients, what they watch, and how their requests are answered.
+    // The connected clients, their watches, and their requests.
     private readonly ClientTable _clients;
     private readonly WatchTable _watches = new();
     private readonly WatchNotifier _notifier;
@@ -53,11 +53,11 @@ internal sealed class Member : IOutcomes
     private readonly RequestPipeline _requests;
     private readonly ConnectionUpkeep _upkeep;
 
-    // When sessions end, while this member leads; and what it does for the group then.
+    // Session deadlines and the leader's other work, while this member leads.
     private readonly SessionExpiry _expiry = new();
     private readonly LeaderDuties _duties;
 
-    // Which clients this member heard from, for the leader, while another one leads.
+    // Session heartbeats to report to the leader, while this member follows.
     private readonly LeaderContact _contact;
 
     // Nodes and requests of Skep's own.
@@ -93,10 +93,10 @@ internal sealed class Member : IOutcomes
         _quotas = new QuotaNotices(_figures, _outbox);
     }
 
-    /// <summary>Where the log is told why clients are turned away.</summary>
+    /// <summary>Logs why clients are rejected.</summary>
     public Refusals Refusals => _closer.Refusals;
 
-    /// <summary>Whether there is nothing that time would change soon.</summary>
+    /// <summary>Whether no timed work is due soon.</summary>
     public bool IsIdle
     {
         get
@@ -121,10 +121,10 @@ internal sealed class Member : IOutcomes
         _outbox.Send(toSend);
     }
 
-    /// <summary>The time is over for which writes wait for others: what <see cref="MemberOptions.StartDelayTimer"/> asks for.</summary>
+    /// <summary>The batch delay has expired; see <see cref="MemberOptions.StartDelayTimer"/>.</summary>
     public void EndDelay() => _writes.EndDelay();
 
-    /// <summary>The tree as it is now, to be written later and beside further commands.</summary>
+    /// <summary>Captures the current tree, to be written concurrently with further commands.</summary>
     public TreeSnapshot Capture()
     {
         lock (_gate)
@@ -134,8 +134,8 @@ internal sealed class Member : IOutcomes
     }
 
     /// <summary>
-    /// Takes over another member's tree. Which events this member's clients missed by that is not known, so their connections are closed:
-    /// they connect again, and say what they watch and what they saw last.
+    /// Installs another member's tree. The events that this member's clients missed are unknown, so their connections are closed: they
+    /// reconnect, and send their watches and last zxid.
     /// </summary>
     public void Restore(Stream snapshot)
     {
@@ -155,7 +155,7 @@ internal sealed class Member : IOutcomes
         _outbox.Send(toSend);
     }
 
-    /// <summary>Reads what the member is, for those who look at it from outside; under its lock.</summary>
+    /// <summary>Reads the member's state under its lock, for monitoring.</summary>
     public T Look<T>(Func<MemberView, T> look)
     {
         lock (_gate)
@@ -164,7 +164,7 @@ internal sealed class Member : IOutcomes
         }
     }
 
-    /// <summary>Takes a connection in.</summary>
+    /// <summary>Accepts a connection.</summary>
     public Connection Accept(IClientLink link, ConnectionPeer peer)
     {
         var connection = new Connection(link, peer, _figures) { BegunMs = _options.NowMs(), IsLinearizable = _options.LinearizableReads };
@@ -175,7 +175,7 @@ internal sealed class Member : IOutcomes
         return connection;
     }
 
-    /// <summary>The connection is gone: its session lives on until its time is over, its watches do not.</summary>
+    /// <summary>The connection is gone: its watches are removed, and its session remains until it expires.</summary>
     public void Detach(Connection connection)
     {
         lock (_gate)
@@ -195,7 +195,7 @@ internal sealed class Member : IOutcomes
         }
     }
 
-    /// <summary>Counts a connection that was not taken in.</summary>
+    /// <summary>Counts a rejected connection.</summary>
     public void Refused()
     {
         lock (_gate)
@@ -213,10 +213,9 @@ internal sealed class Member : IOutcomes
         }
     }
 
-    /// <summary>Takes what a client sent, as far as it is whole frames, and as there is room for their answers.</summary>
-    /// <param name="connection">Whose it is.</param>
-    /// <param name="bytes">What came; moved past what was taken.</param>
-    /// <returns>Whether something is left that there was no room to answer: to be given again once there is.</returns>
+    /// <summary>Handles a client's complete frames, as long as there is capacity for their responses.</summary>
+    /// <param name="bytes">The received bytes; advanced past those that were handled.</param>
+    /// <returns>Whether frames are left for lack of capacity; pass them again when there is some.</returns>
     public bool Receive(Connection connection, ref ReadOnlySequence<byte> bytes)
     {
         Outbox.Contents toSend;
@@ -249,7 +248,7 @@ internal sealed class Member : IOutcomes
         return isFull;
     }
 
-    /// <summary>Does what time asks for; to be called every <see cref="TickMs"/>.</summary>
+    /// <summary>Runs timed work. Call it every <see cref="TickMs"/>.</summary>
     public void Tick()
     {
         Outbox.Contents toSend;
@@ -302,7 +301,7 @@ internal sealed class Member : IOutcomes
         }
     }
 
-    /// <summary>Takes a message of another member. Its first byte says of what kind it is; later versions may have more kinds.</summary>
+    /// <summary>Handles a message from another member. Its first byte is its kind; later versions may add kinds.</summary>
     public void ReceiveAside(ulong from, ReadOnlyMemory<byte> bytes)
     {
         switch (bytes.Length == 0 ? 0 : bytes.Span[0])
@@ -339,13 +338,13 @@ internal sealed class Member : IOutcomes
         {
             if (_clients.OfSession(sessionId) is { } former && former.Token != token)
             {
-                // Another connection, here or at another member, has taken the session up.
+                // Another connection, here or at another member, has resumed the session.
                 _closer.Close(former);
             }
             _audit.Forget(sessionId);
             if (_status.Leads)
             {
-                // Only the leader keeps deadlines: a follower would not learn of the end of a session within a snapshot that it takes over.
+                // Only the leader keeps deadlines: a follower would not learn of the end of a session within a snapshot that it installs.
                 _expiry.Set(sessionId, session.TimeoutMs, _options.NowMs());
             }
         }
@@ -385,7 +384,7 @@ internal sealed class Member : IOutcomes
 
     void IOutcomes.WentOver(in OverQuota over)
     {
-        // Every member applies the write; the leader tells of it for all.
+        // Every member applies the write; the leader logs it for all.
         if (_status.Leads)
         {
             _quotas.Add(over, _options.NowMs());
@@ -442,8 +441,8 @@ internal sealed class Member : IOutcomes
         switch (op)
         {
             case OpCode.Ping:
-                // It is answered before the requests that wait, and then names no zxid: a client that took the zxid for seen while its
-                // setWatches waits would miss the events before it.
+                // Its response overtakes the pending requests, so it has no zxid: a client that recorded that zxid as seen while its
+                // setWatches is pending would miss earlier events.
                 connection.Reply(PingXid, connection.Pending.Count == 0 ? _replica.Tree.LastZxid : 0, ErrorCode.Ok);
                 connection.Figures.Answer(op, PingXid, _replica.Tree.LastZxid, nowMs, nowMs);
                 _outbox.Wake(connection);
@@ -455,7 +454,7 @@ internal sealed class Member : IOutcomes
                 _authentication.StepSasl(connection, header, SaslToken.Read(ref reader), nowMs);
                 break;
             case OpCode.Reconfig:
-                // Who is a member follows from the cluster's managers.
+                // Membership follows the cluster's managers.
                 _requests.Refuse(connection, header, ErrorCode.ReconfigDisabled, nowMs);
                 break;
             case var _ when connection.IsReadOnly && (Requests.IsWrite(op) || op == OpCode.Sync):
@@ -473,7 +472,7 @@ internal sealed class Member : IOutcomes
         }
     }
 
-    // A sync is refused, too: no leader is there to ask, and the client must not believe that its next read is up to date.
+    // A sync is rejected too: there is no leader, and the client must not assume that its next read is current.
     private void HandleWriteOfReadOnly(Connection connection, RequestHeader header, long nowMs)
     {
         if ((OpCode)header.Type == OpCode.CloseSession)

@@ -1,6 +1,6 @@
 namespace Skep.Coordination.Serving;
 
-/// <summary>What a member counted since it began, or since <c>srst</c>.</summary>
+/// <summary>A member's counters since its start, or since <c>srst</c>.</summary>
 internal sealed class MemberFigures
 {
     public long Received { get; set; }
@@ -9,22 +9,22 @@ internal sealed class MemberFigures
 
     public Latencies Latencies { get; } = new();
 
-    /// <summary>Requests that wait, over all connections.</summary>
+    /// <summary>Pending requests of all connections.</summary>
     public int Outstanding { get; set; }
 
-    /// <summary>Bytes of them.</summary>
+    /// <summary>Their size.</summary>
     public long OutstandingSizeBytes { get; set; }
 
-    /// <summary>Connections that were not taken in: there were as many as there may be.</summary>
+    /// <summary>Connections rejected because of a connection limit.</summary>
     public long ConnectionsRefused { get; set; }
 
-    /// <summary>Clients that did not prove who they said they were.</summary>
+    /// <summary>Failed authentications.</summary>
     public long ProofsFailed { get; set; }
 
-    /// <summary>How often there was no leader any more.</summary>
+    /// <summary>How often the leader was lost.</summary>
     public long LeadersLost { get; set; }
 
-    /// <summary>Connections closed since a frame was longer than is taken, or no request at all.</summary>
+    /// <summary>Connections closed because of an oversized or malformed frame.</summary>
     public long BadFrames { get; set; }
 
     /// <summary>Writes beyond a quota that were applied or refused while this member led.</summary>

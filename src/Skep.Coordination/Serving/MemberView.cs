@@ -5,13 +5,10 @@ using Skep.Coordination.Watches;
 namespace Skep.Coordination.Serving;
 
 /// <summary>What four-letter words and metrics read of a member; only to be used while its lock is held.</summary>
-/// <param name="Tree">Its copy of the znodes.</param>
-/// <param name="Watches">What its clients watch.</param>
-/// <param name="Connections">Its clients, and who asks.</param>
+/// <param name="Connections">Its clients, including the one that makes the request.</param>
 /// <param name="GroupStatus">Its part in the group.</param>
-/// <param name="Figures">What it counted.</param>
-/// <param name="IsCutOff">Whether it is cut off from the group, and serves only reads.</param>
-/// <param name="ClockBeganMs">The time of day, in ms since 1970, at which the clock of its connections stood at 0.</param>
+/// <param name="IsCutOff">Whether it is partitioned from the group, and read-only.</param>
+/// <param name="ClockBeganMs">The time of day, in ms since 1970, at which the clock of its connections was 0.</param>
 internal sealed record MemberView(
     ZnodeTree Tree,
     WatchTable Watches,
@@ -24,15 +21,15 @@ internal sealed record MemberView(
     /// <summary>The other members, where this one leads.</summary>
     public required Learners Learners { get; init; }
 
-    /// <summary>For how long it is there, in ms.</summary>
+    /// <summary>The time since its start.</summary>
     public required long UptimeMs { get; init; }
 
-    /// <summary>For how long it leads, in ms; of no meaning where it does not.</summary>
+    /// <summary>The time since it became the leader; meaningless on a follower.</summary>
     public required long LeadingMs { get; init; }
 
     /// <summary>The files that its process has open.</summary>
     public required OpenFiles OpenFiles { get; init; }
 
-    /// <summary>Whether nobody else votes: ZooKeeper calls that standalone, and shows nothing of an ensemble.</summary>
+    /// <summary>Whether it is the only voter: ZooKeeper calls that standalone, and shows nothing of an ensemble.</summary>
     public bool IsAlone => GroupStatus.Members <= 1;
 }

@@ -1,20 +1,19 @@
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// The figures that ZooKeeper has too, by its names, which people's dashboards ask for: <c>mntr</c> and Prometheus are told the
-/// same.
+/// The statistics that ZooKeeper also has, under its names, which dashboards expect. <c>mntr</c> and Prometheus report the same values.
 /// </summary>
 internal static class NamedFigures
 {
     /// <summary>
-    /// Each with what it is read by, which gives null where ZooKeeper does not show it: most of other members is the leader's
-    /// alone.
+    /// Each statistic with its getter, which returns null where ZooKeeper omits it: only the leader reports most of those about other
+    /// members.
     /// </summary>
     public static readonly IReadOnlyList<(string Name, string Description, Func<MemberView, double?> Read)> All =
     [
         ("quorum_size", "Voting members.", static v => v.GroupStatus.Members),
         ("learners", "Members connected to this leader.", static v => OfLeader(v, v.Learners.Connected)),
-        // The name that versions before 3.6 have for it, and that many checks still ask for.
+        // The name that versions before 3.6 have for it, and that many checks still use.
         ("followers", "Members connected to this leader.", static v => OfLeader(v, v.Learners.Connected)),
         ("synced_followers", "Voting followers in sync with the leader.", static v => OfLeader(v, v.Learners.SyncedFollowers)),
         ("synced_non_voting_followers", "Always 0: members count as observers until they vote.", static v =>

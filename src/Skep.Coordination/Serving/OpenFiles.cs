@@ -4,8 +4,8 @@ using System.IO.Enumeration;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// How many files and connections this process has open. It is counted now and then and not when somebody asks, since counting tens of
-/// thousands takes longer than a client should wait.
+/// The number of open file descriptors of this process. It is counted periodically, not on request, because counting tens of thousands
+/// takes longer than a client should wait.
 /// </summary>
 internal sealed class OpenFiles
 {
@@ -20,13 +20,13 @@ internal sealed class OpenFiles
         Look();
     }
 
-    /// <summary>How many there were at the last look; 0 where the system does not tell.</summary>
+    /// <summary>The last count; 0 if the system does not report it.</summary>
     public long Count { get; private set; }
 
-    /// <summary>How many there may be; 0 where the system does not tell.</summary>
+    /// <summary>The limit; 0 if the system does not report it.</summary>
     public long Max { get; }
 
-    /// <summary>Counts them anew.</summary>
+    /// <summary>Counts them again.</summary>
     public void Look()
     {
         try
@@ -36,7 +36,7 @@ internal sealed class OpenFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The last count stays, above all where no file descriptor is left to count with.
+            // The last count is kept, especially if no file descriptor is left to count with.
         }
     }
 

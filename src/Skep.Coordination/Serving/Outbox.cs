@@ -4,16 +4,14 @@ using Skep.Coordination.Replication;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// What a member has decided to do, and does only once its lock is left: wake clients, send writes and messages, ask the leader
-/// and tell the log. It is filled and taken under the member's lock.
+/// Work that a member defers until its lock is released: waking clients, sending writes and messages, ReadIndex requests and logging. It is
+/// filled and taken under the member's lock.
 /// </summary>
-/// <param name="consensus">The group.</param>
-/// <param name="writes">Takes writes to the leader.</param>
-/// <param name="log">Where notices go.</param>
-/// <param name="readIndexDone">Called without the lock when the leader has answered for these reads, or with false when none did.</param>
+/// <param name="writes">Carries writes to the leader.</param>
+/// <param name="readIndexDone">Called without the lock when the leader has responded for these reads, or with false if none did.</param>
 internal sealed class Outbox(IConsensus consensus, WriteQueue writes, ILogger log, Action<List<WaitingRequest>, bool> readIndexDone)
 {
-    /// <summary>So many clients are answered on the thread that has their answers: to wake another thread for them costs more.</summary>
+    /// <summary>Up to this many clients are served on the current thread, because waking another costs more.</summary>
     private const int FewClients = 8;
 
     private Contents _filling = new();
@@ -29,14 +27,14 @@ internal sealed class Outbox(IConsensus consensus, WriteQueue writes, ILogger lo
         }
     }
 
-    /// <summary>A write for whoever leads the group.</summary>
+    /// <summary>A write for the leader.</summary>
     public void AddWrite(ReadOnlySpan<byte> write)
     {
         writes.Add(write);
         _filling.HasWrites = true;
     }
 
-    /// <summary>A read that must see all that is committed by now: the leader is asked for that index (ReadIndex).</summary>
+    /// <summary>A linearizable read, for which the leader's commit index is requested (ReadIndex).</summary>
     public void AskLeader(WaitingRequest read) => _filling.Reads.Add(read);
 
     /// <summary>A message to another member.</summary>
@@ -98,7 +96,7 @@ internal sealed class Outbox(IConsensus consensus, WriteQueue writes, ILogger lo
     // A method of its own: the closure would be allocated at the beginning of Send, for every request.
     private void AskLeader(List<WaitingRequest> reads) => consensus.ReadIndex(done => readIndexDone(reads, done));
 
-    /// <summary>What was decided under one holding of the lock.</summary>
+    /// <summary>The work queued while the lock was held once.</summary>
     internal sealed class Contents
     {
         public static readonly Contents None = new();

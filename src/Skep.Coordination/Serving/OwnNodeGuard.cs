@@ -6,17 +6,17 @@ using Skep.Jute;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// Keeps the node <c>/skep</c>, below which the cluster has its own nodes. The root's ACL would let any client delete it. Such a delete
-/// is refused before it becomes a command: members of earlier builds do not refuse it when they apply it, and all have to do the same.
+/// Protects the node <c>/skep</c>, which contains the cluster's own nodes. The root's ACL would let any client delete it. Such a delete is
+/// rejected before it becomes a command, because members of earlier builds would apply it, and all members must behave alike.
 /// </summary>
 internal sealed class OwnNodeGuard(Replica replica, ClientTable clients, RequestPipeline requests, AuditTrail audit, Outbox outbox)
 {
     private static readonly Acl[] Readable = [new((int)Permissions.Read, new AclId("world", "anyone"))];
 
-    // The path as it stands in requests: behind its length.
+    // The path as encoded in requests, with its length prefix.
     private static readonly byte[] PathInRequests = [0, 0, 0, (byte)Member.OwnPath.Length, .. "/skep"u8];
 
-    /// <summary>Makes the node where it is missing; for the leader.</summary>
+    /// <summary>Creates the node if it is missing. Called on the leader.</summary>
     public void Create()
     {
         if (replica.Tree.Exists(Member.OwnPath, out _) == ErrorCode.NoNode)
@@ -42,7 +42,7 @@ internal sealed class OwnNodeGuard(Replica replica, ClientTable clients, Request
         }
         if (op == OpCode.Multi)
         {
-            // What ZooKeeper answers when one part of a multi fails: the parts before it are undone, and those behind it not tried.
+            // ZooKeeper's response when one operation of a multi fails: earlier ones are rolled back, and later ones are not tried.
             ErrorCode[] errors = [.. ops.Select(
                 (_, i) => i < at ? ErrorCode.Ok : i == at ? ErrorCode.NoAuth : ErrorCode.RuntimeInconsistency)];
             var answer = new ArrayBufferWriter<byte>();

@@ -3,7 +3,7 @@ using Skep.Coordination.Tree;
 
 namespace Skep.Coordination.Serving;
 
-/// <summary>Tells the log of writes beyond a quota, one line for many: a client that writes on does not fill the log.</summary>
+/// <summary>Logs writes that exceed a quota, rate-limited so that one client cannot flood the log.</summary>
 internal sealed partial class QuotaNotices(MemberFigures figures, Outbox outbox)
 {
     private const int NoticeEveryMs = 10_000;

@@ -6,18 +6,18 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Serving;
 
-/// <summary>Answers the requests that a member carries out alone, on its own copy of the tree: reads, and requests about watches.</summary>
+/// <summary>Handles the requests that a member serves locally from its own tree: reads, and requests about watches.</summary>
 internal sealed class ReadRequests(
     Replica replica, ClientTable clients, WatchTable watches, WatchNotifier notifier, ConnectionCloser closer)
 {
     private ZnodeTree Tree => replica.Tree;
 
-    /// <summary>Whether the answer shows the tree, so that it can be out of date.</summary>
+    /// <summary>Whether the response depends on the tree, and so can be stale.</summary>
     public static bool IsOfTree(OpCode op) =>
         op is OpCode.Exists or OpCode.GetData or OpCode.GetChildren or OpCode.GetChildren2 or OpCode.GetAcl
             or OpCode.MultiRead or OpCode.GetEphemerals or OpCode.GetAllChildrenNumber or OpCode.SetWatches or OpCode.SetWatches2;
 
-    /// <summary>Carries a request out, and answers it.</summary>
+    /// <summary>Executes a request, and responds.</summary>
     public void Answer(Connection connection, int xid, OpCode op, ReadOnlyMemory<byte> body)
     {
         try
@@ -67,7 +67,7 @@ internal sealed class ReadRequests(
                 Reply(connection, xid, err, acl);
                 break;
             case OpCode.Sync:
-                // The path comes back as the client sent it, also where it sent none.
+                // The path comes back as the client sent it, even if it sent none.
                 connection.Reply(
                     xid,
                     Tree.LastZxid,
@@ -76,13 +76,13 @@ internal sealed class ReadRequests(
                     static (ReadOnlyMemory<byte>? path, ref JuteWriter w) => w.WriteBuffer(path));
                 break;
             case OpCode.Sasl:
-                // The answer was put in the request's place (see Authentication). It names no zxid: the client's next request is
-                // setWatches, and names the zxid that it saw last, which has to be the one of its last connection.
+                // The response is stored in place of the request (see Authentication). It has no zxid: the client's next request is
+                // setWatches, whose last seen zxid must be that of its previous connection.
                 connection.Reply(
                     xid, 0, ErrorCode.Ok, SaslToken.Read(ref reader), static (SaslToken t, ref JuteWriter w) => t.Write(ref w));
                 break;
             case OpCode.Multi:
-                // Refused before it became a command (see OwnNodeGuard): the answer was put in the request's place.
+                // Rejected before it became a command (see OwnNodeGuard): the response is stored in place of the request.
                 Reply(connection, xid, ErrorCode.Ok, MultiResponse.Read(ref reader));
                 break;
             case OpCode.DeleteContainer:
@@ -134,7 +134,7 @@ internal sealed class ReadRequests(
                 break;
             case OpCode.Check when VersionedPathRequest.Read(ref reader) is var _:
             default:
-                // ZooKeeper, too, knows check only as a part of a multi.
+                // ZooKeeper, too, supports check only as a part of a multi.
                 connection.Reply(xid, Tree.LastZxid, ErrorCode.Unimplemented);
                 closer.Close(connection);
                 break;

@@ -3,20 +3,20 @@ using Microsoft.Extensions.Logging;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// Tells the log why clients are turned away. Most clients try again at once, so there is one line a minute at most for one address and one
-/// fault, and <see cref="MaxReported"/> lines in all.
+/// Logs why clients are rejected. Most clients retry immediately, so there is at most one line per minute for each address and problem, and
+/// <see cref="MaxReported"/> in total.
 /// </summary>
-/// <param name="nowMs">A clock that only goes forward, in ms.</param>
+/// <param name="nowMs">A monotonic clock, in ms.</param>
 internal sealed partial class Refusals(ILogger log, Func<long> nowMs)
 {
     private const int PeriodMs = 60_000;
 
-    /// <summary>Lines a minute at most, whatever the number of addresses: one client can have millions of them by IPv6.</summary>
+    /// <summary>The most lines per minute for all addresses: with IPv6, one client can have millions.</summary>
     private const int MaxReported = 100;
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Address, string Remedy), (long ToldMs, long Untold)> _told = [];
 
-    /// <summary>Tells of one client.</summary>
+    /// <summary>Logs one rejection.</summary>
     /// <param name="address">Its IP address.</param>
     /// <param name="endpoint">Its address and port.</param>
     /// <param name="wrong">What was wrong, and what was expected.</param>

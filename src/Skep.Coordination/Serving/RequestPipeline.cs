@@ -4,25 +4,25 @@ using Skep.Jute;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// Answers each client's requests in the order in which they came. Writes go to the leader at once, and are sent again until this
-/// member sees them applied; reads are answered here once nothing waits before them.
+/// Responds to each client's requests in order. Writes go to the leader immediately, and are resent until this member sees them applied.
+/// Reads are served locally once no earlier request is pending.
 /// </summary>
 internal sealed class RequestPipeline(
     MemberOptions options, Replica replica, ReadRequests reads, AuditTrail audit, ConnectionCloser closer, Outbox outbox)
 {
-    /// <summary>How long a write goes unanswered before it is sent again: at first, and at most.</summary>
+    /// <summary>The initial and maximum delay before a pending write is resent.</summary>
     public const int MinResendMs = 1_000;
 
     public const int MaxResendMs = 8_000;
 
-    // Reads for which no leader answered: it is asked again at the next tick.
+    // Reads without a response from the leader; they are retried at the next tick.
     private readonly List<WaitingRequest> _unanswered = [];
 
-    /// <summary>Answers a request with an error, in its turn.</summary>
+    /// <summary>Responds to a request with an error, in order.</summary>
     public void Refuse(Connection connection, RequestHeader header, ErrorCode err, long nowMs) =>
         Enqueue(connection, new PendingRequest { Xid = header.Xid, Op = OpCode.Error, Refusal = err, CameMs = nowMs });
 
-    /// <summary>Takes a write, and sends it to the leader.</summary>
+    /// <summary>Queues a write, and sends it to the leader.</summary>
     public void AddWrite(Connection connection, int xid, OpCode op, ReadOnlySpan<byte> body, long nowMs, byte[]? proof = null)
     {
         long number = ++connection.LastNumber;
@@ -37,7 +37,7 @@ internal sealed class RequestPipeline(
         });
     }
 
-    /// <summary>Takes a read, and answers it at once where nothing is before it and no leader has to be asked.</summary>
+    /// <summary>Queues a read, and serves it immediately if nothing is before it and it needs no read index.</summary>
     public void AddRead(Connection connection, int xid, OpCode op, ReadOnlyMemory<byte> body, long nowMs)
     {
         bool needsReadIndex =
@@ -57,12 +57,12 @@ internal sealed class RequestPipeline(
         }
     }
 
-    /// <summary>Takes a read that is answered after <see cref="Release"/>.</summary>
+    /// <summary>Queues a read that is served after <see cref="Release"/>.</summary>
     public WaitingRequest AddHeldRead(Connection connection, int xid, OpCode op, ReadOnlyMemory<byte> body, long nowMs) =>
         new(connection, Enqueue(
             connection, new PendingRequest { Xid = xid, Op = op, Body = body.ToArray(), IsHeld = true, CameMs = nowMs }));
 
-    /// <summary>Answers a held read as soon as nothing waits before it.</summary>
+    /// <summary>Serves a held read as soon as nothing is before it.</summary>
     public void Release(WaitingRequest held)
     {
         held.Request.IsHeld = false;
@@ -73,7 +73,7 @@ internal sealed class RequestPipeline(
         }
     }
 
-    /// <summary>This member has applied what was committed when these reads came; or, with false, no leader said what that is.</summary>
+    /// <summary>This member has applied the read index of these reads; or, with false, no leader provided one.</summary>
     public void ReadIndexDone(List<WaitingRequest> held, bool isDone)
     {
         foreach (WaitingRequest read in held)
@@ -89,7 +89,7 @@ internal sealed class RequestPipeline(
         }
     }
 
-    /// <summary>Asks the leader again for the reads for which none answered.</summary>
+    /// <summary>Retries the reads without a response from the leader.</summary>
     public void AskLeaderAgain()
     {
         foreach (WaitingRequest read in _unanswered)
@@ -102,12 +102,12 @@ internal sealed class RequestPipeline(
         _unanswered.Clear();
     }
 
-    /// <summary>Answers a client's write that was applied: the first of its requests that wait.</summary>
+    /// <summary>Responds to a client's applied write, which is its first pending request.</summary>
     public void Applied(Connection connection, long number, in Answer answer)
     {
         if (!connection.Pending.TryPeek(out PendingRequest? first) || first.Number != number)
         {
-            // Cannot happen unless there is a fault in Skep. The client would take this answer for another request's.
+            // Only possible with a bug in Skep. The client would mistake this response for that of another request.
             closer.Close(connection);
             return;
         }
@@ -130,7 +130,7 @@ internal sealed class RequestPipeline(
         Advance(connection);
     }
 
-    /// <summary>Sends a connection's unanswered writes again where that is due.</summary>
+    /// <summary>Resends a connection's overdue writes.</summary>
     public void ResendOverdue(Connection connection, long nowMs)
     {
         if (connection.ResendAfterMs > 0 && nowMs - connection.SentMs >= connection.ResendAfterMs)
@@ -140,7 +140,7 @@ internal sealed class RequestPipeline(
         }
     }
 
-    /// <summary>Sends a connection's unanswered writes to a new leader: they were perhaps lost with the former one.</summary>
+    /// <summary>Sends a connection's pending writes to a new leader, since they may have been lost with the old one.</summary>
     public void ResendToNewLeader(Connection connection, long nowMs)
     {
         if (connection.ResendAfterMs > 0)
@@ -164,7 +164,7 @@ internal sealed class RequestPipeline(
         return request;
     }
 
-    // Answers the reads that have come to the front, and sends the writes before which no held read is left.
+    // Serves the reads at the front of the queue, and sends the writes that no held read precedes.
     private void Advance(Connection connection)
     {
         while (connection.Pending.TryPeek(out PendingRequest? first) && first is { Write: null, IsHeld: false })

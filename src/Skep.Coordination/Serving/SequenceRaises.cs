@@ -4,26 +4,26 @@ using Skep.Jute;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// Lets clients raise a node's sequence, which ZooKeeper's protocol has no request for: <c>swarmctl</c> does it when it imports a tree.
-/// Members of earlier builds ignore the command, and would number new nodes differently from then on. So the request becomes a command
-/// only while every member has just said that it knows it. Soon afterwards a snapshot takes the command's place in the log, since a
-/// member may be started again as an earlier build, and would read it there.
+/// Lets clients raise a node's sequence counter, which ZooKeeper's protocol cannot; <c>swarmctl</c> does so when it imports a tree. Members
+/// of earlier builds ignore the command, and would then number new nodes differently. So the request becomes a command only if every member
+/// has just confirmed that it supports it. A snapshot soon replaces the command in the log, because a member may be restarted as an earlier
+/// build and replay it.
 /// </summary>
 internal sealed class SequenceRaises(IConsensus consensus, Outbox outbox)
 {
-    /// <summary>Begins a message that asks another member whether it knows the request.</summary>
+    /// <summary>The first byte of a message that queries whether another member supports the request.</summary>
     public const byte QuestionKind = 4;
 
-    /// <summary>Begins the answer of a member that does.</summary>
+    /// <summary>The first byte of the response of a member that does.</summary>
     public const byte AnswerKind = 5;
 
-    /// <summary>For how long an answer holds: the member may be started again as another build.</summary>
+    /// <summary>How long a response is valid: the member may be restarted as another build.</summary>
     private const int AnswerHoldsMs = 10_000;
 
-    /// <summary>The snapshot is taken so long after the last raise: an import makes thousands.</summary>
+    /// <summary>The snapshot is taken this long after the last raise: an import makes thousands.</summary>
     private const int SnapshotAfterMs = 1_000;
 
-    /// <summary>And so long after the snapshot before it: any client can send the request, and the tree may be large.</summary>
+    /// <summary>And at least this long after the snapshot before it: any client can send the request, and the tree may be large.</summary>
     private const int SnapshotEveryMs = 60_000;
 
     private readonly Dictionary<ulong, long> _answeredMs = [];
@@ -31,11 +31,10 @@ internal sealed class SequenceRaises(IConsensus consensus, Outbox outbox)
     private long _snapshotMs = long.MinValue / 2;
 
     /// <summary>
-    /// Decides whether a request may become a command. While a member has not answered it may not: that member is asked, and the client
-    /// tries again. No sequence is below 0, so a request for 0 or less only asks whether it could be done.
+    /// Decides whether a request may become a command. If a member has not confirmed its support, it is queried, and the client retries. No
+    /// sequence is below 0, so a request for 0 or less only checks for support.
     /// </summary>
-    /// <param name="body">The request.</param>
-    /// <returns>What the client is told at once; null where the request is to become a command.</returns>
+    /// <returns>The error to return immediately; null if the request becomes a command.</returns>
     public ErrorCode? Check(ReadOnlyMemory<byte> body, long nowMs)
     {
         bool isUnknown = false;
@@ -52,13 +51,13 @@ internal sealed class SequenceRaises(IConsensus consensus, Outbox outbox)
         return isUnknown ? ErrorCode.ThrottledOp : isQuestion ? ErrorCode.Ok : null;
     }
 
-    /// <summary>A member has said that it knows the request.</summary>
+    /// <summary>A member has confirmed that it supports the request.</summary>
     public void Answered(ulong member, long nowMs) => _answeredMs[member] = nowMs;
 
     /// <summary>A sequence was raised.</summary>
     public void Applied(long nowMs) => _raisedMs = nowMs;
 
-    /// <summary>Whether a snapshot is to be taken; said once for each.</summary>
+    /// <summary>Whether a snapshot is due; true only once for each.</summary>
     public bool TakeSnapshotDue(long nowMs)
     {
         if (_raisedMs is not { } raisedMs || nowMs - raisedMs < SnapshotAfterMs || nowMs - _snapshotMs < SnapshotEveryMs)

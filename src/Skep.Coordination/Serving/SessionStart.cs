@@ -7,17 +7,16 @@ using Skep.Jute;
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// Gives connections their sessions. The group agrees on each: a session is begun, or a new connection takes it up, at any member.
-/// A member that is cut off from the group gives read-only sessions, which only it knows.
+/// Establishes sessions. Opening a session, or resuming it on a new connection at any member, goes through the group. A member that is
+/// partitioned from the group grants local read-only sessions.
 /// </summary>
 internal sealed class SessionStart(
     MemberOptions options, Replica replica, ClientTable clients, ConnectionCloser closer, Outbox outbox)
 {
     private const int PasswordBytes = 16;
 
-    /// <summary>Answers a connection's first request, at once or when the group has agreed.</summary>
-    /// <param name="asked">The request.</param>
-    /// <param name="isCutOff">Whether this member is cut off from the group.</param>
+    /// <summary>Handles a connect request, and responds immediately or once it is committed.</summary>
+    /// <param name="isCutOff">Whether this member is partitioned from the group.</param>
     public void Begin(Connection connection, ConnectRequest asked, bool isCutOff, long nowMs)
     {
         connection.Asked = asked with { Password = null };
@@ -46,9 +45,8 @@ internal sealed class SessionStart(
         outbox.AddWrite(connection.AttachWrite);
     }
 
-    /// <summary>The group has given a connection its session, or with null refused it.</summary>
-    /// <param name="sessionId">The session.</param>
-    /// <param name="session">What the group knows of it.</param>
+    /// <summary>The group has granted a connection its session, or with null rejected it.</summary>
+    /// <param name="session">The session's replicated state.</param>
     /// <returns>Whether the client has its session, and is served from here on.</returns>
     public bool Finish(Connection connection, long sessionId, Session? session)
     {
@@ -56,7 +54,7 @@ internal sealed class SessionStart(
         connection.ResendAfterMs = 0;
         if (session is null)
         {
-            // A time-out of 0 says that the session is over.
+            // A timeout of 0 means that the session has expired.
             connection.TimeoutMs = 0;
             Answer(connection, new byte[PasswordBytes]);
             closer.Close(connection);
@@ -75,7 +73,7 @@ internal sealed class SessionStart(
         return true;
     }
 
-    // For a client that would rather read what may be out of date than nothing. The session ends when this member finds a leader again.
+    // For a client that prefers stale reads to none. The session ends when this member finds a leader again.
     private void BeginReadOnly(Connection connection, ConnectRequest asked)
     {
         bool isKnown = replica.Tree.Sessions.TryGetValue(asked.SessionId, out Session? session)
@@ -114,7 +112,7 @@ internal sealed class SessionStart(
             number = BinaryPrimitives.ReadInt64BigEndian(bytes) & long.MaxValue;
         }
 
-        // A node's owner is a session, unless the highest bits say that it is a container or has a time to live.
+        // A node's owner is a session, unless the highest bits mark it as a container or TTL node.
         return number & ~Node.TtlMask;
     }
 }

@@ -1,6 +1,6 @@
 namespace Skep.Coordination.Serving;
 
-/// <summary>What a client speaks, as far as its first byte tells.</summary>
+/// <summary>A client's protocol, as detected from its first byte.</summary>
 internal enum Spoken
 {
     /// <summary>ZooKeeper's protocol: a length begins with 0, since none is as long as 16 MiB.</summary>

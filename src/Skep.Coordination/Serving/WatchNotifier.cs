@@ -4,17 +4,17 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Serving;
 
-/// <summary>Tells clients what happened to the nodes that they watch.</summary>
+/// <summary>Sends watch events to clients.</summary>
 internal sealed class WatchNotifier(
     WatchTable watches, ClientTable clients, ConnectionCloser closer, MemberFigures figures, Outbox outbox)
 {
-    /// <summary>Events carry this in place of a request's number.</summary>
+    /// <summary>The xid of events.</summary>
     private const int EventXid = -1;
 
-    /// <summary>The state of a session that events name: ZooKeeper's SyncConnected.</summary>
+    /// <summary>The session state in events: ZooKeeper's SyncConnected.</summary>
     private const int Connected = 3;
 
-    /// <summary>Tells those who watch what changed.</summary>
+    /// <summary>Notifies the watchers of the changes.</summary>
     public void Changed(Change change)
     {
         if (watches.Count == 0)
@@ -30,7 +30,7 @@ internal sealed class WatchNotifier(
         }
     }
 
-    /// <summary>Tells one client of one event.</summary>
+    /// <summary>Sends one event to one client.</summary>
     public void Tell(Connection connection, WatchEvent fired)
     {
         connection.Reply(

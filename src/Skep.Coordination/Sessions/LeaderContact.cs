@@ -3,25 +3,24 @@ using System.Buffers.Binary;
 namespace Skep.Coordination.Sessions;
 
 /// <summary>
-/// Tells the leader which sessions' clients a follower has heard from, and knows by the leader's answers whether the two are in contact.
-/// A client that is connected speaks only three times in its time-out, so each session is reported until the leader has confirmed it.
-/// Pure; one thread at a time.
+/// Reports a follower's active sessions to the leader, and uses the leader's confirmations to know whether the two are in contact. A
+/// connected client pings only three times per timeout, so each session is reported until the leader confirms it. Pure; not thread-safe.
 /// </summary>
-/// <param name="nowMs">The time at which the member begins.</param>
+/// <param name="nowMs">The member's start time.</param>
 internal sealed class LeaderContact(long nowMs)
 {
-    /// <summary>Begins a report.</summary>
+    /// <summary>The first byte of a report.</summary>
     public const byte ReportKind = 2;
 
-    /// <summary>Begins the leader's confirmation of a report.</summary>
+    /// <summary>The first byte of the leader's confirmation of a report.</summary>
     public const byte ConfirmationKind = 3;
 
     private const int CutOffAfterMs = 2_000;
 
-    /// <summary>Reports are sent this often at least: some times in a third of the shortest time-out.</summary>
+    /// <summary>The maximum interval between reports: several fit into a third of the minimum session timeout.</summary>
     private const int ReportEveryMs = 400;
 
-    /// <summary>Reports are looked for at ticks, which come a little early or late.</summary>
+    /// <summary>Reports are sent at ticks, which may be slightly early or late.</summary>
     private const int TickToleranceMs = 100;
 
     private const int MaxReportsKept = 64;
@@ -37,9 +36,7 @@ internal sealed class LeaderContact(long nowMs)
     private long _reportedMs = long.MinValue / 2;
     private long _leaderKnownMs = nowMs;
 
-    /// <summary>
-    /// The last time at which the leader is known to have heard this member: when the report was sent that it confirmed last.
-    /// </summary>
+    /// <summary>The last known contact with the leader: when the last confirmed report was sent.</summary>
     public long LastMs { get; private set; } = nowMs;
 
     /// <summary>A session's client was heard from.</summary>
@@ -48,13 +45,13 @@ internal sealed class LeaderContact(long nowMs)
     /// <summary>This member knows who leads, or knew it until just before.</summary>
     public void LeaderKnown(long nowMs) => _leaderKnownMs = nowMs;
 
-    /// <summary>This member is in contact with the leader: the group did what it asked for.</summary>
+    /// <summary>This member is in contact with the leader: the group has applied one of its writes.</summary>
     public void Confirm(long nowMs) => LastMs = nowMs;
 
     /// <summary>Whether this member, which knows no leader, has been without one for so long that it offers read-only sessions.</summary>
     public bool IsCutOff(long nowMs) => nowMs - Math.Max(_leaderKnownMs, LastMs) > CutOffAfterMs;
 
-    /// <summary>Another member leads: it knows nothing of what the former leader was told, and is told at once.</summary>
+    /// <summary>The leader has changed. It knows nothing of earlier reports, so one is sent immediately.</summary>
     public void LeaderChanged() => _reportedMs = long.MinValue / 2;
 
     /// <summary>Whether a report is to be sent.</summary>
@@ -106,7 +103,7 @@ internal sealed class LeaderContact(long nowMs)
         }
     }
 
-    /// <summary>This member leads, and reports to nobody: the sessions heard from get their whole time-out again.</summary>
+    /// <summary>This member is now the leader: the sessions that it heard from get their full timeout again.</summary>
     public void MoveTo(SessionExpiry expiry, long nowMs)
     {
         LastMs = nowMs;

@@ -1,21 +1,21 @@
 namespace Skep.Coordination.Sessions;
 
 /// <summary>
-/// Decides at the leader when sessions expire: when no member has heard from the client for the session's time-out. A new leader does not
-/// know who was heard from, so it gives every session its whole time-out again. Pure; one thread at a time.
+/// Expires sessions on the leader when no member has heard from their client for the session timeout. A new leader has no such history, so
+/// it gives every session its full timeout again. Pure; not thread-safe.
 /// </summary>
 internal sealed class SessionExpiry
 {
-    /// <summary>Ticks further apart than this say that this process stood still, not that clients were silent.</summary>
+    /// <summary>A longer gap between ticks means that this process was paused, not that clients were silent.</summary>
     private const long MaxTickMs = 1_000;
 
     private readonly Dictionary<long, (long DeadlineMs, int TimeoutMs)> _deadlines = [];
     private long _lastTickMs;
 
-    // No session expires before this time. Ticks before it look at none, since looking at all costs as much as their clients' pings.
+    // No session expires before this time. Earlier ticks skip the scan, which costs as much as all clients' pings.
     private long _noneBeforeMs;
 
-    /// <summary>Begins anew with these sessions.</summary>
+    /// <summary>Starts over with these sessions.</summary>
     public void Lead(IEnumerable<(long Id, int TimeoutMs)> sessions, long nowMs)
     {
         _lastTickMs = _noneBeforeMs = nowMs;
@@ -26,14 +26,14 @@ internal sealed class SessionExpiry
         }
     }
 
-    /// <summary>A session was begun or taken up.</summary>
+    /// <summary>A session was opened or resumed.</summary>
     public void Set(long sessionId, int timeoutMs, long nowMs)
     {
         _deadlines[sessionId] = (nowMs + timeoutMs, timeoutMs);
         _noneBeforeMs = Math.Min(_noneBeforeMs, nowMs + timeoutMs);
     }
 
-    /// <summary>A session's client was heard.</summary>
+    /// <summary>Records activity of a session's client.</summary>
     public void Touch(long sessionId, long nowMs)
     {
         if (_deadlines.TryGetValue(sessionId, out (long DeadlineMs, int TimeoutMs) known))
@@ -44,7 +44,7 @@ internal sealed class SessionExpiry
 
     public void Remove(long sessionId) => _deadlines.Remove(sessionId);
 
-    /// <summary>The sessions whose time is over.</summary>
+    /// <summary>The expired sessions.</summary>
     public List<long> Expired(long nowMs)
     {
         long stoodStillMs = nowMs - _lastTickMs - MaxTickMs;

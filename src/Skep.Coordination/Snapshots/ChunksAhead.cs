@@ -4,15 +4,15 @@ using System.Runtime.ExceptionServices;
 namespace Skep.Coordination.Snapshots;
 
 /// <summary>
-/// Has a snapshot read, decrypted and summed on a thread of its own, a few chunks ahead of the one that puts the tree together:
-/// a start with a large tree takes as long as the slower of the two, not both.
+/// Reads, decrypts and hashes a snapshot on its own thread, a few chunks ahead of the thread that builds the tree. Loading a large tree
+/// then takes as long as the slower of the two, not their sum.
 /// </summary>
 internal static class ChunksAhead
 {
     private const int Ahead = 3;
 
-    /// <param name="read">Reads chunks one by one into the memory that it asks for, which holds at least so many bytes.</param>
-    /// <returns>The chunks, each until the next one is asked for.</returns>
+    /// <param name="read">Reads the chunks one by one, into buffers of at least the size that it requests.</param>
+    /// <returns>The chunks, each valid until the next one is requested.</returns>
     public static IEnumerable<ReadOnlyMemory<byte>> Of(Func<Func<int, Memory<byte>>, IEnumerable<ReadOnlyMemory<byte>>> read)
     {
         using var chunks = new BlockingCollection<ReadOnlyMemory<byte>>(Ahead);
@@ -23,7 +23,7 @@ internal static class ChunksAhead
         {
             try
             {
-                // Some wait in the queue, one is in the hands of whoever asked last, and one is read into.
+                // Some buffers are queued, the consumer holds one, and one is being filled.
                 int next = 0;
                 foreach (ReadOnlyMemory<byte> chunk in read(count => Buffer(ref buffers[next], count)))
                 {

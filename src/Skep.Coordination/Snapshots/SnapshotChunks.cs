@@ -6,8 +6,8 @@ using Skep.Jute;
 namespace Skep.Coordination.Snapshots;
 
 /// <summary>
-/// Format 1: the bytes "SKEPZNOD" and the number of the format; chunks, each with its length and whole records in it; the length 0;
-/// SHA-256 of all before it. Numbers are big-endian, records jute's.
+/// Format 1: the bytes "SKEPZNOD" and the format number; length-prefixed chunks of complete records; the length 0; the SHA-256 of
+/// everything before it. Numbers are big-endian, and records use Jute.
 /// </summary>
 internal static class SnapshotChunks
 {
@@ -15,7 +15,7 @@ internal static class SnapshotChunks
     public const int MaxChunkBytes = 64 * 1024 * 1024;
     private static readonly byte[] Head = [.. "SKEPZNOD"u8, 0, 0, 0, 1];
 
-    /// <summary>Writes chunks as <paramref name="fill"/> fills them, until it says that nothing is left.</summary>
+    /// <summary>Writes chunks as <paramref name="fill"/> fills them, until it reports that nothing is left.</summary>
     public static void Write(Stream output, Func<ArrayBufferWriter<byte>, bool> fill)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -46,10 +46,9 @@ internal static class SnapshotChunks
     }
 
     /// <summary>
-    /// Reads the chunks, each until the next one is asked for. What they hold is to be believed only when the end was reached:
-    /// there is the checksum.
+    /// Reads the chunks, each valid until the next one is requested. Their content is verified only at the end, where the checksum is.
     /// </summary>
-    /// <exception cref="SnapshotFormatException">No snapshot, one of another format, one cut short, or one damaged.</exception>
+    /// <exception cref="SnapshotFormatException">The stream is not a snapshot, has another format, or is truncated or corrupt.</exception>
     public static IEnumerable<ReadOnlyMemory<byte>> Read(Stream input) => ChunksAhead.Of(memory => Read(input, memory));
 
     private static IEnumerable<ReadOnlyMemory<byte>> Read(Stream input, Func<int, Memory<byte>> memory)

@@ -11,7 +11,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
 {
     private const int LargeResponseBytes = 1024 * 1024;
 
-    /// <summary>So often in a row a client that always has more to say is read from before the thread serves others.</summary>
+    /// <summary>The most consecutive reads from one busy client before the thread serves others.</summary>
     private const int MaxInARow = 4;
 
     private const int AtRest = 0;
@@ -31,12 +31,10 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
     private bool _isOneOfFew;
     private bool _isPrompt;
 
-    /// <param name="member">What serves it.</param>
-    /// <param name="socket">The connection.</param>
     /// <param name="stream">What its bytes are read from and written to.</param>
-    /// <param name="peer">Who the client is.</param>
-    /// <param name="isOneOfFew">Whether it is served, while it does not ask for very much, on the thread that notices what
-    /// clients ask, which costs less; many want many threads.</param>
+    /// <param name="isOneOfFew">
+    /// Whether its light requests are served on the socket's I/O thread, which is cheaper. Many clients need many threads.
+    /// </param>
     public ClientSocket(Member member, Socket socket, Stream stream, ConnectionPeer peer, bool isOneOfFew)
     {
         (_member, _socket, _stream, _isOneOfFew) = (member, socket, stream, isOneOfFew);
@@ -44,7 +42,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
         Prompt(isOneOfFew);
     }
 
-    /// <summary>Serves the connection until it is over.</summary>
+    /// <summary>Serves the connection until it ends.</summary>
     public async Task RunAsync()
     {
         try
@@ -150,7 +148,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
     }
 
     // A client that only pings is served on the thread on which its bytes arrive, which costs the least. Where there are many clients, one
-    // that asks for more is served on a thread of the pool.
+    // that sends other requests is served on a thread of the pool.
     private void Prompt(bool isPrompt)
     {
         if (isPrompt != _isPrompt)

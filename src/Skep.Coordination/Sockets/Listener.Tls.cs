@@ -12,8 +12,8 @@ internal sealed partial class Listener
 {
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Answers a client's TLS, and adds whom its certificate names.</summary>
-    /// <exception cref="TurnedAwayException">It does not speak TLS, or not as is expected.</exception>
+    /// <summary>Runs the TLS handshake, and adds the identity from the client's certificate.</summary>
+    /// <exception cref="TurnedAwayException">The client does not use TLS, or the handshake fails.</exception>
     private async Task<Stream> SecureAsync(
         Socket socket, Stream stream, Func<IPAddress, SslServerAuthenticationOptions> tls, List<AclId> identities)
     {
@@ -59,11 +59,11 @@ internal sealed partial class Listener
     private static TurnedAwayException Refused(AuthenticationException e)
     {
         Exception cause = e.GetBaseException();
-        // OpenSSL's words: error:0A000418:SSL routines::tlsv1 alert unknown ca
+        // OpenSSL's message: error:0A000418:SSL routines::tlsv1 alert unknown ca
         string said = cause.Message[(cause.Message.LastIndexOf("::", StringComparison.Ordinal) is var at and >= 0 ? at + 2 : 0)..].Trim();
         return cause == e
             ? new TurnedAwayException(
-                // A check that only says no leaves .NET's word for it, which names a callback.
+                // If the validation callback just returns false, .NET's message mentions only the callback.
                 "its certificate was rejected: "
                 + (e.Message.Contains("Callback", StringComparison.Ordinal) ? "it is not signed by a trusted CA" : e.Message),
                 "use a valid client certificate, or none", e)

@@ -8,12 +8,12 @@ using Skep.Linux;
 
 namespace Skep.Coordination.Sockets;
 
-/// <summary>Takes clients in at an address, with or without TLS, no more than are allowed.</summary>
+/// <summary>Accepts clients on an address, with or without TLS, up to the connection limits.</summary>
 internal sealed partial class Listener : IAsyncDisposable
 {
     private const int MaxConnections = 50_000;
 
-    /// <summary>So many are served on the one thread that notices what they ask; more than that want more threads.</summary>
+    /// <summary>Up to this many connections are served on the socket's I/O thread; more use the thread pool.</summary>
     private const int FewConnections = 16;
     private static readonly TimeSpan NoHandlesPause = TimeSpan.FromMilliseconds(100);
 
@@ -124,7 +124,7 @@ internal sealed partial class Listener : IAsyncDisposable
         }
         catch (Exception e)
         {
-            // A fault in Skep: the other clients are served on.
+            // A bug in Skep; the other clients are still served.
             LogFailed(_logger, address, e);
             socket.Dispose();
         }
@@ -134,7 +134,7 @@ internal sealed partial class Listener : IAsyncDisposable
         }
     }
 
-    // Counts a new connection. Returns why it is refused, and does not count it then; null where it is taken.
+    // Counts a new connection and returns null, or returns why it is rejected without counting it.
     private (string Wrong, string Remedy)? Refusal(IPAddress address)
     {
         int all = Interlocked.Increment(ref _count);

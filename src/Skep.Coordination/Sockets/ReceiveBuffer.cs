@@ -3,15 +3,14 @@ using System.Buffers;
 namespace Skep.Coordination.Sockets;
 
 /// <summary>
-/// The bytes of a client that are not handled yet. The buffer is large while much comes and tiny between two pings, since most of thousands
-/// of clients only ping.
+/// A client's unhandled bytes. The buffer is large under load and tiny between two pings, because most of thousands of clients only ping.
 /// </summary>
-/// <param name="hasLittle">Whether it keeps room for a ping; without, a client at rest is waited for with no buffer at all.</param>
+/// <param name="hasLittle">Whether it keeps space for a ping; otherwise an idle client has no buffer at all.</param>
 internal struct ReceiveBuffer(bool hasLittle)
 {
     private const int LargeBytes = 16 * 1024;
 
-    /// <summary>Room for a ping, and for the beginning of anything else.</summary>
+    /// <summary>Space for a ping, or the start of any other request.</summary>
     private const int LittleBytes = 64;
     private const int PingBytes = 12;
 
@@ -21,10 +20,10 @@ internal struct ReceiveBuffer(bool hasLittle)
     private int _begin;
     private int _end;
 
-    /// <summary>What came and is not handled.</summary>
+    /// <summary>The bytes received and not yet handled.</summary>
     public readonly ReadOnlySequence<byte> Unread => new(_buffer, _begin, _end - _begin);
 
-    /// <summary>Where what comes next is put; empty at rest without room for a ping.</summary>
+    /// <summary>The free space for the next read; empty when idle without space for a ping.</summary>
     public readonly Memory<byte> Room => _buffer.AsMemory(_end);
 
     /// <summary>Whether everything that came is handled.</summary>
@@ -36,14 +35,14 @@ internal struct ReceiveBuffer(bool hasLittle)
     /// <summary>Whether what came last was hardly more than a ping.</summary>
     public readonly bool IsPinging => _isPinging;
 
-    /// <summary>Becomes small, when nothing is left to handle and nothing more has come.</summary>
+    /// <summary>Shrinks the buffer when it is empty and nothing more has arrived.</summary>
     public void Rest()
     {
         Return();
         (_buffer, _begin, _end) = (_isPinging ? _little : [], 0, 0);
     }
 
-    /// <summary>Makes room for more: an unfinished frame moves to the front, into a larger buffer where it needs one.</summary>
+    /// <summary>Makes space for more: an unfinished frame moves to the front, into a larger buffer where it needs one.</summary>
     public void MakeRoom()
     {
         int length = _end - _begin;
@@ -61,8 +60,8 @@ internal struct ReceiveBuffer(bool hasLittle)
         (_begin, _end) = (0, length);
     }
 
-    /// <summary>Takes in what was put into <see cref="Room"/>.</summary>
-    /// <returns>Whether it is all that fits into the little room, so that there may be more of the same.</returns>
+    /// <summary>Adds the bytes that were read into <see cref="Room"/>.</summary>
+    /// <returns>Whether the read filled the small buffer, so that more may be waiting.</returns>
     public bool Add(int count)
     {
         _end += count;
@@ -73,7 +72,7 @@ internal struct ReceiveBuffer(bool hasLittle)
     /// <summary>Forgets what was handled: all but the last bytes of <see cref="Unread"/>.</summary>
     public void Keep(long leftBytes) => _begin = _end - (int)leftBytes;
 
-    /// <summary>Gives a large buffer back; nothing can be read from it afterwards.</summary>
+    /// <summary>Returns a large buffer to the pool; nothing can be read from it afterwards.</summary>
     public readonly void Return()
     {
         if (!IsLittle)

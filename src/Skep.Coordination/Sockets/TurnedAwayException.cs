@@ -1,9 +1,9 @@
 namespace Skep.Coordination.Sockets;
 
-/// <summary>A client that cannot be served. What is wrong may hold names from its certificate: no more of them than a line takes.</summary>
+/// <summary>A client cannot be served. The message may contain names from its certificate, truncated to one line.</summary>
 /// <param name="wrong">What was wrong, and what was expected.</param>
 /// <param name="remedy">How to mend it.</param>
-/// <param name="cause">What the system said of it.</param>
+/// <param name="cause">The underlying exception.</param>
 internal sealed class TurnedAwayException(string wrong, string remedy, Exception? cause = null)
     : Exception(string.Concat(wrong.Take(MaxCharacters).Select(static c => char.IsControl(c) ? '?' : c)), cause)
 {

@@ -2,33 +2,34 @@ using System.Buffers.Binary;
 
 namespace Skep.Coordination.Tree;
 
-/// <summary>Where a node's name and data lie in <see cref="Blobs"/>.</summary>
+/// <summary>Where a node's name and data are in <see cref="Blobs"/>.</summary>
 internal readonly record struct BlobPlace(int Slab, int Offset)
 {
-    /// <summary>Whether it is a node's at all.</summary>
+    /// <summary>Whether it refers to no data.</summary>
     public bool IsNone => Slab == 0;
 }
 
 /// <summary>
-/// The names and data of nodes, one after another in large arrays (slabs). The garbage collector sees one object for each slab, so its
-/// pauses do not grow with the tree. Slabs are only written at their end, so that snapshots may read them. Where half of a slab is out of
-/// use, <see cref="Clean"/> moves the rest to another, a little with every write. One thread writes, and what was read is not kept beyond
-/// the next write.
+/// The names and data of nodes, packed into large arrays (slabs). The garbage collector sees one object per slab, so its pauses do not grow
+/// with the tree. Slabs are append-only, so that snapshots may read them. When half of a slab is dead, <see cref="Clean"/> moves the rest
+/// to another, a little with every write. One thread writes, and spans are valid only until the next write.
 /// </summary>
 internal sealed class Blobs
 {
     public const int SlabSizeBytes = 256 * 1024;
 
-    /// <summary>What is larger has a slab of its own.</summary>
+    /// <summary>Larger entries get their own slab.</summary>
     public const int LargeSizeBytes = 16 * 1024;
 
     // Before each entry: the node's number and the length.
     private const int HeadSizeBytes = 8;
 
-    /// <summary>How much of half dead slabs is walked for each byte that dies: by two they would never become fewer.</summary>
+    /// <summary>
+    /// How many bytes of half-dead slabs are scanned for each byte that dies; with a factor of two their number would never shrink.
+    /// </summary>
     private const int WalkedForDead = 4;
 
-    /// <summary>Most that is walked at once, so that no write waits for long; the rest is owed on.</summary>
+    /// <summary>The most bytes scanned per call, so that no write waits long; the rest carries over.</summary>
     private const int MaxWalkedBytes = 64 * 1024;
 
     private const int MaxSpares = 4;
@@ -53,7 +54,7 @@ internal sealed class Blobs
         public bool IsLarge;
     }
 
-    /// <summary>Where slabs come from; null where they are made when they are needed.</summary>
+    /// <summary>Preallocates slabs; null allocates them on demand.</summary>
     public MemoryAhead? Ahead { get; set; }
 
     /// <summary>Bytes of all slabs.</summary>
@@ -61,21 +62,21 @@ internal sealed class Blobs
 
     public ReadOnlyMemory<byte> this[BlobPlace place] => Read(_slabs[place.Slab].Bytes!, place.Offset);
 
-    /// <summary>The first bytes of what lies there.</summary>
+    /// <summary>The first bytes of an entry.</summary>
     public ReadOnlySpan<byte> Start(BlobPlace place, int count) => _slabs[place.Slab].Bytes.AsSpan(place.Offset + HeadSizeBytes, count);
 
-    /// <summary>The slabs by number as they are now; what lies in them never changes afterwards.</summary>
+    /// <summary>The current slabs by number; their content never changes afterwards.</summary>
     public byte[]?[] Capture()
     {
         _epoch++;
         return [.. _slabs.Select(static s => s.Bytes)];
     }
 
-    /// <summary>What lies at an offset of a captured slab.</summary>
+    /// <summary>The entry at an offset of a captured slab.</summary>
     public static ReadOnlyMemory<byte> Read(byte[] slab, int offset) =>
         slab.AsMemory(offset + HeadSizeBytes, BinaryPrimitives.ReadInt32LittleEndian(slab.AsSpan(offset + 4)));
 
-    /// <summary>Takes a node's name and data, which lie behind one another from then on.</summary>
+    /// <summary>Stores a node's name and data contiguously.</summary>
     public BlobPlace Add(int id, ReadOnlySpan<byte> name, ReadOnlySpan<byte> data)
     {
         int size = HeadSizeBytes + name.Length + data.Length;
@@ -93,7 +94,7 @@ internal sealed class Blobs
         return place;
     }
 
-    /// <summary>No node has it any more. It can still be taken back before the next <see cref="Clean"/>.</summary>
+    /// <summary>Marks an entry as unused. This can be undone until the next <see cref="Clean"/>.</summary>
     public void Release(BlobPlace place)
     {
         ref Slab slab = ref At(place.Slab);
@@ -108,7 +109,7 @@ internal sealed class Blobs
         ConsiderSparse(place.Slab);
     }
 
-    /// <summary>Takes a release back.</summary>
+    /// <summary>Undoes a release.</summary>
     public void TakeBack(BlobPlace place)
     {
         int size = HeadSizeBytes + this[place].Length;
@@ -117,8 +118,7 @@ internal sealed class Blobs
         _owedBytes -= slab.IsLarge ? 0 : WalkedForDead * (long)size;
     }
 
-    /// <summary>Moves what lives out of slabs that are half dead, as much as has been owed since the last time.</summary>
-    /// <param name="nodes">Whose they are.</param>
+    /// <summary>Moves live entries out of half-dead slabs, in proportion to the bytes released since the last call.</summary>
     public void Clean(NodePages nodes)
     {
         while (_deadLarge.TryPop(out int large))

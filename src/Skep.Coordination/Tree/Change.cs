@@ -9,17 +9,17 @@ internal enum ChangeKind
 }
 
 /// <summary>
-/// One change of the tree, for those who watch it: with the ACLs of the node and of its parent, since only who may read is
-/// told.
+/// One change of the tree, for watchers. It has the ACLs of the node and its parent, because only clients with read permission are
+/// notified.
 /// </summary>
 internal readonly record struct Change(ChangeKind Kind, string Path, Jute.Acl[]? Acl = null, Jute.Acl[]? ParentAcl = null);
 
-/// <summary>Who asks: the session, and the identities that it has proved (its address among them).</summary>
+/// <summary>The caller: its session and identities, including its address.</summary>
 internal readonly record struct Caller(long SessionId, IReadOnlyList<Jute.AclId> Identities)
 {
     /// <summary>The session of the service itself, which no client has.</summary>
     public const long OwnId = 0;
 
-    /// <summary>The service itself: what has passed its time goes in its name.</summary>
+    /// <summary>The service itself, which removes expired nodes.</summary>
     public static Caller Own { get; } = new(OwnId, [new Jute.AclId("super", "skep")]);
 }

@@ -4,7 +4,6 @@ namespace Skep.Coordination.Tree;
 /// Finds a node by its parent and name: a hash table with open addressing, in 256 parts that grow one by one, so that no write waits until
 /// the whole table is moved. The hash has another seed in each process, so that nobody can choose names that collide.
 /// </summary>
-/// <param name="nodes">The nodes that the index speaks of.</param>
 internal sealed class ChildIndex(NodePages nodes)
 {
     private const int Parts = 256;
@@ -54,7 +53,7 @@ internal sealed class ChildIndex(NodePages nodes)
         _counts[hash % Parts]--;
     }
 
-    /// <summary>Takes all nodes from one number up to another, none of which it has: two threads take half of the parts each.</summary>
+    /// <summary>Adds a range of nodes that are not indexed yet; two threads each fill half of the parts.</summary>
     public void Fill(int first, int end) => Parallel.Invoke(() => Fill(first, end, 0), () => Fill(first, end, 1));
 
     private void Fill(int first, int end, uint half)
@@ -93,7 +92,7 @@ internal sealed class ChildIndex(NodePages nodes)
         foreach (ulong slot in few)
         {
             ulong[] slots = _slots[(uint)(slot >> 32) % Parts];
-            // Volatile, since a plain read of what nobody uses would be left out.
+            // Volatile, because a plain read with an unused result would be optimized away.
             _ = Volatile.Read(ref slots[Home((uint)(slot >> 32), slots)]);
         }
         foreach (ulong slot in few)

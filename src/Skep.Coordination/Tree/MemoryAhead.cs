@@ -52,7 +52,7 @@ internal sealed class MemoryAhead : IDisposable
                 }
                 catch (Exception e) when (e is OperationCanceledException or OutOfMemoryException)
                 {
-                    // The tree needs no more memory, or will fail where it asks for it.
+                    // The tree needs no more memory, or will fail when it allocates.
                     _made.CompleteAdding();
                 }
             })

@@ -6,10 +6,10 @@ namespace Skep.Coordination.Tree;
 /// </summary>
 internal struct Node
 {
-    /// <summary>An owner that says "container".</summary>
+    /// <summary>The owner value that marks a container.</summary>
     public const long Container = long.MinValue;
 
-    /// <summary>An owner with these bits says "time to live", in ms in the lower 40 bits.</summary>
+    /// <summary>These owner bits mark a TTL node; the lower 40 bits are the TTL in ms.</summary>
     public const long TtlMask = unchecked((long)0xff00000000000000);
 
     /// <summary>The longest time to live, in ms.</summary>
@@ -24,7 +24,7 @@ internal struct Node
     public int Version;
 
     /// <summary>
-    /// Children ever created: the counter of sequential names. What clients see is twice this less the children there are.
+    /// Children ever created: the counter of sequential names. What clients see is twice this minus the current number of children.
     /// </summary>
     public int Creations;
     public int Aversion;
@@ -38,7 +38,7 @@ internal struct Node
     /// <summary>Bytes of the name at the start of <see cref="Blob"/>; complemented where the data is null and not just empty.</summary>
     public int NameLength;
 
-    /// <summary>Where name and data lie; none in a slot that is free.</summary>
+    /// <summary>The place of the name and data; none in a free slot.</summary>
     public BlobPlace Blob;
 
     public readonly int NameSizeBytes => NameLength < 0 ? ~NameLength : NameLength;
@@ -50,6 +50,6 @@ internal struct Node
     public readonly ReadOnlyMemory<byte>? DataIn(ReadOnlyMemory<byte> blob) =>
         NameLength < 0 ? default(ReadOnlyMemory<byte>?) : blob[NameLength..];
 
-    /// <summary>Is it bound to a session?</summary>
+    /// <summary>Whether it belongs to a session.</summary>
     public readonly bool IsEphemeral => Owner != 0 && Owner != Container && (Owner & TtlMask) != TtlMask;
 }

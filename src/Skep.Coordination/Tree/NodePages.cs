@@ -2,7 +2,7 @@ namespace Skep.Coordination.Tree;
 
 /// <summary>
 /// The nodes by their number, in pages. A page is copied when it is first written to after a snapshot was taken, so a snapshot costs a list
-/// of pages, and writing goes on at once. Numbers of removed nodes are used again. One thread writes.
+/// of pages, and does not block writes. Numbers of removed nodes are used again. One thread writes.
 /// </summary>
 internal sealed class NodePages
 {
@@ -15,12 +15,12 @@ internal sealed class NodePages
     private int _free;
     private int _used = 1;
 
-    /// <summary>Numbers given out so far lie below this; number 0 is no node.</summary>
+    /// <summary>All allocated numbers are below this; 0 means no node.</summary>
     public int End => _used;
 
     public ref readonly Node this[int id] => ref _pages[id / PageNodes].Nodes[id % PageNodes];
 
-    /// <summary>Where memory comes from; null where it is made when it is needed.</summary>
+    /// <summary>Preallocates memory; null allocates it on demand.</summary>
     public MemoryAhead? Ahead
     {
         get => _blobs.Ahead;
@@ -43,7 +43,7 @@ internal sealed class NodePages
     /// <summary>Bytes of a node's name and data.</summary>
     public int SizeOf(int id) => _blobs[this[id].Blob].Length;
 
-    /// <summary>Gives a node name and data; what it had is its caller's to release.</summary>
+    /// <summary>Sets a node's name and data; the caller releases the old ones.</summary>
     public void SetBlob(int id, ReadOnlySpan<byte> name, ReadOnlyMemory<byte>? data)
     {
         BlobPlace blob = _blobs.Add(id, name, data.GetValueOrDefault().Span);
@@ -51,7 +51,7 @@ internal sealed class NodePages
         (node.Blob, node.NameLength) = (blob, data is null ? ~name.Length : name.Length);
     }
 
-    /// <summary>The node, to be written to: its page is this tree's own after the call.</summary>
+    /// <summary>Returns the node for writing, after copying its page if a snapshot shares it.</summary>
     public ref Node Write(int id)
     {
         (Node[] nodes, int epoch) = _pages[id / PageNodes];

@@ -6,12 +6,12 @@ namespace Skep.Coordination.Tree;
 
 /// <summary>
 /// The text of <c>zookeeper_limits</c> and <c>zookeeper_stats</c>: <c>count=5,bytes=-1</c>, and since ZooKeeper 3.7
-/// <c>=;byteHardLimit=10;countHardLimit=5</c> behind it, so that servers before 3.7 read its first two. -1 is no limit.
+/// <c>=;byteHardLimit=10;countHardLimit=5</c> after it, so that servers before 3.7 read its first two. -1 is no limit.
 /// </summary>
-/// <param name="Count">Nodes, that of the quota among them.</param>
+/// <param name="Count">The number of nodes, including the quota's own.</param>
 /// <param name="Bytes">Bytes of their data.</param>
-/// <param name="CountHardLimit">Nodes that there may be where quotas are enforced.</param>
-/// <param name="ByteHardLimit">Bytes that they may have there.</param>
+/// <param name="CountHardLimit">The node limit if quotas are enforced.</param>
+/// <param name="ByteHardLimit">The byte limit if quotas are enforced.</param>
 internal readonly record struct QuotaFigures(long Count, long Bytes, long CountHardLimit, long ByteHardLimit)
 {
     private const int MaxChars = 1024;
@@ -19,7 +19,7 @@ internal readonly record struct QuotaFigures(long Count, long Bytes, long CountH
 
     public static readonly QuotaFigures None = new(-1, -1, -1, -1);
 
-    /// <summary>Reads what clients may have written as they liked: what is no figure is none.</summary>
+    /// <summary>Parses text that clients may have written freely; invalid values count as unset.</summary>
     public static QuotaFigures Parse(ReadOnlySpan<byte> data)
     {
         QuotaFigures read = None;
@@ -47,9 +47,9 @@ internal readonly record struct QuotaFigures(long Count, long Bytes, long CountH
     public byte[] ToStats() => Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"count={Count},bytes={Bytes}"));
 }
 
-/// <summary>A write that a quota did not allow for.</summary>
+/// <summary>A write that exceeded a quota.</summary>
 /// <param name="Path">The node that has the quota.</param>
-/// <param name="Of">What there was too much of: count or bytes.</param>
+/// <param name="Of">The exceeded limit: count or bytes.</param>
 /// <param name="Wanted">How much there would be after the write.</param>
 /// <param name="Limit">How much there may be.</param>
 /// <param name="IsHard">Whether it is a hard limit.</param>

@@ -3,7 +3,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Tree;
 
-/// <summary>A tree as it was at one zxid. Never changes: it can be written by another thread while the tree goes on.</summary>
+/// <summary>An immutable tree at one zxid. Another thread can write it while the live tree changes.</summary>
 internal sealed class TreeSnapshot(
     long zxid, int end, Node[][] pages, byte[]?[] slabs, Acl[]?[] acls, IReadOnlyList<SessionRecord> sessions)
 {
@@ -66,7 +66,7 @@ internal sealed class TreeSnapshot(
         });
     }
 
-    /// <exception cref="SnapshotFormatException">The stream holds no whole snapshot.</exception>
+    /// <exception cref="SnapshotFormatException">The stream holds no complete snapshot.</exception>
     public static ZnodeTree Read(Stream input)
     {
         using var loader = new ZnodeTree.Loader();

@@ -1,6 +1,6 @@
 namespace Skep.Coordination.Tree;
 
-/// <summary>Which texts are paths of znodes: ZooKeeper's rules, character by character.</summary>
+/// <summary>Validates znode paths by ZooKeeper's rules.</summary>
 internal static class ZnodePath
 {
     private static readonly string[] Kept = ["/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config"];
@@ -33,10 +33,10 @@ internal static class ZnodePath
         return true;
     }
 
-    /// <summary>Those nodes that are always there, and that nobody removes.</summary>
+    /// <summary>The built-in nodes, which cannot be removed.</summary>
     public static bool IsKept(string path) => Array.IndexOf(Kept, path) >= 0;
 
-    /// <summary>The parent's path; the root's as the empty text, which names the root as well. Null where there is no slash.</summary>
+    /// <summary>The parent's path; the root's as the empty string, which names the root as well. Null where there is no slash.</summary>
     public static string? Parent(string path) => path.LastIndexOf('/') is >= 0 and int slash && !path.Contains('\0') ? path[..slash] : null;
 
     // Control characters, surrogates and the private area, and the specials at the end of the plane.

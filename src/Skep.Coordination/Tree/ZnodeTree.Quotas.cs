@@ -3,8 +3,8 @@ using Skep.Jute;
 namespace Skep.Coordination.Tree;
 
 /// <summary>
-/// ZooKeeper's quotas: <c>/zookeeper/quota/PATH/zookeeper_limits</c> gives the subtree at PATH limits, and what it has stands in
-/// <c>zookeeper_stats</c> beside it. A node counts for the nearest quota above it alone, and the root has none.
+/// ZooKeeper's quotas: <c>/zookeeper/quota/PATH/zookeeper_limits</c> limits the subtree at PATH, and its usage is in <c>zookeeper_stats</c>
+/// beside it. A node counts only towards the nearest quota above it, and the root has none.
 /// </summary>
 internal sealed partial class ZnodeTree
 {
@@ -15,10 +15,10 @@ internal sealed partial class ZnodeTree
     private readonly HashSet<string> _quotas = new(StringComparer.Ordinal);
     private readonly List<OverQuota> _overQuotas = [];
 
-    /// <summary>Whether hard limits refuse writes: said by each command, so that all members agree.</summary>
+    /// <summary>Whether hard limits refuse writes: specified by each command, so that all members agree.</summary>
     public bool EnforcesQuotas { get; set; }
 
-    /// <summary>Quotas that the last request went beyond.</summary>
+    /// <summary>Quotas that the last request exceeded.</summary>
     public IReadOnlyList<OverQuota> OverQuotas => _overQuotas;
 
     private string? QuotaOf(string path)
@@ -68,7 +68,7 @@ internal sealed partial class ZnodeTree
         return !isRefused;
     }
 
-    /// <summary>Keeps what was made or removed in mind: a quota itself, or what one counts.</summary>
+    /// <summary>Accounts for a created or removed node: a quota itself, or a node under one.</summary>
     private void Account(string path, long moreBytes, int moreNodes)
     {
         if (path.StartsWith(QuotaPath + "/", StringComparison.Ordinal))
@@ -118,7 +118,7 @@ internal sealed partial class ZnodeTree
 
     private QuotaFigures FiguresOf(int id) => id == 0 ? QuotaFigures.None : QuotaFigures.Parse(_nodes.DataOf(id).GetValueOrDefault().Span);
 
-    // No version, no time, no event: as in ZooKeeper it is the server's own figure, and no write.
+    // No version, time or event: as in ZooKeeper, this is the server's own statistic, not a write.
     private void SetStats(int id, QuotaFigures figures)
     {
         Node before = _nodes[id];
@@ -126,7 +126,7 @@ internal sealed partial class ZnodeTree
         _undo?.Push(() => PutDataBack(id, before));
     }
 
-    // After a snapshot was read: its figures are taken from there, since counting them anew could give others than at other members.
+    // The statistics are loaded from the snapshot, because recounting could give other values than on other members.
     private void CollectQuotas()
     {
         var todo = new Stack<int>([Find(QuotaPath)]);

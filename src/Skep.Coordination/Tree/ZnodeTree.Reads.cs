@@ -70,7 +70,7 @@ internal sealed partial class ZnodeTree
         return err;
     }
 
-    /// <summary>The session's ephemerals whose paths start so.</summary>
+    /// <summary>The session's ephemeral nodes with this path prefix.</summary>
     public IReadOnlyList<string> Ephemerals(long sessionId, string prefix) => _sessions.TryGetValue(sessionId, out Session? session)
         ? [.. session.Ephemerals.Select(PathOf).Where(p => p.StartsWith(prefix, StringComparison.Ordinal)).Order(StringComparer.Ordinal)]
         : [];

@@ -27,7 +27,7 @@ internal sealed partial class ZnodeTree
             }
         }
 
-        // The stored figures include the ephemeral nodes, which the backup lacks.
+        // The stored statistics include the ephemeral nodes, which the backup lacks.
         foreach (string quota in _quotas)
         {
             if (Find(QuotaPath + quota + Stats) is not 0 and int stats)

@@ -4,8 +4,7 @@ using Skep.Jute;
 namespace Skep.Coordination.Tree;
 
 /// <summary>
-/// A connection that takes a session up: its own number, how long it may be silent, and who it is by its address and
-/// certificate.
+/// A connection that opens or resumes a session: its token, its timeout, and its identities from its address and certificate.
 /// </summary>
 internal readonly record struct SessionClaim(long Token, int TimeoutMs, IReadOnlyList<AclId> Identities);
 
@@ -13,8 +12,8 @@ internal sealed partial class ZnodeTree
 {
     public IReadOnlyDictionary<long, Session> Sessions => _sessions;
 
-    /// <summary>Begins a session. One that is there is left as it is: the request came twice.</summary>
-    /// <returns>False where the number is another session's.</returns>
+    /// <summary>Opens a session. An existing one is left unchanged, because the request was sent twice.</summary>
+    /// <returns>False if the id belongs to another session.</returns>
     public bool OpenSession(long sessionId, byte[] password, SessionClaim claim, long zxid)
     {
         Begin(zxid);
@@ -26,8 +25,8 @@ internal sealed partial class ZnodeTree
         return true;
     }
 
-    /// <summary>Lets another connection take a session up.</summary>
-    /// <returns>False where there is no such session, or the password is another.</returns>
+    /// <summary>Resumes a session on another connection.</summary>
+    /// <returns>False if there is no such session, or the password is wrong.</returns>
     public bool AttachSession(long sessionId, ReadOnlySpan<byte> password, SessionClaim claim)
     {
         if (!_sessions.TryGetValue(sessionId, out Session? session) || !CryptographicOperations.FixedTimeEquals(password, session.Password))
@@ -51,7 +50,7 @@ internal sealed partial class ZnodeTree
         session.Identities.AddRange(claim.Identities);
     }
 
-    /// <summary>Ends a session, closed or expired: its ephemerals go, in the order of their paths.</summary>
+    /// <summary>Ends a closed or expired session, and deletes its ephemeral nodes in path order.</summary>
     public void CloseSession(long sessionId, long zxid)
     {
         Begin(zxid);
@@ -67,14 +66,12 @@ internal sealed partial class ZnodeTree
         _sessions.Remove(sessionId);
     }
 
-    /// <summary>
-    /// Containers that had children and have none, and nodes whose time to live is over: the leader proposes deleteContainer for each.
-    /// </summary>
+    /// <summary>Containers that had children and have none, and expired TTL nodes. The leader proposes deleteContainer for each.</summary>
     public IReadOnlyList<string> Passed(long nowMs, int max) =>
         [.. _passing.Where(id => HasPassed(_nodes[id], nowMs)).Take(max).Select(PathOf)];
 
     /// <summary>
-    /// Whether such a node is still to be removed: since the leader proposed it, a client may have written to it, or created it anew.
+    /// Whether such a node is still to be removed: since the leader proposed it, a client may have written to it, or recreated it.
     /// </summary>
     public bool HasPassed(string path, long nowMs) => Find(path) is var id && _passing.Contains(id) && HasPassed(_nodes[id], nowMs);
 

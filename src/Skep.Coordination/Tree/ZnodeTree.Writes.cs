@@ -7,7 +7,7 @@ namespace Skep.Coordination.Tree;
 /// <summary>Writes, checked in the order in which ZooKeeper checks them, so that the same error comes first.</summary>
 internal sealed partial class ZnodeTree
 {
-    /// <summary>Applies one write: create and its kin, delete, deleteContainer, setData, setACL, check.</summary>
+    /// <summary>Applies one write: create and its variants, delete, deleteContainer, setData, setACL, check.</summary>
     public MultiResult Apply(Caller caller, MultiOp op, long zxid, long timeMs)
     {
         Begin(zxid);
@@ -16,8 +16,8 @@ internal sealed partial class ZnodeTree
     }
 
     /// <summary>
-    /// Applies all operations or none. Where one fails, the answers are ZooKeeper's: Ok for those before it, though they were undone, its
-    /// own error, and RuntimeInconsistency for those after it.
+    /// Applies all operations or none. Where one fails, the results are ZooKeeper's: Ok for those before it, though they were rolled back,
+    /// its own error, and RuntimeInconsistency for those after it.
     /// </summary>
     public MultiResponse ApplyAll(Caller caller, IReadOnlyList<MultiOp> ops, long zxid, long timeMs)
     {
@@ -43,7 +43,7 @@ internal sealed partial class ZnodeTree
             }
             if (results[i].Type is OpCode.CreateContainer or OpCode.CreateTtl)
             {
-                // In a multi's answers every create that answers with a Stat is called create2.
+                // In a multi's results, every create that returns a Stat is reported as create2.
                 results[i] = results[i] with { Type = OpCode.Create2 };
             }
         }
@@ -51,7 +51,7 @@ internal sealed partial class ZnodeTree
         return new MultiResponse(results);
     }
 
-    // In a multi ZooKeeper goes by the flags: create2 is answered as create, and a container is one whatever the operation was called.
+    // In a multi, ZooKeeper goes by the flags: create2 is reported as create, and the flags make a container whatever the opcode.
     private static MultiOp AsPart(MultiOp op) => op.Type is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer
         ? op with { Type = op.Flags == 4 ? OpCode.CreateContainer : OpCode.Create }
         : op;
@@ -247,7 +247,7 @@ internal sealed partial class ZnodeTree
         return ErrorCode.Ok;
     }
 
-    // A sequence is never set back: the same names would be given out again. Whoever may administer the node could also raise it by
+    // A sequence is never set back: the same names would be assigned again. A client that may administer the node could also raise it by
     // creating that many children.
     private ErrorCode RaiseSequence(Caller caller, MultiOp op)
     {
@@ -293,7 +293,7 @@ internal sealed partial class ZnodeTree
         above.Pzxid = Math.Max(pzxid, zxid);
         _undo?.Push(() =>
         {
-            // A freed number is the next one to be given out, so undoing earlier steps finds the nodes where they were.
+            // A freed number is the next one to be allocated, so undoing earlier steps finds the nodes where they were.
             int again = _nodes.Allocate();
             if (again != id)
             {

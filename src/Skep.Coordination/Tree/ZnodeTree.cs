@@ -5,8 +5,8 @@ using Skep.Jute;
 namespace Skep.Coordination.Tree;
 
 /// <summary>
-/// The znodes, and the sessions that own some of them. Pure: each change brings its zxid and time, so the same requests in the same order
-/// give the same tree at every member. One thread at a time.
+/// The znodes, and the sessions that own some of them. Pure: each change carries its zxid and time, so the same requests in the same order
+/// give the same tree at every member. Not thread-safe.
 /// </summary>
 internal sealed partial class ZnodeTree
 {
@@ -24,7 +24,7 @@ internal sealed partial class ZnodeTree
 
     private ZnodeTree() => _index = new ChildIndex(_nodes);
 
-    /// <summary>Znodes there are, the root among them.</summary>
+    /// <summary>The number of znodes, including the root.</summary>
     public int Count { get; private set; }
 
     /// <summary>Bytes of all names and data.</summary>
@@ -33,10 +33,10 @@ internal sealed partial class ZnodeTree
     /// <summary>The zxid of the last request applied.</summary>
     public long LastZxid { get; private set; }
 
-    /// <summary>What the last request changed, in the order in which watchers are told.</summary>
+    /// <summary>What the last request changed, in the order in which watchers are notified.</summary>
     public IReadOnlyList<Change> Changes => _changes;
 
-    /// <summary>A tree with nothing but what is always there: <c>/zookeeper</c>, its <c>quota</c> and its <c>config</c>.</summary>
+    /// <summary>A tree with only the built-in nodes: <c>/zookeeper</c>, its <c>quota</c> and its <c>config</c>.</summary>
     public static ZnodeTree New()
     {
         var tree = new ZnodeTree();
@@ -124,7 +124,7 @@ internal sealed partial class ZnodeTree
         return id;
     }
 
-    // Puts a node that is filled in among its parent's children, into the index, and to what it belongs to.
+    // Links a node into its parent's children, the index, and its owner.
     private void Link(int id)
     {
         Chain(id);

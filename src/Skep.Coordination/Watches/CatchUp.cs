@@ -4,12 +4,12 @@ using Skep.Jute;
 namespace Skep.Coordination.Watches;
 
 /// <summary>
-/// Handles setWatches and setWatches2: a client that has connected again, perhaps to another member, says what it watches and which zxid it
-/// saw last. Changes since then fire at once; the other watches are set.
+/// Handles setWatches and setWatches2: a client that has reconnected, perhaps to another member, sends its watches and its last seen zxid.
+/// Changes since then fire immediately; the other watches are set.
 /// </summary>
 internal static class CatchUp
 {
-    /// <returns>The events that were missed: data watches, then exists watches, then child watches, each in the order asked for.</returns>
+    /// <returns>The events that were missed: data watches, then exists watches, then child watches, each in request order.</returns>
     public static List<WatchEvent> Apply(ZnodeTree tree, WatchTable watches, long sessionId, SetWatches2 request)
     {
         var missed = new List<WatchEvent>();

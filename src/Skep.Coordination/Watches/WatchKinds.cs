@@ -15,10 +15,10 @@ internal enum WatchKinds : byte
     /// <summary>The list of its children, once.</summary>
     Child = 2,
 
-    /// <summary>Data and children of one node, again and again.</summary>
+    /// <summary>Data and children of one node, until removed.</summary>
     Persistent = 4,
 
-    /// <summary>Data of a node and of all below it, again and again; children's lists are not told, since each child is.</summary>
+    /// <summary>Data of a node and all its descendants, until removed. There are no child events, since each child has its own.</summary>
     Recursive = 8,
 
     /// <summary>Every kind.</summary>

@@ -3,7 +3,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Watches;
 
-/// <summary>Which session watches which node, on one member. Nodes that nobody watches cost nothing here. One thread at a time.</summary>
+/// <summary>Which session watches which node, on one member. Nodes that nobody watches cost nothing here. Not thread-safe.</summary>
 internal sealed class WatchTable
 {
     private const int ChildrenChanged = 4;
@@ -27,10 +27,10 @@ internal sealed class WatchTable
     public IEnumerable<(string Path, IEnumerable<long> Sessions)> ByPath() =>
         _byPath.Select(static p => (p.Key, (IEnumerable<long>)p.Value.Keys));
 
-    /// <summary>Does the session have a watch of one of these kinds there?</summary>
+    /// <summary>Whether the session has a watch of one of these kinds on the path.</summary>
     public bool Has(long sessionId, string path, WatchKinds kinds) => (At(path, sessionId) & kinds) != WatchKinds.None;
 
-    /// <summary>Sets a watch beside those that the session has there.</summary>
+    /// <summary>Adds a watch to those that the session has on the path.</summary>
     public void Add(long sessionId, string path, WatchKinds kind)
     {
         if (!_byPath.TryGetValue(path, out Dictionary<long, WatchKinds>? watchers))
@@ -40,7 +40,7 @@ internal sealed class WatchTable
         Set(path, watchers, sessionId, watchers.GetValueOrDefault(sessionId) | kind);
     }
 
-    /// <summary>Takes watches of these kinds away, and no others. False where the session has none of them there.</summary>
+    /// <summary>Removes only watches of these kinds. False if the session has none of them on the path.</summary>
     public bool Remove(long sessionId, string path, WatchKinds kinds)
     {
         WatchKinds before = At(path, sessionId);
@@ -62,12 +62,12 @@ internal sealed class WatchTable
     }
 
     /// <summary>
-    /// The events of one change: of the node itself first, then of its parent's children. One session gets one event of each, however many
-    /// watches tell it. What fires once is gone afterwards.
+    /// The events of one change: first the node's, then its parent's child event. A session gets each event once, however many of its
+    /// watches match. One-time watches are removed.
     /// </summary>
-    /// <param name="change">What happened.</param>
-    /// <param name="mayRead">May this session read a node with that ACL? One that may not is not told, and its watch is gone
-    /// all the same.</param>
+    /// <param name="mayRead">
+    /// Whether a session may read a node with that ACL. If not, it gets no event, but its watch is still removed.
+    /// </param>
     public List<WatchEvent> Fire(Change change, Func<long, IReadOnlyList<Acl>, bool> mayRead)
     {
         var events = new List<WatchEvent>();
@@ -87,7 +87,7 @@ internal sealed class WatchTable
         {
             return events;
         }
-        // Several recursive watches of one session can tell the same event.
+        // Several recursive watches of one session can match the same event.
         return [.. events.Distinct().Where(e => mayRead(e.SessionId, (e.Type == ChildrenChanged ? change.ParentAcl : change.Acl) ?? []))];
     }
 

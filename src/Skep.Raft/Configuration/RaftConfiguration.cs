@@ -5,11 +5,11 @@ using System.Text;
 namespace Skep.Raft;
 
 /// <summary>
-/// Who belongs to a group. While a change is under way (joint consensus) both sets of voters must agree and
-/// <see cref="OutgoingVoters"/> is not empty.
+/// The members of a group. During a membership change (joint consensus), both sets of voters must agree and <see cref="OutgoingVoters"/> is
+/// not empty.
 /// </summary>
 /// <param name="Voters">Members whose majority decides.</param>
-/// <param name="OutgoingVoters">The voters before the change that is under way.</param>
+/// <param name="OutgoingVoters">The voters of the old configuration during a change.</param>
 /// <param name="Learners">Members that receive the log and do not vote.</param>
 public sealed record RaftConfiguration(
     IReadOnlyList<RaftMember> Voters, IReadOnlyList<RaftMember> OutgoingVoters, IReadOnlyList<RaftMember> Learners)
@@ -46,7 +46,7 @@ public sealed record RaftConfiguration(
         return output.WrittenSpan.ToArray();
     }
 
-    /// <exception cref="InvalidDataException">The bytes are no configuration.</exception>
+    /// <exception cref="InvalidDataException">The bytes are not a valid configuration.</exception>
     internal static RaftConfiguration Decode(ReadOnlySpan<byte> data)
     {
         try

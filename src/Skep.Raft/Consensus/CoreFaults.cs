@@ -1,9 +1,6 @@
 namespace Skep.Raft.Consensus;
 
-/// <summary>
-/// Mistakes that the core makes when it is told to, so that the simulation can show that it would find them. Never set
-/// outside tests.
-/// </summary>
+/// <summary>Bugs that the core can be made to have, so that the simulation can show that it finds them. Never set outside tests.</summary>
 [Flags]
 internal enum CoreFaults
 {
@@ -15,19 +12,19 @@ internal enum CoreFaults
     /// <summary>Commits the median of the replies so far instead of what a majority of all voters holds.</summary>
     MedianOfReplies = 2,
 
-    /// <summary>Commits entries of earlier terms by counting who holds them.</summary>
+    /// <summary>Commits entries of earlier terms by counting replicas.</summary>
     CommitEarlierTerm = 4,
 
     /// <summary>The vote is forgotten over a restart.</summary>
     VoteNotDurable = 8,
 
-    /// <summary>A leader answers reads without asking whether it still leads.</summary>
+    /// <summary>The leader serves reads without confirming its leadership.</summary>
     ReadWithoutLeaseCheck = 16,
 
-    /// <summary>The lease goes on while leadership is handed over.</summary>
+    /// <summary>The lease stays valid during a leadership transfer.</summary>
     LeaseKeptThroughTransfer = 32,
 
-    /// <summary>Voters are exchanged in one step, however many they are.</summary>
+    /// <summary>Replaces any number of voters in one step.</summary>
     SingleStepChange = 64,
 
     /// <summary>A follower forgets its promise to the leader when the leader's stream ends.</summary>

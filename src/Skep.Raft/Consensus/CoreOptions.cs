@@ -1,6 +1,6 @@
 namespace Skep.Raft.Consensus;
 
-/// <summary>Times and bounds of a member. Times are milliseconds of its own monotonic clock.</summary>
+/// <summary>A member's timeouts and limits. Times are milliseconds on its monotonic clock.</summary>
 internal sealed record CoreOptions
 {
     /// <summary>The clock is read in whole milliseconds, once by the leader and once by the follower.</summary>
@@ -11,20 +11,20 @@ internal sealed record CoreOptions
     public ulong Group { get; init; }
 
     /// <summary>
-    /// How long a follower waits for a leader of whom it hears nothing at least; it waits up to twice that. For this long
-    /// after its start it grants no vote.
+    /// The minimum time that a follower waits for a silent leader; it waits up to twice this. It grants no vote for this long after it
+    /// starts.
     /// </summary>
     public int ElectionTimeoutMs { get; init; } = 1000;
 
     /// <summary>
-    /// The promise that this member asks of its followers as leader: for this long after they heard from it they vote for nobody. The lease
-    /// relies on it. 0 stands for the election timeout. The shorter it is, the sooner another member can lead when this one has died.
+    /// The promise that this member requests from its followers as leader: they vote for no other member for this long after its last
+    /// message. The lease relies on it. 0 means the election timeout. A shorter promise makes failover faster.
     /// </summary>
     public int PromiseMs { get => field > 0 ? field : ElectionTimeoutMs; init; }
 
     /// <summary>
-    /// The promise that is asked of followers while the group is idle, and heartbeats are further apart; never shorter than
-    /// <see cref="PromiseMs"/>. The lease is not longer for it: it ends between two such heartbeats, and a read then asks a majority.
+    /// The promise while the group is idle and heartbeats are further apart; at least <see cref="PromiseMs"/>. It does not extend the
+    /// lease, which expires between two such heartbeats; a read then needs a quorum round.
     /// </summary>
     public int IdlePromiseMs { get => Math.Max(field, PromiseMs); init; }
 
@@ -36,65 +36,61 @@ internal sealed record CoreOptions
     /// <summary>By how much a member's clock may run too fast or too slow, as a fraction.</summary>
     public double ClockDriftBound { get; init; } = 0.05;
 
-    /// <summary>Reads are answered under the leader's lease while it has one, else by asking a majority.</summary>
+    /// <summary>Whether reads are served under the leader's lease while it holds. Otherwise they need a quorum round.</summary>
     public bool UseLease { get; init; } = true;
 
-    /// <summary>The entries of one message; one entry goes out whatever its size.</summary>
+    /// <summary>The size limit for the entries of one message; a single entry is sent whatever its size.</summary>
     public int MaxMessageSizeBytes { get; init; } = 1024 * 1024;
 
-    /// <summary>Messages with entries that one follower has not answered yet.</summary>
+    /// <summary>The maximum number of unacknowledged append messages per follower.</summary>
     public int MaxInFlightMessages { get; init; } = 256;
 
     public long MaxInFlightBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Proposals are refused while more than this waits to be committed.</summary>
+    /// <summary>Proposals are rejected while more than this is uncommitted.</summary>
     public long MaxUncommittedBytes { get; init; } = 64 * 1024 * 1024;
 
-    /// <summary>A follower takes no more entries while more than this waits for its disk.</summary>
+    /// <summary>A follower accepts no entries while more than this waits for its disk.</summary>
     public long MaxUnstoredBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>Stored entries that are kept in memory to be sent.</summary>
     public long MaxCachedBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Reads that wait for a majority's answer; more are refused.</summary>
+    /// <summary>The maximum number of reads that wait for a quorum; more are rejected.</summary>
     public int MaxPendingReads { get; init; } = 4096;
 
     /// <summary>A learner this close to the log's end may become a voter.</summary>
     public ulong CaughtUpEntries { get; init; } = 1000;
 
-    /// <summary>After this long a snapshot of whose fate nothing was heard is taken for lost.</summary>
+    /// <summary>A snapshot with no reported outcome counts as lost after this time.</summary>
     public int SnapshotTimeoutMs { get; init; } = 60_000;
 
     /// <summary>
-    /// The least time between two messages that tell a follower the commit index and nothing else. The next entries tell it, too, so while
-    /// commands follow each other closely hardly any such message is sent.
+    /// The minimum time between two messages that carry only the commit index. Appends carry it too, so such messages are rare under load.
     /// </summary>
     public int CommitNoticeMs { get; init; }
 
-    /// <summary>
-    /// For how long entries wait for others, to share a message to a follower that the majority can do without, and where no caller waits.
-    /// </summary>
+    /// <summary>How long entries are batched for a follower that the quorum does not need and that has no waiting callers.</summary>
     public int BatchDelayMs { get; init; }
 
     internal CoreFaults Faults { get; init; }
 
     /// <summary>
-    /// The lease: for this long after a leader sent a message that a majority answered, nobody else can lead. It is the followers' promise,
-    /// less what the fastest follower's clock and the slowest leader's clock may differ by in that time.
+    /// The lease: no other member can become leader for this long after the leader sent a message that a majority acknowledged. It is the
+    /// followers' promise minus the maximum clock drift between follower and leader in that time.
     /// </summary>
     public long LeaseMs => (long)(PromiseMs * (1 - ClockDriftBound) / (1 + ClockDriftBound)) - ClockGrainMs;
 
     /// <summary>
-    /// When the leader's stream ends at all members, they campaign this far apart: one can ask for votes and be answered before
-    /// the next does.
+    /// When the leader's stream ends on all members, they campaign this far apart, so that one can collect votes before the next starts.
     /// </summary>
     public int StaggerMs => Math.Max(2, HeartbeatMs / 2);
 
     /// <summary>
-    /// For how long a member puts its own election off after a pre-vote for another: that one and a voter write to slow disks meanwhile.
+    /// How long a member postpones its own election after granting a pre-vote, while the candidate and a voter write to slow disks.
     /// </summary>
     public int PostponementMs => 2 * HeartbeatMs;
 
-    /// <summary>Entries unanswered for this long are sent again.</summary>
+    /// <summary>Entries that are unacknowledged for this long are sent again.</summary>
     public int ResendMs => 2 * HeartbeatMs;
 }

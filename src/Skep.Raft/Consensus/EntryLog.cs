@@ -3,16 +3,16 @@ using Skep.Raft.Log;
 namespace Skep.Raft.Consensus;
 
 /// <summary>
-/// The log as the core sees it: terms and configurations of all entries, and the latest entries in memory; the others are on disk. It knows
-/// up to where the log is on this member's disk.
+/// The log as the core sees it: the terms and configurations of all entries, and the latest entries in memory; the others are on disk. It
+/// tracks how much of the log is durable.
 /// </summary>
 internal sealed class EntryLog
 {
-    /// <summary>What an entry costs beside its payload, roughly.</summary>
+    /// <summary>The approximate memory overhead of an entry.</summary>
     private const int EntryOverheadBytes = 64;
     private const long LoadSizeBytes = 1024 * 1024;
 
-    /// <summary>So many bytes of entries stay in memory in any case, for members that come back and ask for them.</summary>
+    /// <summary>This many bytes of entries always stay in memory, for members that reconnect and need them.</summary>
     private const long MinCachedBytes = 256 * 1024;
 
     private readonly IEntrySource _source;
@@ -44,7 +44,7 @@ internal sealed class EntryLog
     /// <summary>Up to here the log is on this member's disk.</summary>
     public ulong StoredIndex { get; private set; }
 
-    /// <summary>The latest snapshot that is on disk or on its way there.</summary>
+    /// <summary>The latest snapshot that is on disk or being written.</summary>
     public SnapshotMeta? Snapshot { get; private set; }
 
     public RaftConfiguration Configuration => _configurations.Count > 0 ? _configurations[^1].Configuration : new([], [], []);
@@ -135,7 +135,7 @@ internal sealed class EntryLog
         }
     }
 
-    /// <summary>Puts a leader's snapshot into the place of the whole log.</summary>
+    /// <summary>Replaces the whole log with the leader's snapshot.</summary>
     public void Restore(SnapshotMeta snapshot, ulong commit)
     {
         if (LastIndex > commit)
@@ -156,7 +156,7 @@ internal sealed class EntryLog
     /// <summary>This member's own snapshot is on disk, and entries below may be gone.</summary>
     public void Compact(SnapshotMeta snapshot, ulong keepFrom)
     {
-        // The same index again: taken anew, under another data key, and with fewer entries kept below it.
+        // The same index again: retaken under another data key, with fewer entries kept below it.
         if (snapshot.Index < (Snapshot?.Index ?? 0))
         {
             return;
@@ -169,7 +169,7 @@ internal sealed class EntryLog
         TrimTail();
     }
 
-    /// <summary>What is not yet handed to the disk becomes the write of this number.</summary>
+    /// <summary>Takes the changes that were not yet passed to the disk, as the write with this number.</summary>
     public LogWrite TakeWrite(ulong sequence, HardState? hardState)
     {
         IReadOnlyList<LogRecord> entries = _pendingFrom <= LastIndex
@@ -203,8 +203,8 @@ internal sealed class EntryLog
     }
 
     /// <summary>
-    /// Drops entries from memory that probably nobody needs soon; they can be read from disk. Objects that live long cost the garbage
-    /// collector more than all else.
+    /// Drops entries from memory that are probably not needed soon; they can be read from disk. Long-lived objects are the main cost of
+    /// garbage collection.
     /// </summary>
     public void Release(ulong index)
     {
@@ -227,7 +227,7 @@ internal sealed class EntryLog
         ulong next = _terms.BaseIndex + 1;
         if (snapshot is not null && _source.FirstIndex < snapshot.Index && _source.LastIndex >= snapshot.Index)
         {
-            // Entries below the snapshot still serve followers; the first one's neighbour is not known any more.
+            // Entries below the snapshot still serve followers; the first one's predecessor is not known any more.
             LogRecord first = _source.ReadEntries(_source.FirstIndex, _source.FirstIndex, 0)[0];
             _terms.Reset(first.Index, first.Term);
             next = first.Index + 1;
@@ -282,7 +282,7 @@ internal sealed class EntryLog
             return;
         }
 
-        // Down to half at once, so that the list is not moved with every entry.
+        // Down to half in one step, so that the list is not moved with every entry.
         int gone = 0;
         for (long left = _tailBytes; gone < _tail.Count && left > _options.MaxCachedBytes / 2
             && _tailFirst + (ulong)gone <= StoredIndex; gone++)

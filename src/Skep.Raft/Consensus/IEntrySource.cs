@@ -2,7 +2,7 @@ using Skep.Raft.Log;
 
 namespace Skep.Raft.Consensus;
 
-/// <summary>The entries on disk, as far as the core was told that they are stored.</summary>
+/// <summary>The entries on disk that were reported to the core as stored.</summary>
 internal interface IEntrySource
 {
     /// <summary>The lowest entry held; above <see cref="LastIndex"/> when there is none.</summary>
@@ -17,7 +17,7 @@ internal interface IEntrySource
     IReadOnlyList<LogRecord> ReadEntries(ulong from, ulong to, long maxSizeBytes);
 
     /// <summary>
-    /// The terms of entries from an index on, with those that change members whole; as <see cref="ReadEntries"/> otherwise.
+    /// The terms of entries from an index on, with configuration entries in full; otherwise like <see cref="ReadEntries"/>.
     /// </summary>
     IReadOnlyList<LogRecord> ReadTerms(ulong from, ulong to, long maxSizeBytes) => ReadEntries(from, to, maxSizeBytes);
 }

@@ -1,6 +1,6 @@
 namespace Skep.Raft.Consensus;
 
-/// <summary>The messages with entries that a follower has not answered yet, bounded in number and bytes.</summary>
+/// <summary>The messages with entries that a follower has not acknowledged yet, bounded in number and bytes.</summary>
 internal sealed class InFlight(int maxMessages, long maxBytes)
 {
     private readonly Queue<(ulong LastIndex, long SizeBytes)> _messages = new();
@@ -8,7 +8,7 @@ internal sealed class InFlight(int maxMessages, long maxBytes)
 
     public int Count => _messages.Count;
 
-    /// <summary>One message goes out whatever its size.</summary>
+    /// <summary>One message is always allowed, whatever its size.</summary>
     public bool IsFull => _messages.Count >= maxMessages || _sizeBytes >= maxBytes;
 
     public void Add(ulong lastIndex, long sizeBytes)

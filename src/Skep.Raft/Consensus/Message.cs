@@ -30,43 +30,43 @@ internal sealed record Message
 
     public required ulong To { get; init; }
 
-    /// <summary>The sender's term; of a pre-vote and its grant, the term that is meant.</summary>
+    /// <summary>The sender's term; for a pre-vote and its response, the proposed term.</summary>
     public required ulong Term { get; init; }
 
     /// <summary>
-    /// Vote, TimeoutNow: the last index of the sender's log. Append: the entry before the first sent. Commit: the last one
-    /// sent. AppendResponse: up to where the follower holds the leader's log on disk, or the index it refuses.
-    /// ReadIndexResponse: what to have applied.
+    /// Vote, TimeoutNow: the last index of the sender's log. Append: the entry before the first sent. Commit: the last one sent.
+    /// AppendResponse: up to where the follower holds the leader's log on disk, or the index it rejects. ReadIndexResponse: the index to
+    /// apply first.
     /// </summary>
     public ulong Index { get; init; }
 
-    /// <summary>Term of the entry at <see cref="Index"/>; of a refused append, the term at <see cref="Hint"/>.</summary>
+    /// <summary>Term of the entry at <see cref="Index"/>; for a rejected append, the term at <see cref="Hint"/>.</summary>
     public ulong LogTerm { get; init; }
 
     public ulong Commit { get; init; }
 
     public bool Reject { get; init; }
 
-    /// <summary>Refused append: the follower's last index whose term may still agree.</summary>
+    /// <summary>Rejected append: the follower's last index whose term may still match.</summary>
     public ulong Hint { get; init; }
 
-    /// <summary>Vote: the leader handed its leadership over by this, so promises to that leader do not count.</summary>
+    /// <summary>Vote: the election is part of a leadership transfer, so promises to that leader do not apply.</summary>
     public bool Force { get; init; }
 
-    /// <summary>The leader's count of heartbeats and its clock when it sent this; answers repeat both.</summary>
+    /// <summary>The leader's heartbeat round and its clock at sending; responses echo both.</summary>
     public ulong Round { get; init; }
 
     public long SentMs { get; init; }
 
     /// <summary>
-    /// ReadIndex and its answer: the number of the read. Messages of a leader: for how many milliseconds the follower is to promise its
-    /// vote to nobody else; 0 stands for its own election timeout, on which leaders of earlier builds rely.
+    /// ReadIndex and its response: the id of the read. Messages from a leader: for how many milliseconds the follower must not vote for
+    /// another member; 0 means its own election timeout, which leaders of earlier builds rely on.
     /// </summary>
     public ulong Context { get; init; }
 
     public IReadOnlyList<LogRecord> Entries { get; init; } = [];
 
-    /// <summary>What the snapshot is of; its bytes travel beside the message, which arrives when they have.</summary>
+    /// <summary>The snapshot's metadata. Its bytes are sent separately, and the message is delivered after them.</summary>
     public SnapshotMeta? Snapshot { get; init; }
 
     public bool IsFromLeader => Type is MessageType.Append or MessageType.Commit or MessageType.Heartbeat or MessageType.Snapshot;

@@ -2,13 +2,13 @@ namespace Skep.Raft.Consensus;
 
 internal enum ProgressState : byte
 {
-    /// <summary>It is not known up to where the logs agree: one message at a time, to find out.</summary>
+    /// <summary>The match index is unknown: one message is sent at a time, to find it.</summary>
     Probe,
 
-    /// <summary>The logs agree: messages are sent without waiting for the answers.</summary>
+    /// <summary>The logs match: messages are pipelined.</summary>
     Replicate,
 
-    /// <summary>A snapshot is on its way, nothing else is sent.</summary>
+    /// <summary>A snapshot is in flight, and nothing else is sent.</summary>
     Snapshot,
 }
 
@@ -23,7 +23,7 @@ internal sealed class Progress(CoreOptions options, ulong next, long nowMs)
     /// <summary>The next entry to send to it (the Raft paper's nextIndex).</summary>
     public ulong Next { get; set; } = next;
 
-    /// <summary>The commit index that it was told last.</summary>
+    /// <summary>The last commit index sent to it.</summary>
     public ulong CommitSent { get; set; }
 
     /// <summary>The leader's clock when it last sent entries.</summary>
@@ -32,25 +32,27 @@ internal sealed class Progress(CoreOptions options, ulong next, long nowMs)
     /// <summary>The leader's clock when it last sent the commit index alone, without entries.</summary>
     public long NoticeMs { get; set; } = long.MinValue / 2;
 
-    /// <summary>Callers at that member wait for entries up to here: until those are committed, it is told of each commit at once.</summary>
+    /// <summary>
+    /// Callers on that member wait for entries up to here. Until those are committed, each commit is sent to it immediately.
+    /// </summary>
     public ulong Awaited { get; set; }
 
     /// <summary>Whether a probe waits for its answer.</summary>
     public bool ProbeSent { get; set; }
 
-    /// <summary>The index of the snapshot that is on its way; 0 for none.</summary>
+    /// <summary>The index of the snapshot that is in flight; 0 for none.</summary>
     public ulong PendingSnapshot { get; private set; }
 
     /// <summary>The leader's clock when it last heard from the member.</summary>
     public long HeardMs { get; set; } = nowMs;
 
-    /// <summary>The latest heartbeat round it answered.</summary>
+    /// <summary>The latest heartbeat round it acknowledged.</summary>
     public ulong AnsweredRound { get; set; }
 
-    /// <summary>The leader's clock when it sent the latest message that was answered; null before the first.</summary>
+    /// <summary>The leader's clock when it sent the latest message that was acknowledged; null before the first.</summary>
     public long? AnsweredSentMs { get; set; }
 
-    /// <summary>When an answer to what is in flight was last seen, or waiting for one began.</summary>
+    /// <summary>When the last response to in-flight messages arrived, or the wait for one started.</summary>
     public long WaitingSinceMs { get; set; }
 
     /// <summary>Since when it is no longer a member; null while it is.</summary>
@@ -91,8 +93,8 @@ internal sealed class Progress(CoreOptions options, ulong next, long nowMs)
         InFlight.Clear();
     }
 
-    /// <summary>Takes an acknowledgement.</summary>
-    /// <returns>Whether it was news.</returns>
+    /// <summary>Handles an acknowledgement.</summary>
+    /// <returns>Whether it changed the progress.</returns>
     public bool Acknowledge(ulong index, long nowMs)
     {
         if (index > Match)
@@ -110,10 +112,10 @@ internal sealed class Progress(CoreOptions options, ulong next, long nowMs)
         return true;
     }
 
-    /// <summary>Takes a refusal of the entry before those sent.</summary>
-    /// <param name="rejected">The index that the follower does not hold as the leader does.</param>
-    /// <param name="tryFrom">The last index that may agree.</param>
-    /// <returns>Whether it was news.</returns>
+    /// <summary>Handles the rejection of an append.</summary>
+    /// <param name="rejected">The index at which the follower's log does not match.</param>
+    /// <param name="tryFrom">The last index that may match.</param>
+    /// <returns>Whether it changed the progress.</returns>
     public bool Refuse(ulong rejected, ulong tryFrom)
     {
         if (State == ProgressState.Snapshot || rejected <= Match)

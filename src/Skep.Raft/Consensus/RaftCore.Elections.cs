@@ -2,17 +2,18 @@ namespace Skep.Raft.Consensus;
 
 internal sealed partial class RaftCore
 {
-    // As candidate: whether the leader itself asked this member to campaign. Its votes are given at once, whatever was promised.
+    // As candidate: whether the leader requested this election. Voters then ignore their promises.
     private bool _isTransferElection;
 
     /// <summary>
-    /// Whether a leader was heard so lately that this member votes for nobody. The leader's lease relies on it, in later terms, too.
+    /// Whether a leader's message arrived so recently that this member must not vote. The leader's lease relies on this, even in later
+    /// terms.
     /// </summary>
     private bool HasPromised => Role == Role.Leader || _nowMs - _leaderHeardMs < _promiseMs;
 
     /// <summary>
-    /// Whether this member refuses pre-votes since it still has a leader: one that was heard within the election timeout and whose stream
-    /// has not ended. So a member that alone lost the leader wins no election.
+    /// Whether this member rejects pre-votes because it still has a leader: one that sent a message within the election timeout, and whose
+    /// stream is open. So a member that is alone in losing the leader cannot win an election.
     /// </summary>
     private bool KeepsLeader =>
         HasPromised || (!_hasLeaderStreamEnded && _nowMs - _leaderHeardMs < _options.ElectionTimeoutMs + TimeoutMs);
@@ -24,9 +25,8 @@ internal sealed partial class RaftCore
     private bool MayCampaign => _log.ConfigurationsSince(Commit).Any(c => c.IsVoter(Id)) && !_log.IsInstalling;
 
     /// <summary>
-    /// The stream that brings a member's messages has ended, as it does when its process dies. If that member leads, this one campaigns as
-    /// soon as its promise to the leader is over. The voters do so one after another, so that they do not split the votes. A leader that
-    /// is alive sends a heartbeat before that.
+    /// A member's stream has ended, as when its process dies. If it is the leader, this member campaigns as soon as its promise expires.
+    /// Voters do so one after another, to avoid a split vote. A live leader sends a heartbeat before that.
     /// </summary>
     public void StreamEnded(long nowMs, ulong member)
     {
@@ -36,7 +36,7 @@ internal sealed partial class RaftCore
             return;
         }
 
-        // The promise runs anew from here, so that a leader that is alive has the time to connect again.
+        // The promise restarts here, so that a live leader has time to reconnect.
         _hasLeaderStreamEnded = true;
         _promiseMs = HasFault(CoreFaults.PromiseForgotten) ? 0 : _promiseMs;
         int place = _log.Configuration.Voters.Count(v => v.Id < Id && v.Id != member);
@@ -48,8 +48,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Becomes a candidate. It asks first whether it would win (pre-vote, Raft dissertation, 9.6), which changes nobody's term:
-    /// a member that was cut off disturbs no leader.
+    /// Becomes a candidate. It starts with a pre-vote (Raft dissertation, 9.6), which changes no term, so a partitioned member does not
+    /// disrupt the leader.
     /// </summary>
     private void Campaign(bool pre, bool force)
     {
@@ -84,7 +84,7 @@ internal sealed partial class RaftCore
         {
             if (id != Id && !_votesReceived.ContainsKey(id) && _log.Configuration.IsVoter(id))
             {
-                // Sent when the term is on disk, and with it the entries that make this member's log as long as it says here.
+                // Sent once the term is on disk, together with the entries up to the index in this message.
                 Send(
                     new Message
                     {
@@ -108,7 +108,8 @@ internal sealed partial class RaftCore
         bool free = pre ? m.Term > Term : _votedFor == m.From || (_votedFor == 0 && Leader == 0);
         if (free && !pre && _votedFor == 0 && !m.Force && HasPromised)
         {
-            // This member has heard a leader of an earlier term since. It does not answer: a refusal would end the candidate's election.
+            // This member has since heard from a leader of an earlier term. It does not respond, because a rejection would end the
+            // candidate's election.
             return;
         }
 
@@ -138,8 +139,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// After a pre-vote for another member this one waits a little longer with its own election, so that the two do not split the votes. It
-    /// does so once in an election timeout: a candidate that cannot win must not keep others from trying.
+    /// After granting a pre-vote, this member postpones its own election a little, to avoid a split vote. It does so once per election
+    /// timeout: a candidate that cannot win must not block the others.
     /// </summary>
     private void PostponeElection()
     {
@@ -180,7 +181,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>The leader hands its leadership to this member, if this member has the leader's whole log.</summary>
+    /// <summary>The leader transfers its leadership to this member, provided that it has the leader's whole log.</summary>
     private void HandleTimeoutNow(Message m)
     {
         if (Role == Role.Follower && MayCampaign && _log.LastIndex == m.Index)

@@ -23,7 +23,7 @@ internal sealed partial class RaftCore
                 HandleAppend(m);
                 break;
             case MessageType.Commit:
-                // Where the logs differ there, the next append finds it out.
+                // If the logs differ there, the next append detects it.
                 if (_log.TermAt(m.Index) == m.LogTerm)
                 {
                     Commit = Math.Max(Commit, Math.Min(m.Commit, m.Index));
@@ -122,7 +122,7 @@ internal sealed partial class RaftCore
         Acknowledge(m, Commit);
     }
 
-    /// <summary>Says how far this member holds the leader's log, once that is on disk.</summary>
+    /// <summary>Reports how far this member holds the leader's log, once that is on disk.</summary>
     private void Acknowledge(Message m, ulong index) =>
         Send(
             Answer(m, MessageType.AppendResponse) with { Index = index },

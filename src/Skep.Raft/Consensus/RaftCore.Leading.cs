@@ -23,7 +23,7 @@ internal sealed partial class RaftCore
                 : _nowMs - p.Value.HeardMs, IsCaughtUp(p.Value))),
     ];
 
-    /// <summary>Takes commands into the log, all or none.</summary>
+    /// <summary>Appends commands to the log, all or none.</summary>
     public ProposalResult Propose(IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
         if (Role != Role.Leader)
@@ -85,7 +85,7 @@ internal sealed partial class RaftCore
         long heard = Quorum.Reached(_log.Configuration, id => id == Id ? _nowMs : _progress[id].HeardMs);
         if (_nowMs - heard >= _options.ElectionTimeoutMs + TimeoutMs)
         {
-            // No majority has answered for an election timeout. Callers that wait here are told so, and turn to another member.
+            // No quorum has responded for an election timeout (check quorum). Waiting callers get an error and try another member.
             BecomeFollower(Term, 0);
             return;
         }
@@ -156,7 +156,7 @@ internal sealed partial class RaftCore
 
     private Message ToFollower(MessageType type, ulong to)
     {
-        // This message asks for the shorter promise again.
+        // This message requests the shorter promise again.
         _wasIdlePromiseAsked = false;
         return new()
         {
@@ -191,7 +191,7 @@ internal sealed partial class RaftCore
         }
         else if (m.Reject)
         {
-            // The follower says up to where its log may agree with this one; this log may know a lower place.
+            // The follower's hint is the last index that may match; this log may rule out more.
             progress.Refuse(m.Index, _log.LastNotAbove(m.Hint, m.LogTerm).Index);
         }
         else if (progress.Acknowledge(m.Index, _nowMs))
@@ -219,7 +219,7 @@ internal sealed partial class RaftCore
         AdvanceCommit();
     }
 
-    /// <summary>The leader counts itself among those that hold an entry once its own disk has it.</summary>
+    /// <summary>The leader counts itself towards the quorum for an entry once it is on its own disk.</summary>
     private void AdvanceOwn()
     {
         if (Role == Role.Leader && _progress.TryGetValue(Id, out Progress? own))

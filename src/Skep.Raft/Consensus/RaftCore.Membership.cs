@@ -8,10 +8,10 @@ internal sealed partial class RaftCore
     private const int MaxLearners = 32;
 
     /// <summary>
-    /// Changes the members to any other set. When voters change, the old and the new ones decide together first, and the
-    /// leader, or the next one, ends that by itself.
+    /// Changes the members to any other set. If voters change, the group enters joint consensus, and this leader or the next leaves it
+    /// automatically.
     /// </summary>
-    /// <returns>null, or why not.</returns>
+    /// <returns>null, or the reason for the rejection.</returns>
     public string? ChangeConfiguration(IReadOnlyList<RaftMember> voters, IReadOnlyList<RaftMember> learners)
     {
         RaftConfiguration current = _log.Configuration;
@@ -105,7 +105,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Removed members are sent the entry that removes them, for an election timeout at most: without it they would go on asking for votes.
+    /// Removed members are sent the entry that removes them, for an election timeout at most: without it they would keep requesting votes.
     /// </summary>
     private void ForgetRemovedMembers()
     {
@@ -119,8 +119,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Takes the next step of a change of members: from the joint configuration, once it is committed, to the new one. A leader
-    /// that is not in the new one steps down when that is committed (Raft paper, 6).
+    /// Takes the next step of a membership change: from the joint configuration, once it is committed, to the new one. A leader that is not
+    /// in the new one steps down when that is committed (Raft paper, 6).
     /// </summary>
     private void ContinueChange()
     {
@@ -140,7 +140,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>Tells the others that the change is committed, has a voter with the whole log campaign at once, and steps down.</summary>
+    /// <summary>Announces that the change is committed, sends TimeoutNow to a voter with the whole log, and steps down.</summary>
     private void HandOverAndLeave()
     {
         SendEntries();

@@ -4,13 +4,13 @@ namespace Skep.Raft.Consensus;
 
 internal sealed partial class RaftCore
 {
-    // Messages that may only leave when a write is on disk, with its number: a vote, or the acknowledgement of entries.
+    // Messages that must wait until the write with their number is on disk: votes and acknowledgements.
     private readonly List<(Message Message, ulong After)> _awaitingDisk = [];
 
     // Messages for the next output.
     private readonly List<Message> _outbox = [];
 
-    // Writes to the disk are numbered: the last one given out, the last one that is on disk, and the one with the current term and vote.
+    // Writes to the disk are numbered: the last one issued, the last one that is on disk, and the one with the current term and vote.
     private ulong _lastWrite;
     private ulong _storedWrite;
     private ulong _termWrite;
@@ -18,7 +18,7 @@ internal sealed partial class RaftCore
     // Whether term, vote or commit index have to be written.
     private bool _hardStateChanged;
 
-    // Up to here the host was told to apply entries (the paper's lastApplied, or soon).
+    // The host was instructed to apply entries up to here (the paper's lastApplied, or soon).
     private ulong _appliedUpTo;
 
     /// <summary>The write after which everything that is in memory now is on disk.</summary>
@@ -50,7 +50,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>What is to be done, or null. To be asked after every input, or after some.</summary>
+    /// <summary>The pending actions, or null. Call it after each input or batch of inputs.</summary>
     public CoreOutput? TakeOutput()
     {
         if (Role == Role.Leader)
@@ -64,7 +64,7 @@ internal sealed partial class RaftCore
         LogWrite? write = null;
         if (_hardStateChanged || _log.HasPending)
         {
-            // A commit index is remembered only as far as the entries that are on disk for sure.
+            // The stored commit index never exceeds the entries that are known to be on disk.
             ulong vote = HasFault(CoreFaults.VoteNotDurable) ? 0 : _votedFor;
             HardState? hardState = _hardStateChanged ? new HardState(Term, vote, Math.Min(Commit, _log.StoredIndex)) : null;
             write = _log.TakeWrite(++_lastWrite, hardState);
@@ -105,12 +105,12 @@ internal sealed partial class RaftCore
         _termWrite = _lastWrite + 1;
     }
 
-    /// <summary>Sends when the write of this number is on disk; 0: at once.</summary>
+    /// <summary>Sends when the write of this number is on disk; 0 sends immediately.</summary>
     private void Send(Message message, ulong after)
     {
         if (after > _storedWrite || message.To == Id)
         {
-            // The later one says all that an earlier one does, and while a disk stands still nothing piles up.
+            // A later message supersedes an earlier one, so nothing piles up while the disk is stalled.
             if (message.Type is not (MessageType.ReadIndex or MessageType.ReadIndexResponse))
             {
                 _awaitingDisk.RemoveAll(h => h.After == after && h.Message.Type == message.Type && h.Message.Reject == message.Reject

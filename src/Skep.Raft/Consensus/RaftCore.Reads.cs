@@ -2,24 +2,24 @@ namespace Skep.Raft.Consensus;
 
 internal sealed partial class RaftCore
 {
-    // As leader: reads that wait until a majority has answered a round of heartbeats.
+    // As leader: reads that wait until a majority has acknowledged a round of heartbeats.
     private readonly List<PendingRead> _pendingReads = [];
 
-    // Answers to this member's own reads, for the next output.
+    // Results of this member's own reads, for the next output.
     private readonly List<ReadState> _decidedReads = [];
 
-    // As leader: the number of the last round of heartbeats. Followers name it in their answers.
+    // As leader: the number of the last round of heartbeats. Followers echo it.
     private ulong _heartbeatRound;
 
-    // As leader: whether the lease no longer holds in this term, since another member was told to campaign.
+    // As leader: whether the lease no longer holds in this term, since another member was sent TimeoutNow.
     private bool _isLeaseGivenUp;
 
     /// <summary>
-    /// Asks what must be applied before a read that begins now may be answered; the answer comes as a
-    /// <see cref="ReadState"/>, if it comes: a follower asks the leader once.
+    /// Requests the index that must be applied before a read that starts now may be served. The result arrives as a
+    /// <see cref="ReadState"/>, or never: a follower sends the request to the leader only once.
     /// </summary>
     /// <param name="nowMs">The clock, read after the request had arrived.</param>
-    /// <param name="context">Names the read in its answer.</param>
+    /// <param name="context">Identifies the read in its result.</param>
     /// <returns>false when no leader is known, or too much waits for this member's disk.</returns>
     public bool Read(long nowMs, ulong context)
     {
@@ -40,8 +40,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Whether no other member can lead at this moment. A host that reads its state without asking for an index checks this
-    /// after the read, on a clock that it read after that.
+    /// Whether no other member can lead at this moment. A host that reads its state without requesting an index checks this after the read,
+    /// on a clock that it read after that.
     /// </summary>
     public bool LeaseHolds(long nowMs)
     {
@@ -71,7 +71,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>Asks a majority whether this member still leads, once for all reads that came since the last output.</summary>
+    /// <summary>Confirms the leadership with a quorum, once for all reads since the last output.</summary>
     private void AskMajorityForReads()
     {
         if (Role == Role.Leader && _pendingReads.Count > 0 && _pendingReads[^1].Round > _heartbeatRound && Commit >= _termStart)
@@ -124,7 +124,7 @@ internal sealed partial class RaftCore
         _pendingReads.Clear();
     }
 
-    /// <summary>As leader: has a member told at once when the entries that are in the log now are committed.</summary>
+    /// <summary>As leader: notifies a member immediately when the entries now in the log are committed.</summary>
     public void NotifyOfCommitAtOnce(ulong id) => NotifyOfCommitAtOnce(id, _log.LastIndex);
 
     private void NotifyOfCommitAtOnce(ulong id, ulong index)
@@ -143,7 +143,7 @@ internal sealed partial class RaftCore
         }
         else
         {
-            // The member answers its read when it knows that this index is committed.
+            // The member serves its read when it knows that this index is committed.
             NotifyOfCommitAtOnce(from, Commit);
             Send(
                 new Message

@@ -4,7 +4,7 @@ namespace Skep.Raft.Consensus;
 
 internal sealed partial class RaftCore
 {
-    /// <summary>The host could not bring a snapshot to a member, or has; what it holds then is found by probing.</summary>
+    /// <summary>The host reports whether a snapshot reached a member. Its log position is then found by probing.</summary>
     public void ReportSnapshot(ulong member, bool arrived)
     {
         if (Role != Role.Leader || !_progress.TryGetValue(member, out Progress? progress) || progress.State != ProgressState.Snapshot)
@@ -21,7 +21,7 @@ internal sealed partial class RaftCore
             progress.SnapshotFailed();
         }
 
-        // A member that takes no snapshot is asked again with the next heartbeat, not at once.
+        // After a failed snapshot, the next attempt waits for the next heartbeat.
         progress.ProbeSent = true;
     }
 
@@ -37,8 +37,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Whether entries for a member may wait a moment for others, to go out in one message: it was sent some just now, no
-    /// caller waits there, and there is a majority without it. So it writes fewer and larger batches.
+    /// Whether entries for a member may be delayed briefly for batching: it was just sent some, it has no waiting callers, and the quorum
+    /// does not need it. It then writes fewer and larger batches.
     /// </summary>
     private bool MayDelayEntries(ulong id, Progress progress)
     {
@@ -59,8 +59,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Whether the majority is counted with one member rather than with another: with the one that has more entries, so that a member that
-    /// stops answering soon does not count; else with the one where callers wait, which is sent everything at once anyway.
+    /// Whether one member is preferred to another for the quorum: the one with more entries, so that an unresponsive member soon drops out;
+    /// otherwise the one with waiting callers, which gets everything immediately anyway.
     /// </summary>
     private bool IsAhead(ulong id, ulong other)
     {
@@ -96,8 +96,8 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>Sends the next entries, none if there are none; or a snapshot where entries are gone.</summary>
-    /// <returns>Whether entries are what was sent.</returns>
+    /// <summary>Sends the next entries, none if there are none; or a snapshot where entries were compacted.</summary>
+    /// <returns>Whether entries were sent.</returns>
     private bool SendAppend(ulong id, Progress progress)
     {
         ulong? before = _log.TermAt(progress.Next - 1);

@@ -2,19 +2,19 @@ namespace Skep.Raft.Consensus;
 
 internal sealed partial class RaftCore
 {
-    // Whom this leader hands its leadership to, and since when it tries; 0 for nobody.
+    // The target of the leadership transfer (0 for none), and when it started.
     private ulong _transferTarget;
     private long _transferSinceMs;
 
-    /// <summary>Whether this member leads and is handing the lead to another; proposals wait meanwhile.</summary>
+    /// <summary>Whether a leadership transfer is in progress; proposals wait meanwhile.</summary>
     public bool IsTransferring => _transferTarget != 0;
 
     /// <summary>
-    /// Hands the leadership to a voter (Raft dissertation, 3.10): proposals wait, the voter gets the rest of the log, and is
-    /// told to campaign at once. Where it has not won within an election timeout this member leads on, but without a lease for
-    /// the rest of its term: the message may still arrive, and the voter win.
+    /// Transfers the leadership to a voter (Raft dissertation, 3.10): proposals wait, and the voter gets the rest of the log, then
+    /// TimeoutNow. If it has not won within an election timeout, this member stays the leader, but has no lease for the rest of its term:
+    /// the message may still arrive, and the voter win.
     /// </summary>
-    /// <returns>null, or why not.</returns>
+    /// <returns>null, or the reason for the rejection.</returns>
     public string? Transfer(ulong target)
     {
         if (Role != Role.Leader)

@@ -3,8 +3,8 @@ using Skep.Raft.Log;
 namespace Skep.Raft.Consensus;
 
 /// <summary>
-/// A member of a group, without I/O, clock, threads or randomness of its own: inputs go in as calls, what is to be done
-/// comes out of <see cref="TakeOutput"/>. Calls come one after another from one place.
+/// A Raft member without I/O, clock, threads or randomness of its own. Inputs are method calls, and the resulting actions come from
+/// <see cref="TakeOutput"/>. Not thread-safe.
 /// </summary>
 internal sealed partial class RaftCore
 {
@@ -19,41 +19,39 @@ internal sealed partial class RaftCore
     // As leader: what is known of each member (the Raft paper's nextIndex and matchIndex).
     private readonly SortedDictionary<ulong, Progress> _progress = [];
 
-    // As candidate: who answered, and whether with a vote.
+    // As candidate: who responded, and whether it granted its vote.
     private readonly Dictionary<ulong, bool> _votesReceived = [];
 
     // Who got this member's vote in this term (the paper's votedFor); 0 for nobody. It is on disk before the vote is sent.
     private ulong _votedFor;
 
-    // The member's clock, as the last input told it.
+    // The member's clock at the last input.
     private long _nowMs;
 
-    // The election timeout, drawn at random each time, and when it began to run. When it is over, this member campaigns.
+    // The randomized election timeout, and when it started. When it expires, this member campaigns.
     private long _electionTimerStartMs;
     private long _electionTimeoutMs;
 
-    // When a leader was last heard, and for how long after that this member has promised to vote for nobody else. The leader's lease
-    // stands on this promise.
+    // When a leader's last message arrived, and for how long after it this member has promised not to vote. The leader's lease depends on
+    // this promise.
     private long _leaderHeardMs;
     private long _promiseMs;
 
-    // Whether the stream ended that the leader's messages come on, as it does when its process dies.
+    // Whether the leader's stream has ended, as when its process dies.
     private bool _hasLeaderStreamEnded;
 
-    // When this member last put its own election off for the sake of another candidate.
+    // When this member last postponed its election for another candidate.
     private long _postponedMs;
 
     // When this member last sent heartbeats to all as leader, or requests for votes as candidate.
     private long _lastBroadcastMs;
 
-    // As leader: whether the last messages to all members were heartbeats that asked for the longer promise of an idle group.
+    // As leader: whether the last messages to all members were heartbeats that requested the longer promise of an idle group.
     private bool _wasIdlePromiseAsked;
 
-    /// <param name="options">Times and bounds.</param>
     /// <param name="hardState">As last written; default for a new member.</param>
     /// <param name="snapshot">The latest snapshot on disk; a group begins with one that holds its members.</param>
     /// <param name="source">The entries on disk.</param>
-    /// <param name="random">Spreads the election timeouts.</param>
     /// <param name="nowMs">The member's monotonic clock.</param>
     public RaftCore(CoreOptions options, HardState hardState, SnapshotMeta? snapshot, IEntrySource source, Random random, long nowMs)
     {
@@ -65,7 +63,7 @@ internal sealed partial class RaftCore
         _appliedUpTo = snapshot?.Index ?? 0;
         Commit = Math.Max(_appliedUpTo, Math.Min(hardState.Commit, _log.LastIndex));
 
-        // A promise is not on disk. So after a restart this member behaves as if it had heard a leader just now.
+        // A promise is not on disk. So after a restart this member behaves as if it had heard from a leader just now.
         _nowMs = _leaderHeardMs = nowMs;
         _promiseMs = options.ElectionTimeoutMs;
         _postponedMs = nowMs - options.ElectionTimeoutMs;
@@ -79,7 +77,7 @@ internal sealed partial class RaftCore
 
     public Role Role { get; private set; }
 
-    /// <summary>The leader of this term as far as known; 0 when not.</summary>
+    /// <summary>The leader of this term; 0 if unknown.</summary>
     public ulong Leader { get; private set; }
 
     /// <summary>The last entry known to be committed (the paper's commitIndex).</summary>
@@ -95,7 +93,7 @@ internal sealed partial class RaftCore
     /// <summary>What a leader knows of the members, itself included; empty elsewhere.</summary>
     public IReadOnlyDictionary<ulong, Progress> Members => _progress;
 
-    /// <summary>When a member that does not lead asks for votes, unless it hears from a leader before.</summary>
+    /// <summary>When a follower starts an election, unless it hears from a leader first.</summary>
     public long ElectionDueMs => _electionTimerStartMs + _electionTimeoutMs;
 
     /// <summary>
@@ -108,7 +106,7 @@ internal sealed partial class RaftCore
 
     public ulong? TermAt(ulong index) => _log.TermAt(index);
 
-    /// <summary>Term and members as of an applied index, for a snapshot of it; null while a leader's snapshot takes its place.</summary>
+    /// <summary>Term and members as of an applied index, for a snapshot of it; null while a leader's snapshot is being installed.</summary>
     public SnapshotMeta? DescribeSnapshot(ulong index)
     {
         (ulong at, RaftConfiguration configuration) = _log.ConfigurationAt(index);
@@ -117,7 +115,7 @@ internal sealed partial class RaftCore
 
     public IReadOnlyList<LogRecord> ReadEntries(ulong from, ulong to, long maxSizeBytes) => _log.Read(from, to, maxSizeBytes);
 
-    /// <summary>Time passes: elections, heartbeats, time-outs.</summary>
+    /// <summary>Advances time: elections, heartbeats and timeouts.</summary>
     public void Tick(long nowMs)
     {
         _nowMs = Math.Max(_nowMs, nowMs);
@@ -134,7 +132,7 @@ internal sealed partial class RaftCore
             }
             else
             {
-                // A member without a vote only forgets the leader, which has been silent for so long.
+                // A non-voter only forgets the silent leader.
                 Leader = 0;
             }
         }
@@ -144,7 +142,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>A message arrives, at this moment of the member's clock.</summary>
+    /// <summary>Handles a message that arrives at the given time.</summary>
     public void Step(long nowMs, Message message)
     {
         _nowMs = Math.Max(_nowMs, nowMs);
@@ -158,8 +156,8 @@ internal sealed partial class RaftCore
     public void SnapshotTaken(SnapshotMeta snapshot, ulong keepFrom) => _log.Compact(snapshot, keepFrom);
 
     /// <summary>
-    /// Whether a message comes from former members that this one went on without, as the only voter (<c>--force-new-cluster</c>). They may
-    /// still ask for votes or claim to lead, in higher terms, and must not depose it.
+    /// Whether a message comes from members that this one left behind as the only voter (<c>--force-new-cluster</c>). They may still
+    /// request votes or claim to lead, in higher terms, and must not depose it.
     /// </summary>
     private bool IsFromAnotherGroup(Message m) =>
         m.From != Id
@@ -184,8 +182,8 @@ internal sealed partial class RaftCore
 
         if (m.IsFromLeader)
         {
-            // A leader of an earlier term learns of this one. Where this member has come back with a higher term, the group elects anew,
-            // and takes it in again.
+            // A leader of an earlier term learns of this term. If this member has returned with a higher term, the group holds an election
+            // and includes it again.
             Send(new Message { Type = MessageType.AppendResponse, From = Id, To = m.From, Term = Term, Reject = true }, _termWrite);
         }
         else if (m.Type == MessageType.PreVote)

@@ -1,4 +1,4 @@
 namespace Skep.Raft.Consensus;
 
-/// <summary>What a snapshot stands for: the log up to an index, and the members as of it.</summary>
+/// <summary>A snapshot's metadata: its last index and term, and the configuration at that index.</summary>
 internal sealed record SnapshotMeta(ulong Index, ulong Term, ulong ConfigurationIndex, RaftConfiguration Configuration);

@@ -5,7 +5,7 @@ internal sealed class TermRuns
 {
     private readonly List<(ulong First, ulong Term)> _runs = [];
 
-    /// <summary>The index before the first entry whose neighbours can be checked; its own term is known.</summary>
+    /// <summary>The index before the first entry whose neighbors can be checked; its own term is known.</summary>
     public ulong BaseIndex { get; private set; }
 
     public ulong BaseTerm { get; private set; }
@@ -72,9 +72,8 @@ internal sealed class TermRuns
     }
 
     /// <summary>
-    /// The last index up to <paramref name="index"/> whose term is not above <paramref name="term"/>: what lies behind it
-    /// cannot agree with a log that has this term there. It does not go below the base, which is committed; below that terms
-    /// are not known and come as 0.
+    /// The last index up to <paramref name="index"/> whose term is not above <paramref name="term"/>: later entries cannot match a log that
+    /// has this term there. It does not go below the base, which is committed; below that terms are not known and are returned as 0.
     /// </summary>
     public (ulong Index, ulong Term) LastNotAbove(ulong index, ulong term)
     {

@@ -1,9 +1,6 @@
 namespace Skep.Raft;
 
-/// <summary>
-/// Bytes that were once durable do not read back as written. The log refuses to open rather than to go on
-/// without acknowledged data.
-/// </summary>
+/// <summary>Durable bytes do not read back as written. The log refuses to open rather than continue without acknowledged data.</summary>
 public sealed class LogCorruptException : RaftLogException
 {
     internal LogCorruptException(string file, long offsetBytes, string reason, Exception? inner = null)

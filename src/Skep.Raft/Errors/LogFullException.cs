@@ -1,8 +1,7 @@
 namespace Skep.Raft;
 
 /// <summary>
-/// The disk has no room for what was to be written. Nothing of it was written, the log is as it was before,
-/// and the same call succeeds again as soon as there is room.
+/// The disk has no space for the write. Nothing was written, the log is unchanged, and the same call succeeds once there is space.
 /// </summary>
 public sealed class LogFullException : RaftLogException
 {

@@ -12,9 +12,8 @@ public sealed class LogVersionException : RaftLogException
         FoundVersion = found;
     }
 
-    /// <summary>Path of the file.</summary>
     public string File { get; }
 
-    /// <summary>The version the file says it has.</summary>
+    /// <summary>The version in the file's header.</summary>
     public uint FoundVersion { get; }
 }

@@ -1,6 +1,6 @@
 namespace Skep.Raft;
 
-/// <summary>Something is wrong with the durable log of a Raft group; the derived type says what.</summary>
+/// <summary>The base class for errors of the durable Raft log.</summary>
 public abstract class RaftLogException : Exception
 {
     private protected RaftLogException(string message, Exception? inner = null)

@@ -1,6 +1,6 @@
 namespace Skep.Raft;
 
-/// <summary>The log is sound but was encrypted with a data key that was not handed in.</summary>
+/// <summary>The log is intact, but was encrypted with a data key that was not provided.</summary>
 public sealed class WrongDataKeyException : RaftLogException
 {
     internal WrongDataKeyException(string file)

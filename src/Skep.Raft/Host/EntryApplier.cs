@@ -3,14 +3,12 @@ using Skep.Raft.Log;
 
 namespace Skep.Raft;
 
-/// <summary>Applies committed entries to the state machine, in the log's order. Belongs to the group's turns.</summary>
-/// <param name="core">Has the entries.</param>
-/// <param name="machine">Takes the commands.</param>
-/// <param name="proposals">Told of each entry that is applied.</param>
+/// <summary>Applies committed entries to the state machine, in the log's order. Used only in the group's turns.</summary>
+/// <param name="proposals">Notified of each applied entry.</param>
 /// <param name="applied">The index of the snapshot that the state machine began with.</param>
 internal sealed class EntryApplier(ulong group, RaftCore core, IStateMachine machine, ProposalQueue proposals, ulong applied)
 {
-    /// <summary>A thread that is lent to the group for a turn applies no more than this: it has other things to do.</summary>
+    /// <summary>The most entries that a turn applies on a borrowed thread, which has other work.</summary>
     public const int MaxEntriesOnLentThread = 512;
 
     private const long MaxSizeBytesOnLentThread = 64 * 1024;
@@ -33,7 +31,7 @@ internal sealed class EntryApplier(ulong group, RaftCore core, IStateMachine mac
 
             if (IsTooMuch(entries, work.MaxApplied))
             {
-                // The turn goes on on a thread of the pool.
+                // The turn continues on the thread pool.
                 await work.ChangeThread();
                 work.MaxApplied = int.MaxValue;
             }
@@ -42,7 +40,7 @@ internal sealed class EntryApplier(ulong group, RaftCore core, IStateMachine mac
         }
     }
 
-    /// <summary>The state machine has taken over a snapshot of the leader's.</summary>
+    /// <summary>The state machine has restored the leader's snapshot.</summary>
     public void Restored(ulong index) => Volatile.Write(ref _applied, index);
 
     private static bool IsTooMuch(IReadOnlyList<LogRecord> entries, int maxEntries)

@@ -3,11 +3,11 @@ using Skep.Raft.Transport;
 namespace Skep.Raft;
 
 /// <summary>
-/// Ticks the groups of a process by one timer. Groups that are due at the same moment are ticked one after another on one thread. So their
-/// messages to a peer leave in one write, and an idle machine wakes up once for all of them.
+/// Ticks the groups of a process with one timer. Groups that are due at the same moment are ticked one after another on one thread. So
+/// their messages to a peer leave in one write, and an idle machine wakes up once for all of them.
 /// </summary>
 /// <remarks>
-/// Timers and turns wait in the thread pool's queue, which is seconds long when thousands of nodes connect at once. So a standby thread
+/// Timers and turns wait in the thread pool's queue, which is seconds long when thousands of nodes connect together. So a standby thread
 /// runs what is left waiting. Otherwise each new leader would fall silent under that load, and be replaced.
 /// </remarks>
 internal sealed class GroupTicker : IDisposable
@@ -17,7 +17,7 @@ internal sealed class GroupTicker : IDisposable
     /// <summary>When one group has used the thread for this long, the others get threads of their own.</summary>
     private const int TimeoutMs = 5;
 
-    /// <summary>How often the standby thread looks: several times in an election time-out.</summary>
+    /// <summary>The standby thread's polling period: several times per election timeout.</summary>
     private const int StandbyPeriodMs = 100;
 
     private readonly TimeProvider _time;
@@ -44,8 +44,8 @@ internal sealed class GroupTicker : IDisposable
     /// <summary>The clock by which groups are due.</summary>
     public long NowMs => (long)_time.GetElapsedTime(_startTimestamp).TotalMilliseconds;
 
-    /// <summary>Adds a group, which is ticked when it says that it is due.</summary>
-    /// <param name="tick">Told whether this thread may be used for it.</param>
+    /// <summary>Adds a group, which is ticked at the time that it sets.</summary>
+    /// <param name="tick">Gets whether it may use this thread.</param>
     /// <param name="work">The group's turns.</param>
     public Ticked Add(Action<bool> tick, SerialWork? work = null)
     {

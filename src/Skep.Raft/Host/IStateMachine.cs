@@ -1,8 +1,8 @@
 namespace Skep.Raft;
 
 /// <summary>
-/// What a group agrees on. All calls come one after another from the group's own loop; what they do must follow
-/// from their arguments alone, so that every member and every replay arrives at the same state.
+/// The replicated state machine. The group's loop makes all calls, one at a time. They must be deterministic, so that every member and
+/// every replay reaches the same state.
 /// </summary>
 public interface IStateMachine
 {
@@ -12,14 +12,13 @@ public interface IStateMachine
     void Apply(ulong index, ReadOnlyMemory<byte> command);
 
     /// <summary>
-    /// Takes hold of the state as it is now and returns at once, since commands wait meanwhile. The returned function
-    /// writes that state, later and beside further commands.
+    /// Captures the current state and returns immediately, because commands wait meanwhile. The returned function writes that state later,
+    /// concurrently with further commands.
     /// </summary>
     Func<Stream, CancellationToken, Task> CaptureSnapshot();
 
     /// <summary>Replaces the state by a snapshot's.</summary>
     /// <param name="index">The last command that is in the snapshot.</param>
-    /// <param name="snapshot">What <see cref="CaptureSnapshot"/> wrote. Each piece was verified before it is given out.</param>
-    /// <param name="ct">Ends the opening of the group.</param>
+    /// <param name="snapshot">What <see cref="CaptureSnapshot"/> wrote. Each chunk is verified before it is returned.</param>
     Task RestoreSnapshotAsync(ulong index, Stream snapshot, CancellationToken ct);
 }

@@ -2,12 +2,12 @@ using Skep.Raft.Consensus;
 
 namespace Skep.Raft;
 
-/// <summary>Answers whoever asked this member to hand its leadership over. Belongs to the group's turns.</summary>
+/// <summary>Tracks a requested leadership transfer, and completes the request. Used only in the group's turns.</summary>
 internal sealed class LeadershipTransfer(RaftCore core)
 {
     private ReplicaInput.TransferAsked? _asked;
 
-    /// <summary>Has the core begin; where it refuses, the caller is told why.</summary>
+    /// <summary>Starts the transfer, or fails the request with the core's reason.</summary>
     public void Begin(ReplicaInput.TransferAsked asked)
     {
         if (core.Transfer(asked.Target) is { } refusal)
@@ -20,7 +20,7 @@ internal sealed class LeadershipTransfer(RaftCore core)
         }
     }
 
-    /// <summary>Answers once it is known who leads.</summary>
+    /// <summary>Completes the request once the leader is known.</summary>
     public void AnswerIfDone()
     {
         if (_asked is not { } asked || core.IsTransferring || (core.Role != Role.Leader && core.Leader == 0))

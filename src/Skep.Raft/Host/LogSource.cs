@@ -35,7 +35,7 @@ internal sealed class LogSource(LogEngine engine, ulong group) : IEntrySource
         }
         catch (ArgumentOutOfRangeException)
         {
-            // Compacted away since the core looked; it sends a snapshot instead.
+            // Compacted since the core checked; it sends a snapshot instead.
             return [];
         }
     }

@@ -4,8 +4,8 @@ using Skep.Raft.Log;
 namespace Skep.Raft;
 
 /// <summary>
-/// Splits what a core wants written into steps as the log takes them (<see cref="LogEngine.Store"/>), in the core's order. Records that may
-/// share a sync go together; a truncation or the mark of a snapshot goes alone.
+/// Splits a core's write into steps for <see cref="LogEngine.Store"/>, in the core's order. Records that may share a sync are grouped; a
+/// truncation or a snapshot marker is a step of its own.
 /// </summary>
 internal static class LogSteps
 {

@@ -6,8 +6,8 @@ using Skep.Raft.Log;
 namespace Skep.Raft;
 
 /// <summary>
-/// Writes what a core wants on disk, in its order: all that came while the disk was busy goes together. A full disk is waited for, since a
-/// core's decisions cannot be taken back; any other fault ends the group.
+/// Performs a core's writes in order, batching those that arrive while the disk is busy. It waits while the disk is full, because a core's
+/// decisions cannot be undone; any other error stops the group.
 /// </summary>
 internal sealed class LogWriter : IAsyncDisposable
 {
@@ -26,9 +26,8 @@ internal sealed class LogWriter : IAsyncDisposable
     private volatile bool _closing;
     private volatile TaskCompletionSource<LogFullException> _untilFull = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <param name="log">Shared by groups.</param>
-    /// <param name="stored">Told the number of the last write that is durable, and how many records were written with it.</param>
-    /// <param name="failed">Told what ended the writing.</param>
+    /// <param name="stored">Gets the number of the last durable write, and how many records were written with it.</param>
+    /// <param name="failed">Gets the error that stopped the writer.</param>
     public LogWriter(ulong group, RaftLog log, TimeProvider time, ILogger logger, Action<ulong, int> stored, Action<Exception> failed)
     {
         _group = group;
@@ -38,9 +37,8 @@ internal sealed class LogWriter : IAsyncDisposable
         _stored = stored;
         _failed = failed;
 
-        // Bounded by the core, which takes no more proposals and no more entries while too much is not stored.
-        // A write goes from the core's loop straight into the log's queue, and its end comes on the log's thread: a change of
-        // threads costs as much as a third of a sync.
+        // Bounded by the core, which accepts no proposals or entries while too much is unstored. A write goes from the core's loop straight
+        // into the log's queue, and completes on the log's thread: a thread switch costs as much as a third of a sync.
         _writes = Channel.CreateUnbounded<LogWrite>(
             new UnboundedChannelOptions { SingleReader = true, SingleWriter = true, AllowSynchronousContinuations = true });
         _loop = Task.Run(RunAsync);
@@ -49,12 +47,12 @@ internal sealed class LogWriter : IAsyncDisposable
     /// <summary>Why nothing can be written at present; null when it can.</summary>
     public LogFullException? Full { get; private set; }
 
-    /// <summary>Ends when nothing can be written for want of space; another one once there is room again.</summary>
+    /// <summary>Completes when the disk is full; replaced by a new task once there is space.</summary>
     public Task<LogFullException> UntilFull => _untilFull.Task;
 
     public void Add(LogWrite write) => _writes.Writer.TryWrite(write);
 
-    /// <summary>Writes what waits, unless the disk is full, and ends.</summary>
+    /// <summary>Writes what is pending, unless the disk is full, and stops.</summary>
     public async ValueTask DisposeAsync()
     {
         _closing = true;
@@ -65,7 +63,7 @@ internal sealed class LogWriter : IAsyncDisposable
         }
 
         // The caller closes the log next. It must not do that on the log's own thread, where this loop may have ended, since it would wait
-        // for itself. So the loop is awaited first, and then the thread changed.
+        // for itself. So the loop is awaited first, and then the thread is switched.
         await _loop;
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         _stop.Dispose();

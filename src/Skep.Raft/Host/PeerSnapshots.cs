@@ -6,18 +6,16 @@ using Skep.Raft.Transport;
 namespace Skep.Raft;
 
 /// <summary>Sends snapshots to members that need entries which this one has compacted, and receives them from the leader.</summary>
-/// <param name="log">Where snapshots are.</param>
-/// <param name="transport">Carries them.</param>
 /// <param name="gate">Held while a snapshot's file is written, since a group has one at a time.</param>
-/// <param name="sent">Told whether a snapshot reached a member.</param>
+/// <param name="sent">Gets whether a snapshot reached a member.</param>
 internal sealed class PeerSnapshots(ulong group, RaftLog log, RaftTransport transport, SemaphoreSlim gate, Action<ulong, bool> sent)
 {
     private readonly ConcurrentDictionary<ulong, Task> _sending = [];
 
-    /// <summary>Ends when no snapshot is being sent.</summary>
+    /// <summary>Completes when no snapshot is being sent.</summary>
     public Task Idle => Task.WhenAll(_sending.Values);
 
-    /// <summary>Begins to send a snapshot, unless one is on its way to that member: that one reports its own end.</summary>
+    /// <summary>Starts sending a snapshot, unless one is already in flight to that member and will report its own outcome.</summary>
     public void Send(Message message, CancellationToken ct)
     {
         if (!_sending.TryGetValue(message.To, out Task? sending) || sending.IsCompleted)
@@ -65,7 +63,7 @@ internal sealed class PeerSnapshots(ulong group, RaftLog log, RaftTransport tran
         }
         catch (Exception)
         {
-            // A newer snapshot has taken its place, or the group is closed. The core sends another where the member still needs one.
+            // A newer snapshot has replaced it, or the group is closed. The core sends another if the member still needs one.
         }
 
         sent(message.To, arrived);

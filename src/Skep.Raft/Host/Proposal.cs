@@ -1,10 +1,9 @@
 namespace Skep.Raft;
 
-/// <summary>A command that waits for its index. What awaits it goes on on the thread that answers it.</summary>
-/// <param name="command">What is proposed.</param>
-/// <param name="inTerm">The only term in which it may be taken; 0 for any.</param>
-/// <param name="options">Where what awaits it goes on.</param>
-/// <param name="isAwaitedBriefly">Whether what awaits it returns soon, so that it may go on on the group's own thread.</param>
+/// <summary>A command that waits for its index. Continuations run on the thread that completes it.</summary>
+/// <param name="inTerm">The only term in which it may be accepted; 0 for any.</param>
+/// <param name="options">Where continuations run.</param>
+/// <param name="isAwaitedBriefly">Whether the continuation is short, so that it may run on the group's own thread.</param>
 /// <param name="members">Members whose callers wait for it, too.</param>
 internal sealed class Proposal(
     ReadOnlyMemory<byte> command,

@@ -1,16 +1,15 @@
 namespace Skep.Raft;
 
 /// <summary>
-/// Tells callers what became of their proposals. What they do next runs on another thread than the group's, and the answers of a turn go
-/// there together: a change of threads for each would cost more than all else about a proposal. A few callers that return soon are
-/// answered on the group's own thread.
+/// Completes proposals. Their continuations run on another thread than the group's, and all of a turn's are dispatched together: a thread
+/// switch for each would dominate the cost of a proposal. A few short continuations run on the group's own thread.
 /// </summary>
 internal sealed class ProposalAnswers
 {
-    /// <summary>A caller that blocks holds up no more answers than these.</summary>
+    /// <summary>A blocking continuation delays at most this many others.</summary>
     private const int MaxTogether = 512;
 
-    /// <summary>More than these are answered on another thread.</summary>
+    /// <summary>More than this many are completed on another thread.</summary>
     private const int Few = 4;
 
     private Together? _together;
@@ -19,7 +18,7 @@ internal sealed class ProposalAnswers
 
     public void Add(Proposal proposal, Exception error) => Add(proposal, 0, error);
 
-    /// <summary>Gives the answers that were added.</summary>
+    /// <summary>Completes the proposals that were added.</summary>
     public void Release()
     {
         if (_together is { } together)

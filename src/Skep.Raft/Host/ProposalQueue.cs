@@ -4,12 +4,12 @@ using Skep.Raft.Consensus;
 namespace Skep.Raft;
 
 /// <summary>
-/// Commands from their callers into the log and back: they wait in a bounded queue, are proposed in batches, and are answered when they
-/// are applied here, refused, or lost with the leadership. Commands are added on any thread; the rest belongs to the group's turns.
+/// Carries commands from their callers into the log. They wait in a bounded queue, are proposed in batches, and complete when they are
+/// applied here, rejected, or lost with the leadership. Commands may be added on any thread; the rest is used only in the group's turns.
 /// </summary>
-/// <param name="core">Takes the commands where this member leads.</param>
-/// <param name="maxQueued">How many commands wait at most; further callers wait for room.</param>
-/// <param name="notLeader">Names the leader to those who propose elsewhere.</param>
+/// <param name="core">Accepts the commands if this member is the leader.</param>
+/// <param name="maxQueued">The queue's capacity; further callers wait.</param>
+/// <param name="notLeader">Creates the error for proposals on a member that is not the leader.</param>
 internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeaderException> notLeader)
 {
     private const int MaxBatchEntries = 4096;
@@ -26,7 +26,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
     private readonly Queue<(ulong Index, Proposal Proposal)> _inLog = new();
     private readonly ProposalAnswers _answers = new();
 
-    // The core has no room for the batch, or hands the leadership over: the batch waits, and the queue behind it.
+    // The core is full or is transferring the leadership, so the batch and the queue wait.
     private bool _isBatchHeld;
 
     // The term in which this member leads; 0 where it does not.
@@ -35,17 +35,17 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
     /// <summary>How many commands wait.</summary>
     public int Count => _queue.Reader.Count;
 
-    /// <summary>Adds a command; false where there is no room, or where the queue is closed.</summary>
+    /// <summary>Adds a command; false if the queue is full or closed.</summary>
     public bool TryAdd(Proposal proposal) => _queue.Writer.TryWrite(proposal);
 
-    /// <summary>Adds a command when there is room.</summary>
+    /// <summary>Adds a command, waiting while the queue is full.</summary>
     /// <exception cref="ChannelClosedException">The queue is closed.</exception>
     public ValueTask AddAsync(Proposal proposal, CancellationToken ct) => _queue.Writer.WriteAsync(proposal, ct);
 
-    /// <summary>Takes no more commands.</summary>
+    /// <summary>Stops accepting commands.</summary>
     public void Close(Exception? error) => _queue.Writer.TryComplete(error);
 
-    /// <summary>Proposes what waits, as far as the core takes it.</summary>
+    /// <summary>Proposes as many queued commands as the core accepts.</summary>
     /// <param name="full">Why nothing can be written to this member's disk; null where it can.</param>
     public void Propose(LogFullException? full)
     {
@@ -103,7 +103,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
         }
     }
 
-    /// <summary>An entry was applied: answers its caller, where it has one here.</summary>
+    /// <summary>An entry was applied: completes its proposal, if it was made here.</summary>
     public void Applied(ulong index)
     {
         if (_inLog.TryPeek(out (ulong Index, Proposal Proposal) first) && first.Index == index)
@@ -113,8 +113,8 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
     }
 
     /// <summary>
-    /// Fails the commands in the log where this member lost the leadership, or leads another term: the next leader may have kept them or
-    /// not, which cannot be told.
+    /// Fails the commands in the log if this member lost the leadership, or leads another term: it is unknown whether the next leader kept
+    /// them.
     /// </summary>
     public void FailIfLeadershipWasLost()
     {
@@ -138,7 +138,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
         FailInLog("this member stopped");
     }
 
-    /// <summary>Gives callers the answers of a turn, at its end.</summary>
+    /// <summary>Completes the proposals of a turn, at its end.</summary>
     public void SendAnswers() => _answers.Release();
 
     private void FillBatch()

@@ -1,7 +1,6 @@
 namespace Skep.Raft;
 
 /// <summary>A group's state at one moment.</summary>
-/// <param name="Term">The current term.</param>
 /// <param name="LastIndex">The last durable entry.</param>
 /// <param name="AppliedIndex">The last entry the state machine has seen.</param>
 /// <param name="SnapshotIndex">The last entry that is in a snapshot; 0 for none.</param>

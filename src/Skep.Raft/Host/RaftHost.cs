@@ -42,7 +42,6 @@ public sealed record RaftHostOptions
     /// <summary>The seed of the random election time-outs; a different one at each start by default.</summary>
     public int Seed { get; init; } = System.Security.Cryptography.RandomNumberGenerator.GetInt32(int.MaxValue);
 
-    /// <summary>Where messages go.</summary>
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
 
     /// <summary>The clock. It must be monotonic, and its speed must not differ by more than 5 % from the other members'.</summary>
@@ -70,7 +69,6 @@ public sealed class RaftHost : IAsyncDisposable
         _ticker = new GroupTicker(options.Time, _transport);
     }
 
-    /// <summary>This member.</summary>
     public RaftMember Member => _options.Member;
 
     /// <summary>Whether the log has records of a group.</summary>
@@ -120,7 +118,7 @@ public sealed class RaftHost : IAsyncDisposable
     {
         if (options.ElectionTimeoutMs < 6L * options.HeartbeatMs)
         {
-            // An idle leader skips up to four heartbeats, and steps down when it has heard nothing for an election time-out.
+            // An idle leader skips up to four heartbeats, and steps down when it has received nothing for an election time-out.
             throw new ArgumentException(
                 $"the election timeout of {options.ElectionTimeoutMs} ms must be at least six heartbeats, {6L * options.HeartbeatMs} ms",
                 nameof(options));
@@ -187,8 +185,8 @@ public sealed class RaftHost : IAsyncDisposable
         }
     }
 
-    // Members with equal election time-outs would all ask for votes at once, and split them. So the seeds must differ even where the ids
-    // differ by one bit, or where a member's seed equals its id: each part is mixed in before the next one is added.
+    // Members with equal election time-outs would all request votes at the same time, and split them. So the seeds must differ even where
+    // the ids differ by one bit, or where a member's seed equals its id: each part is mixed in before the next one is added.
     internal static int Mix(ulong seed, ulong member, ulong group)
     {
         ulong mixed = 0UL;
@@ -210,20 +208,17 @@ public sealed class RaftHost : IAsyncDisposable
     /// <summary>The address at which a member is reached, or tried first; null if none is known.</summary>
     public string? AddressOf(ulong member) => _transport.AddressOf(member);
 
-    /// <summary>
-    /// Tells the other members that this member has a new address. The addresses in the groups' configurations are changed separately.
-    /// </summary>
+    /// <summary>Announces this member's new address. The addresses in the groups' configurations are changed separately.</summary>
     public void Move(string address) => _transport.Move(address);
 
     /// <summary>Receives messages on a connection that another member has opened, until it ends; then closes it.</summary>
     /// <param name="stream">The connection, already authenticated.</param>
     /// <param name="from">The member that opened it, as authenticated.</param>
-    /// <param name="ct">Ends it.</param>
     public Task ServeAsync(Stream stream, ulong from, CancellationToken ct) => _transport.ServeAsync(stream, from, ct);
 
     /// <summary>
-    /// Tells the other members that this one stops. Call it before ending the connections of <see cref="ServeAsync"/>: otherwise the others
-    /// take a leader for dead when its connection ends.
+    /// Announces that this member is stopping. Call it before closing the connections of <see cref="ServeAsync"/>: otherwise the others
+    /// assume that a leader has died when its connection ends.
     /// </summary>
     public void Leave() => _transport.Leave();
 

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Skep.Raft;
 
-/// <summary>The room's instruments, under the meter name Skep.Raft.</summary>
+/// <summary>The instruments of the meter Skep.Raft.</summary>
 internal static class RaftMeter
 {
     private static readonly Meter Meter = new("Skep.Raft");

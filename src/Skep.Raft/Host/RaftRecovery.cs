@@ -11,22 +11,22 @@ public sealed record RaftRecoveryOptions
     /// <summary>32 random bytes under which new files are encrypted.</summary>
     public required ReadOnlyMemory<byte> DataKey { get; init; }
 
-    /// <summary>Data keys of earlier times, by which files written before a rotation are still read.</summary>
+    /// <summary>Earlier data keys, which decrypt files written before a rotation.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> OlderDataKeys { get; init; } = [];
 
-    /// <summary>The group that says who the members are. All other groups of the log follow it.</summary>
+    /// <summary>The group that defines the members. All other groups of the log follow it.</summary>
     public required ulong GroupId { get; init; }
 
-    /// <summary>The member that is left, and where others will reach it.</summary>
+    /// <summary>The surviving member, with its future address.</summary>
     public required RaftMember Member { get; init; }
 }
 
-/// <summary>What one member of a group has, after the others are lost.</summary>
-/// <param name="GivenUp">The lost members, who are no members from here on; empty where there were none.</param>
+/// <summary>The state of the surviving member after a recovery.</summary>
+/// <param name="GivenUp">The lost members, which are removed; empty if there were none.</param>
 /// <param name="LastIndex">The last entry on this member's disk.</param>
 /// <param name="CommitIndex">
-/// The last entry that this member knows to be committed. It keeps those behind it, since the others may have acknowledged them. Entries
-/// that only the others had are lost.
+/// The last entry that this member knows to be committed. It keeps later entries, since the others may have acknowledged them. Entries that
+/// only the others had are lost.
 /// </param>
 public sealed record RaftRecovered(IReadOnlyList<RaftMember> GivenUp, ulong LastIndex, ulong CommitIndex)
 {
@@ -43,26 +43,26 @@ public sealed record RaftRecovered(IReadOnlyList<RaftMember> GivenUp, ulong Last
 /// <param name="Write">Writes the state machine's bytes.</param>
 public sealed record SeededGroup(ulong GroupId, ulong Index, Func<Stream, CancellationToken, Task> Write);
 
-/// <summary>Changes the log of a stopped member: to go on alone when the other members are lost, or to begin from a backup.</summary>
+/// <summary>Changes the log of a stopped member: to continue alone when the other members are lost, or to start from a backup.</summary>
 public static class RaftRecovery
 {
     private const int MaxQueuedWrites = 16;
 
-    /// <summary>Whether the folder holds a log or what one began with.</summary>
+    /// <summary>Whether the directory contains a log, even a partly created one.</summary>
     public static bool HasLog(string directory) =>
         System.IO.Directory.Exists(directory) && System.IO.Directory.EnumerateFiles(directory).Select(Path.GetFileName).Any(
             static name => FileNames.TryParseSegment(name!, out _) || FileNames.TryParseSnapshot(name!, out _, out _));
 
     /// <summary>
-    /// Makes the member the only voter of every group in its log; it keeps all entries that it has. The member becomes the voter of the
-    /// other groups also where it had left them, or had only voted in them. Can be cut short at any point and repeated: the log is either
-    /// that of a member of the old group, or that of the only one.
+    /// Makes the member the only voter of every group in its log; it keeps all its entries. This includes groups that it had left, or had
+    /// only voted in. It can be interrupted at any point and repeated: the log is either that of a member of the old group, or that of the
+    /// only one.
     /// </summary>
-    /// <param name="options">The member that is left.</param>
-    /// <param name="before">Runs with what is given up before anything is written; not where the member is the only one of the
-    /// first group already.</param>
+    /// <param name="before">
+    /// Called with the lost members before anything is written, unless the member is already the only one of the first group.
+    /// </param>
     /// <param name="ct">Stops before the write.</param>
-    /// <exception cref="InvalidOperationException">There is no log, or the member has no part in the group.</exception>
+    /// <exception cref="InvalidOperationException">There is no log, or the member is not in the group.</exception>
     /// <exception cref="RaftLogException">The log cannot be opened or written.</exception>
     public static async Task<RaftRecovered> ForceSingleAsync(
         RaftRecoveryOptions options, Action<RaftRecovered>? before = null, CancellationToken ct = default)
@@ -117,14 +117,14 @@ public static class RaftRecovery
         var found = new RaftRecovered(others, last, Math.Min(hard.Commit, last));
         if (configuration is { Voters: [var only], OutgoingVoters: [], Learners: [] } && only.Id == self)
         {
-            // It may have been cut short between its records.
+            // It may have been interrupted between its records.
             return (found, hard.Term >= lastTerm && hard.Commit >= configurationAt
                 ? []
                 : [new HardState(Math.Max(hard.Term, lastTerm), self, last).ToRecord(group)]);
         }
 
-        // Each beginning of these three is a log that can be gone on with. The only voter's disk is a majority, so its entry is committed:
-        // from here on it listens to no former leader.
+        // Any prefix of these three records is a usable log. The only voter's disk is a majority, so its entry is committed: from here on
+        // it ignores former leaders.
         ulong term = Math.Max(hard.Term, lastTerm) + 1;
         return (found,
         [
@@ -139,7 +139,7 @@ public static class RaftRecovery
     /// <param name="index">The last entry in the snapshot, at least 1.</param>
     /// <param name="term">Its term, at least 1.</param>
     /// <param name="write">Writes the state machine's bytes.</param>
-    /// <param name="ct">Stops; the folder is then to be thrown away.</param>
+    /// <param name="ct">Cancels; the directory must then be deleted.</param>
     /// <exception cref="InvalidOperationException">The folder holds a log.</exception>
     /// <exception cref="RaftLogException">The log cannot be written.</exception>
     public static Task SeedAsync(
@@ -155,7 +155,7 @@ public static class RaftRecovery
     /// <param name="term">The term of all groups, at least 1.</param>
     /// <param name="write">Writes the bytes of the first group's state machine.</param>
     /// <param name="others">The other groups.</param>
-    /// <param name="ct">Stops; the folder is then to be thrown away.</param>
+    /// <param name="ct">Cancels; the directory must then be deleted.</param>
     /// <exception cref="InvalidOperationException">The folder holds a log.</exception>
     /// <exception cref="RaftLogException">The log cannot be written.</exception>
     public static async Task SeedAsync(

@@ -3,7 +3,7 @@ using Skep.Raft.Log;
 
 namespace Skep.Raft;
 
-// Snapshots of the state machine: taken when they are due or asked for, and taken over from the leader.
+// Snapshots of the state machine: taken when due or requested, and installed from the leader.
 public sealed partial class ReplicaGroup
 {
     private static readonly TimeSpan SnapshotPause = TimeSpan.FromSeconds(1);
@@ -23,12 +23,12 @@ public sealed partial class ReplicaGroup
     }
 
     /// <summary>
-    /// Takes snapshots until nothing of the group is left on disk under an older data key. Entries that are not committed are
-    /// waited for, since no snapshot can take their place.
+    /// Takes snapshots until nothing of the group is left on disk under an older data key. Entries that are not committed are waited for,
+    /// since no snapshot can replace them.
     /// </summary>
     internal async Task LeaveOlderKeysAsync(CancellationToken ct)
     {
-        // A snapshot that was begun under an older key has its name after this, and is looked at below.
+        // A snapshot that was started under an older key has its final name after this, and is checked below.
         await _snapshotGate.WaitAsync(ct);
         _snapshotGate.Release();
         while (await _log.BetweenWritesAsync(log => log.NeededUnderOlderKey(_options.GroupId), ct) is { } needed)
@@ -54,7 +54,7 @@ public sealed partial class ReplicaGroup
         }
     }
 
-    // The leader's snapshot is on disk (PeerSnapshots): the state machine takes it over.
+    // The leader's snapshot is on disk (PeerSnapshots): the state machine restores it.
     private async Task InstallSnapshotAsync(SnapshotMeta snapshot, LogWrite write)
     {
         // On a thread of the pool, since it takes long.

@@ -2,13 +2,13 @@ using Skep.Raft.Consensus;
 
 namespace Skep.Raft;
 
-// The group's turns: what came since the last one goes into the core, and what the core decides is done.
+// The group's turns: the inputs since the last turn go into the core, and its output is carried out.
 public sealed partial class ReplicaGroup
 {
     private const int MaxInputs = 256;
     private const int FewEntries = 8;
 
-    /// <returns>false when there is to be no further turn.</returns>
+    /// <returns>false if this was the last turn.</returns>
     private async ValueTask<bool> TurnAsync()
     {
         try

@@ -8,14 +8,14 @@ using Skep.Raft.Transport;
 namespace Skep.Raft;
 
 /// <summary>
-/// This member's part in a group of several: what <see cref="RaftCore"/> decides, on a real disk, clock and network. All that the group
-/// does but writing to the disk it does in turns, one at a time (<see cref="SerialWork"/>), on whichever thread has something for it.
+/// This member's replica of a group: runs <see cref="RaftCore"/> on a real disk, clock and network. All work except disk writes happens in
+/// turns, one at a time (<see cref="SerialWork"/>), on whichever thread has input for it.
 /// </summary>
 public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
 {
     /// <summary>
-    /// While many commands come, a member that the majority can do without, and where no caller waits, gets its entries up to this much
-    /// later, in fewer messages.
+    /// Under load, a member that the quorum does not need and that has no waiting callers gets its entries up to this much later, in fewer
+    /// messages.
     /// </summary>
     private const int BatchDelayMs = 4;
 
@@ -23,7 +23,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
 
-    // The clock of the core: ms since the start. A group of one begins with its election time-out over.
+    // The clock of the core: ms since the start. A group of one starts with its election timeout expired.
     private readonly long _startTimestamp;
     private readonly long _clockOffsetMs;
 
@@ -35,14 +35,14 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     private readonly LogWriter _writer;
     private ulong _storedWrite;
 
-    // The same number, as far as the core was told.
+    // The same number, as last reported to the core.
     private ulong _reportedWrite;
 
-    // The network, and the members that it was told of.
+    // The transport, and the members that it knows.
     private readonly RaftTransport _transport;
     private RaftConfiguration? _membersTold;
 
-    // What waits for the next turn: messages and requests, bounded; and what must not be lost, which is little.
+    // Input for the next turn: messages and requests, bounded; and the few inputs that must not be dropped.
     private readonly Channel<ReplicaInput> _inbox;
     private readonly ConcurrentQueue<ReplicaInput> _reports = new();
 
@@ -59,7 +59,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     private readonly PeerSnapshots _peerSnapshots;
     private readonly SemaphoreSlim _snapshotGate = new(1, 1);
 
-    // Turns, and the ticks that give a turn when nothing else does: for heartbeats, elections and time-outs.
+    // Turns, and the ticks that trigger a turn when nothing else does: for heartbeats, elections and time-outs.
     private readonly SerialWork _work;
     private readonly TickPace _pace;
     private readonly GroupTicker _ticker;
@@ -117,27 +117,26 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
         _pace = new TickPace(options.HeartbeatMs);
         (_ticker, _ticked) = (ticker, ticker.Add(Tick, _work));
 
-        // Other members may have messages for it at once.
+        // Other members may have messages for it immediately.
         transport.Register(options.GroupId, this);
         _work.Request();
     }
 
-    /// <summary>The group as this member sees it, a tick ago at most.</summary>
+    /// <summary>The group as this member sees it, at most one tick old.</summary>
     public ReplicaStatus Status => _board.Status;
 
     /// <summary>
-    /// Ends when the group is closed here, and fails with what stopped it; a process whose group has stopped should exit,
-    /// saying why.
+    /// Completes when the group is closed, or faults with the error that stopped it. The process should then exit with that error.
     /// </summary>
     public Task Completion => _completion.Task;
 
     /// <summary>
-    /// Ends when this member's disk is full: what it has taken waits there until there is room, and it takes nothing more. Another
-    /// task once there is.
+    /// Completes when this member's disk is full: accepted entries wait for space, and no more are accepted. Replaced by a new task once
+    /// there is space.
     /// </summary>
     public Task<LogFullException> UntilFull => _writer.UntilFull;
 
-    /// <summary>Figures for whoever watches this member.</summary>
+    /// <summary>This member's current metrics.</summary>
     public RaftGroupMetrics Metrics => new(
         Status.Term,
         Math.Max(Status.LastIndex, _applier.Applied),
@@ -149,25 +148,25 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
         _log.Engine.SegmentCount);
 
     /// <summary>Proposes a command; returns when a majority holds it on disk and this member has applied it.</summary>
-    /// <param name="command">1 byte to 4 MiB; taken as it is when the call is made.</param>
-    /// <param name="ct">Gives up waiting; the command may be applied nevertheless.</param>
+    /// <param name="command">1 byte to 4 MiB; copied during the call.</param>
+    /// <param name="ct">Cancels the wait; the command may still be applied.</param>
     /// <returns>The command's index.</returns>
-    /// <exception cref="NotLeaderException">Another member leads, or none; the command was not taken.</exception>
-    /// <exception cref="ProposalLostException">The lead was lost meanwhile; whether the command is taken is not known.</exception>
-    /// <exception cref="LogFullException">This member's disk is full; the command was not taken.</exception>
+    /// <exception cref="NotLeaderException">This member is not the leader; the command was not accepted.</exception>
+    /// <exception cref="ProposalLostException">The leadership was lost; it is unknown whether the command was committed.</exception>
+    /// <exception cref="LogFullException">This member's disk is full; the command was not accepted.</exception>
     /// <exception cref="ArgumentException">The command is empty or too long.</exception>
     /// <exception cref="ObjectDisposedException">The group is closed.</exception>
-    /// <remarks>What awaits proposals goes on together with what awaits others: it must not block a thread for long.</remarks>
+    /// <remarks>The continuations of several proposals share a thread, so they must not block for long.</remarks>
     public Task<ulong> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken ct = default) => ProposeAsync(command, inTerm: 0, ct);
 
     /// <summary>
-    /// Proposes a command that was made from what this member had applied as leader of a term: in another term others may have
-    /// changed that, and it is refused with <see cref="NotLeaderException"/>.
+    /// Proposes a command that was derived from this member's state as the leader of a term. In another term that state may have changed,
+    /// so the command is rejected with <see cref="NotLeaderException"/>.
     /// </summary>
     /// <inheritdoc cref="ProposeAsync(ReadOnlyMemory{byte}, CancellationToken)"/>
-    /// <param name="command">1 byte to 4 MiB; taken as it is when the call is made.</param>
+    /// <param name="command">1 byte to 4 MiB; copied during the call.</param>
     /// <param name="inTerm">The term; 0 for any.</param>
-    /// <param name="ct">Gives up waiting; the command may be applied nevertheless.</param>
+    /// <param name="ct">Cancels the wait; the command may still be applied.</param>
     public Task<ulong> ProposeAsync(ReadOnlyMemory<byte> command, ulong inTerm, CancellationToken ct = default)
     {
         if (Refusal(command) is { } refusal)
@@ -175,7 +174,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
             return Task.FromException<ulong>(refusal);
         }
 
-        // Copied, since the log's end stays in memory for members that are behind.
+        // Copied, since the log's end stays in memory for members that lag.
         var proposal = new Proposal(command.ToArray(), inTerm);
         Task<ulong> queued = Queue(proposal, ct);
         _work.Request();
@@ -187,21 +186,22 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     /// thread to spare: the command waits until <see cref="ProposeQueued"/>, or until the group has its next turn for another reason.
     /// </summary>
     /// <inheritdoc cref="ProposeAsync(ReadOnlyMemory{byte}, CancellationToken)"/>
-    /// <param name="command">1 byte to 4 MiB; taken as it is when the call is made.</param>
+    /// <param name="command">1 byte to 4 MiB; copied during the call.</param>
     /// <param name="awaitedBy">
-    /// Members whose own callers wait until they have applied it: they are told at once that it is committed, others with the
-    /// next entries, or some milliseconds later.
+    /// Members whose own callers wait for it to be applied. They learn of the commit immediately; the others with the next entries, or a
+    /// few milliseconds later.
     /// </param>
-    /// <remarks>What awaits it goes on as part of the group's own work, perhaps within <see cref="ProposeQueued"/>: it must return
-    /// soon, and block for nothing.</remarks>
+    /// <remarks>
+    /// The continuation runs as part of the group's own work, possibly inside <see cref="ProposeQueued"/>: it must be short and must not
+    /// block.
+    /// </remarks>
     public Task<ulong> EnqueueAsync(ReadOnlyMemory<byte> command, ulong[]? awaitedBy = null) => Refusal(command) is { } refusal
         ? Task.FromException<ulong>(refusal)
         : Queue(new Proposal(command.ToArray(), isAwaitedBriefly: true, members: awaitedBy), CancellationToken.None);
 
     /// <summary>
-    /// Proposes the commands that <see cref="EnqueueAsync"/> left waiting, on this thread unless another has the group's turn: to wake
-    /// another thread costs as much as the rest of what one command asks of a member. To be called without locks that the state machine
-    /// takes.
+    /// Proposes the commands that <see cref="EnqueueAsync"/> queued, on this thread unless another is running the group's turn: waking a
+    /// thread costs as much as the rest of a command. Call it without locks that the state machine takes.
     /// </summary>
     public void ProposeQueued() => _work.RunHere(EntryApplier.MaxEntriesOnLentThread);
 
@@ -235,33 +235,33 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     }
 
     /// <summary>
-    /// Returns when what this member has applied includes all that was committed when the call began: a read after it is
-    /// linearizable (Raft dissertation, 6.4). A follower asks the leader.
+    /// Completes when this member has applied everything that was committed when the call started, so that a following read is linearizable
+    /// (Raft dissertation, 6.4). A follower requests the index from the leader.
     /// </summary>
-    /// <exception cref="NotLeaderException">No leader answers; a read would perhaps be stale.</exception>
+    /// <exception cref="NotLeaderException">No leader responds; a read might be stale.</exception>
     public Task ReadIndexAsync(CancellationToken ct = default) => AskAsync(static d => new ReplicaInput.ReadAsked(d), ct);
 
-    /// <summary>Hands the lead to a member; returns when that one leads. Proposals wait meanwhile.</summary>
-    /// <exception cref="InvalidOperationException">It cannot be handed over, or was not taken within an election time-out; the
-    /// message says why.</exception>
+    /// <summary>Transfers the leadership to a member, and completes when it is the leader. Proposals wait meanwhile.</summary>
+    /// <exception cref="InvalidOperationException">The transfer was rejected, or did not finish within an election timeout.</exception>
     public Task TransferAsync(ulong member, CancellationToken ct = default) => AskAsync(d => new ReplicaInput.TransferAsked(member, d), ct);
 
     /// <summary>
-    /// Changes the members by joint consensus; returns when the leader has begun to. <see cref="WaitForAsync"/> sees its end.
+    /// Changes the members by joint consensus, and completes when the leader has started the change. Use <see cref="WaitForAsync"/> to wait
+    /// for its end.
     /// </summary>
-    /// <param name="voters">All voters there are to be, 1 to 7.</param>
-    /// <param name="learners">All learners there are to be.</param>
-    /// <param name="ct">Gives up waiting.</param>
-    /// <exception cref="InvalidOperationException">It cannot be changed so, or not now; the message says why.</exception>
+    /// <param name="voters">The new voters, 1 to 7.</param>
+    /// <param name="learners">The new learners.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="InvalidOperationException">The change is invalid, or not possible now.</exception>
     public Task ChangeMembersAsync(IReadOnlyList<RaftMember> voters, IReadOnlyList<RaftMember> learners, CancellationToken ct = default) =>
         AskAsync(d => new ReplicaInput.ChangeAsked(voters, learners, d), ct);
 
     /// <summary>
-    /// Sends bytes to those who use the group at another member, beside the group's own messages; never waits. They may be lost, as
-    /// anything that is on its way to a member that goes away: whoever needs an answer asks again.
+    /// Sends an application message to another member, outside the log; never blocks. Like any message it may be lost, so a sender that
+    /// needs a response must retry.
     /// </summary>
     /// <param name="member">A member of the group.</param>
-    /// <param name="bytes">At most 4 MiB; taken as they are when the call is made.</param>
+    /// <param name="bytes">At most 4 MiB; copied during the call.</param>
     public void SendAside(ulong member, ReadOnlySpan<byte> bytes)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(bytes.Length, LogFormat.MaxPayloadSizeBytes);
@@ -276,11 +276,11 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
         return await done.Task.WaitAsync(ct);
     }
 
-    /// <summary>Waits until the group's status is as wanted.</summary>
+    /// <summary>Waits until the group's status meets a condition.</summary>
     public Task<ReplicaStatus> WaitForAsync(Func<ReplicaStatus, bool> wanted, CancellationToken ct = default) =>
         _board.WaitForAsync(wanted, _completion.Task, ct);
 
-    /// <summary>Takes no more proposals, ends what waits. The log is its host's.</summary>
+    /// <summary>Stops accepting proposals, and fails pending calls. The host owns the log.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
@@ -362,8 +362,8 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
         _work.Request();
     }
 
-    // Called on the log's thread. A change of threads costs more than what a few entries ask for, so the group has its turn here. A leader
-    // with many entries has it on another thread, since the next sync must not wait for it.
+    // Called on the log's thread. A thread switch costs more than handling a few entries, so the turn runs here. A leader with many entries
+    // runs it on another thread, because the next sync must not wait for it.
     private void OnStored(ulong write, int records)
     {
         Volatile.Write(ref _storedWrite, write);

@@ -2,7 +2,7 @@ using Skep.Raft.Consensus;
 
 namespace Skep.Raft;
 
-/// <summary>What waits for a group's next turn; commands have a queue of their own (<see cref="ProposalQueue"/>).</summary>
+/// <summary>An input for a group's next turn; commands have their own queue (<see cref="ProposalQueue"/>).</summary>
 internal abstract record ReplicaInput
 {
     public sealed record Received(Message Message) : ReplicaInput;
@@ -16,7 +16,7 @@ internal abstract record ReplicaInput
 
     public sealed record ProgressAsked(TaskCompletionSource<IReadOnlyList<ReplicaProgress>> Done) : ReplicaInput;
 
-    /// <summary>Answered with a task that ends with whether the snapshot was written.</summary>
+    /// <summary>Completed with a task whose result is whether the snapshot was written.</summary>
     public sealed record SnapshotAsked(TaskCompletionSource<Task<bool>> Done) : ReplicaInput;
 
     /// <summary>The stream on which a member sends its messages has ended.</summary>

@@ -3,19 +3,20 @@ using Skep.Raft.Consensus;
 namespace Skep.Raft;
 
 /// <summary>
-/// Linearizable reads (the Raft dissertation's ReadIndex). Each waits first for the leader to say what was committed when the read came,
-/// and then until this member has applied that.
+/// Linearizable reads (ReadIndex in the Raft dissertation). Each waits for the leader's commit index at the time of the read, and then
+/// until this member has applied it.
 /// </summary>
-/// <param name="timeoutMs">How long an answer is waited for.</param>
-/// <param name="firstContext">Names the first question to the leader. It is random, so that no late answer to a question from before a
-/// restart is taken for one of these.</param>
-/// <param name="notLeader">What readers are told where no leader answers.</param>
+/// <param name="timeoutMs">The timeout for the leader's response.</param>
+/// <param name="firstContext">
+/// The id of the first request to the leader. It is random, so that a late response to a request from before a restart cannot match.
+/// </param>
+/// <param name="notLeader">Creates the error for reads when no leader responds.</param>
 internal sealed class ReplicaReads(long timeoutMs, ulong firstContext, Func<NotLeaderException> notLeader)
 {
-    // Reads that the leader was not asked for yet.
+    // Reads that were not yet sent to the leader.
     private List<TaskCompletionSource> _new = [];
 
-    // Reads that wait for the leader's answer, by the number of the question.
+    // Reads that wait for the leader's response, by request id.
     private readonly Dictionary<ulong, (long AskedMs, List<TaskCompletionSource> Readers)> _asked = [];
     private ulong _context = firstContext;
 
@@ -23,12 +24,12 @@ internal sealed class ReplicaReads(long timeoutMs, ulong firstContext, Func<NotL
     private readonly PriorityQueue<List<TaskCompletionSource>, ulong> _admitted = new();
     private ulong _applied;
 
-    // When the leader last answered, or an entry was last applied.
+    // When the leader last responded, or an entry was last applied.
     private long _progressMs;
 
     public void Add(TaskCompletionSource reader) => _new.Add(reader);
 
-    /// <summary>Asks the core once for all reads that came since the last time.</summary>
+    /// <summary>Makes one request to the core for all reads since the last call.</summary>
     public void Ask(RaftCore core, long nowMs)
     {
         if (_new.Count == 0)
@@ -84,8 +85,8 @@ internal sealed class ReplicaReads(long timeoutMs, ulong firstContext, Func<NotL
     }
 
     /// <summary>
-    /// A read whose question or answer was lost is given up, for its caller to ask again; and so are the admitted ones when nothing
-    /// more is admitted or applied: this member was cut off from what it has yet to apply.
+    /// Fails reads whose request or response was lost, so that callers retry. Admitted reads also fail when nothing is admitted or applied
+    /// any more, because this member is then partitioned from the leader.
     /// </summary>
     public void GiveUp(long nowMs)
     {

@@ -3,25 +3,27 @@ using Skep.Raft.Log;
 
 namespace Skep.Raft;
 
-/// <summary>Where a member stands when it takes up its part in a group.</summary>
+/// <summary>A member's state when it opens a group.</summary>
 /// <param name="HardState">As last written.</param>
 /// <param name="Snapshot">The latest snapshot, which the state machine holds now.</param>
 /// <param name="SnapshotSizeBytes">How much state it has.</param>
 /// <param name="IsAlone">
-/// This member is the only voter for sure: the only configuration there is says so, and it is committed. One that was written later may
-/// have been this member's view alone.
+/// Whether this member is certainly the only voter: the log has just one configuration, and it is committed. A later one might be known
+/// only to this member.
 /// </param>
 internal sealed record ReplicaStart(HardState HardState, SnapshotMeta? Snapshot, long SnapshotSizeBytes, bool IsAlone)
 {
     public ulong SnapshotIndex => Snapshot?.Index ?? 0;
 
-    /// <summary>Begins the log where it is empty and this member is a founder; brings the state machine to the latest snapshot.</summary>
+    /// <summary>
+    /// Bootstraps the log if it is empty and this member is a bootstrap member; restores the latest snapshot into the state machine.
+    /// </summary>
     public static async Task<ReplicaStart> RunAsync(
         ReplicaGroupOptions options, RaftMember self, RaftLog log, IStateMachine machine, CancellationToken ct)
     {
         ulong group = options.GroupId;
         (ulong last, HardState hard) = log.Engine.Read(group, static g => (g.LastIndex, g.HardState));
-        // A start that was cut short between the two records is done again.
+        // A bootstrap that was interrupted between the two records is repeated.
         if (last == 0 && hard is { Term: <= 1, Vote: 0 } && options.Founders.Count > 0)
         {
             var founding = new RaftConfiguration(options.Founders, [], []);
@@ -51,8 +53,8 @@ internal sealed record ReplicaStart(HardState HardState, SnapshotMeta? Snapshot,
             await machine.RestoreSnapshotAsync(index, reader, ct);
             await reader.CopyToAsync(Stream.Null, ct);
 
-            // A crash may have come between the file and its note, without which entries behind it would follow those that it
-            // has taken the place of.
+            // A crash may have happened between writing the file and its marker. Without the marker, later entries would follow those that
+            // the snapshot replaced.
             await log.AppendAsync([LogRecord.SnapshotMarker(group, meta.Index, meta.Term)], ct);
             return (meta, reader.SizeBytes);
         }

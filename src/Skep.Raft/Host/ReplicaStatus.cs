@@ -1,12 +1,12 @@
 namespace Skep.Raft;
 
-/// <summary>What a member does in a group.</summary>
+/// <summary>A member's role in a group.</summary>
 public enum ReplicaRole
 {
     /// <summary>Follows a leader, or waits for one.</summary>
     Follower,
 
-    /// <summary>Asks for votes.</summary>
+    /// <summary>Requests votes.</summary>
     Candidate,
 
     /// <summary>Leads.</summary>
@@ -14,10 +14,9 @@ public enum ReplicaRole
 }
 
 /// <summary>A group as one of its members sees it at one moment.</summary>
-/// <param name="Role">What the member does.</param>
-/// <param name="LeaderId">Who leads that term as far as known; 0 when nobody is known to.</param>
+/// <param name="LeaderId">The leader of that term; 0 if unknown.</param>
 /// <param name="Configuration">The members as of the log's end.</param>
-/// <param name="LastIndex">The last entry of its log, on disk or on its way there.</param>
+/// <param name="LastIndex">The last entry of its log, on disk or being written.</param>
 /// <param name="CommitIndex">The last entry known to be committed.</param>
 /// <param name="AppliedIndex">The last entry that the state machine has seen.</param>
 public sealed record ReplicaStatus(

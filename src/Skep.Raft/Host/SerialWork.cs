@@ -3,23 +3,23 @@ using System.Runtime.CompilerServices;
 namespace Skep.Raft;
 
 /// <summary>
-/// Runs a piece of work in turns, one at a time. Whoever has something for it requests a turn: on a thread of the pool, or on its own
-/// thread, which saves a change of threads. A request during a turn is followed by another turn.
+/// Runs work in turns, one at a time. A caller with input requests a turn on the thread pool, or runs it on its own thread to save a thread
+/// switch. A request during a turn causes another turn.
 /// </summary>
-/// <param name="turn">Does all there is to do; false when there is to be no further turn.</param>
+/// <param name="turn">Does all pending work; false if this was the last turn.</param>
 internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkItem
 {
     private const int AtRest = 0;
     private const int Taken = 1;
     private const int Asked = 2;
 
-    /// <summary>So many turns in a row run on a caller's own thread, which has other things to do as well.</summary>
+    /// <summary>The most consecutive turns on a caller's thread, which has other work.</summary>
     private const int MaxLent = 4;
 
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _state;
 
-    // Whether a turn waits for a thread, and the rest of a turn that does. Whoever takes either first runs it.
+    // Whether a turn is waiting for a thread, and the continuation of one that is. The first thread to take either runs it.
     private bool _isQueued;
     private Action? _rest;
 
@@ -27,8 +27,8 @@ internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkIt
     public Task Ended => _ended.Task;
 
     /// <summary>
-    /// How many entries this turn may apply on the thread that it runs on; more are applied on a thread of the pool, and the turn sets this
-    /// anew there. Read and written in turns only.
+    /// How many entries this turn may apply on the thread that it runs on; more are applied on a thread of the pool, and the turn resets
+    /// this there. Read and written in turns only.
     /// </summary>
     public int MaxApplied { get; set; }
 
@@ -37,7 +37,7 @@ internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkIt
     {
         if (Interlocked.Exchange(ref _state, Asked) == AtRest)
         {
-            // This thread will look there first, and is awake.
+            // This thread checks that queue first, and is awake.
             Queue(preferLocal: true);
         }
     }
@@ -52,10 +52,10 @@ internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkIt
         }
     }
 
-    /// <summary>Runs on this thread what waits for a thread of the pool, if anything does.</summary>
+    /// <summary>Runs work that is waiting for the thread pool on this thread, if there is any.</summary>
     public void RunQueued() => RunQueued(MaxLent);
 
-    /// <summary>Awaited in a turn, which then gives its thread back and waits for one of the pool.</summary>
+    /// <summary>Awaited in a turn, to release the current thread and continue on the thread pool.</summary>
     public ThreadChange ChangeThread() => new(this);
 
     void IThreadPoolWorkItem.Execute() => RunQueued(int.MaxValue);

@@ -3,15 +3,11 @@ using Skep.Raft.Log;
 
 namespace Skep.Raft;
 
-/// <summary>Decides when a snapshot is due and writes it beside the commands, one at a time.</summary>
-/// <param name="options">Of the group.</param>
-/// <param name="log">Where snapshots go.</param>
-/// <param name="machine">What they are of.</param>
+/// <summary>Decides when a snapshot is due and writes it concurrently with commands, one at a time.</summary>
 /// <param name="start">The snapshot that the group began with.</param>
-/// <param name="readAgainUpTo">Up to where a start applies what had been applied before.</param>
+/// <param name="readAgainUpTo">The index up to which entries are replayed at startup.</param>
 /// <param name="gate">Held while a snapshot's file is written, since a group has one at a time.</param>
-/// <param name="taken">Told the index of a snapshot that the log knows.</param>
-/// <param name="logger">Told of each.</param>
+/// <param name="taken">Gets the index of each snapshot that is recorded in the log.</param>
 internal sealed class SnapshotTaker(
     ReplicaGroupOptions options,
     RaftLog log,
@@ -23,8 +19,8 @@ internal sealed class SnapshotTaker(
     ILogger logger)
     : IAsyncDisposable
 {
-    // The first snapshot after a start is due so many times sooner, as soon as all is read again: the next start may be soon,
-    // and is not to read it too.
+    // The first snapshot after a start is due this many times sooner, once the replay has finished, so that a quick next start need not
+    // replay it again.
     private const int SoonerAfterStart = 8;
 
     private readonly CancellationTokenSource _stop = new();
@@ -43,11 +39,11 @@ internal sealed class SnapshotTaker(
             return false;
         }
 
-        // Of all groups together: what this one has no snapshot of keeps the log's files from being deleted, however little it is.
+        // Counted over all groups: even a few entries of this group without a snapshot keep log files from being deleted.
         long writtenBytes = log.Engine.WrittenBytes - _begunAtBytes;
         long sizeBytes = Math.Max(options.SnapshotEverySizeBytes, Volatile.Read(ref _lastSizeBytes) / 2);
 
-        // A failed attempt is repeated after a tenth of the way, so that a full disk is not hammered.
+        // A failed attempt is repeated after a tenth of the interval, so that a full disk is not hammered.
         return Volatile.Read(ref _failed)
             ? index >= _begunAt + Math.Max(1, options.SnapshotEveryEntries / 10) || writtenBytes >= sizeBytes / 10
             : index >= Volatile.Read(ref _lastIndex) + options.SnapshotEveryEntries || writtenBytes >= sizeBytes
@@ -76,7 +72,7 @@ internal sealed class SnapshotTaker(
         _writing = Task.Run(() => WriteAsync(write, index, term, configurationIndex, configuration, waits: false));
     }
 
-    /// <summary>Takes one in any case, after one that is under way; to be called from the group's loop.</summary>
+    /// <summary>Takes a snapshot unconditionally, after any that is in progress. Call it from the group's loop.</summary>
     /// <returns>Whether it was written.</returns>
     public Task<bool> TakeAsync(ulong index, ulong term, ulong configurationIndex, byte[] configuration)
     {
@@ -92,7 +88,7 @@ internal sealed class SnapshotTaker(
         return taking;
     }
 
-    /// <summary>Lets a snapshot that is under way end early, and waits for it.</summary>
+    /// <summary>Cancels a snapshot that is in progress, and waits for it.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();

@@ -3,11 +3,9 @@ using Skep.Raft.Consensus;
 namespace Skep.Raft;
 
 /// <summary>
-/// Shows others how the group stands: who leads, how far the log goes. It is brought up to date at each tick, and at once where somebody
-/// waits for a change or acts on it. It is read on any thread; the rest belongs to the group's turns.
+/// Publishes the group's status: the leader and the log's indexes. It is updated at each tick, and immediately if a caller waits for a
+/// change or acts on it. Any thread may read it; the rest is used only in the group's turns.
 /// </summary>
-/// <param name="core">Knows how the group stands.</param>
-/// <param name="applier">Knows what is applied.</param>
 /// <param name="changed">Called when the leader or the term changed, or when this member became ready to lead.</param>
 internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? changed)
 {
@@ -15,13 +13,11 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
     private int _waiting;
     private volatile bool _hasEnded;
 
-    /// <summary>The status as it was shown last.</summary>
+    /// <summary>The last published status.</summary>
     public ReplicaStatus Status { get; private set; } = Read(core, applier.Applied);
 
-    /// <summary>Waits until the status is as wanted.</summary>
-    /// <param name="wanted">Says whether it is.</param>
-    /// <param name="completion">The group's, which fails with what stopped it.</param>
-    /// <param name="ct">Gives up waiting.</param>
+    /// <summary>Waits until the status meets a condition.</summary>
+    /// <param name="completion">The group's completion, which faults with the error that stopped it.</param>
     public async Task<ReplicaStatus> WaitForAsync(Func<ReplicaStatus, bool> wanted, Task completion, CancellationToken ct)
     {
         Interlocked.Increment(ref _waiting);
@@ -51,7 +47,7 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
         }
     }
 
-    /// <summary>Shows the status where that is due.</summary>
+    /// <summary>Publishes the status if that is due.</summary>
     /// <param name="hasTicked">Whether a tick has passed since the last time.</param>
     public void Update(bool hasTicked)
     {
@@ -80,7 +76,7 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
         }
     }
 
-    /// <summary>The group has ended here: it shows no leader from then on, and whoever waits is told.</summary>
+    /// <summary>The group has stopped: the status shows no leader, and waiters are released.</summary>
     public void End()
     {
         Status = Status with { Role = ReplicaRole.Follower, LeaderId = 0, IsReady = false, LagByMember = new Dictionary<ulong, ulong>() };

@@ -1,9 +1,9 @@
 namespace Skep.Raft.Log;
 
 /// <summary>
-/// A queue from which items are removed at both ends. It stores them in blocks of fixed size. A single array would have to be copied
-/// when it is full, which takes long with millions of items, and it would lie in the large object heap, where a few new megabytes already
-/// start a full garbage collection.
+/// A queue from which items are removed at both ends. It stores them in blocks of fixed size. A single array would have to be copied when
+/// it is full, which takes long with millions of items, and it would be in the large object heap, where a few new megabytes already start a
+/// full garbage collection.
 /// </summary>
 internal sealed class BlockQueue<T>
 {

@@ -5,7 +5,7 @@ using Skep.Linux;
 
 namespace Skep.Raft.Log;
 
-/// <summary>Keeps a folder to one log at a time; the kernel lets go of it when the process dies, however it dies.</summary>
+/// <summary>Restricts a directory to one open log. The kernel releases the lock when the process dies.</summary>
 internal sealed class DirectoryLock : IDisposable
 {
     private const string Name = "lock";
@@ -14,7 +14,7 @@ internal sealed class DirectoryLock : IDisposable
 
     private DirectoryLock(SafeFileHandle handle) => _handle = handle;
 
-    /// <summary>Takes the lock or refuses at once, naming who has it.</summary>
+    /// <summary>Takes the lock, or fails immediately and names its holder.</summary>
     public static DirectoryLock Take(string directory)
     {
         string path = Path.Combine(directory, Name);
@@ -36,7 +36,7 @@ internal sealed class DirectoryLock : IDisposable
             }
         }
 
-        // Only a help for people: a full disk is no reason to refuse the lock.
+        // Only informational: a full disk is no reason to refuse the lock.
         try
         {
             RandomAccess.SetLength(handle, 0);
@@ -50,8 +50,7 @@ internal sealed class DirectoryLock : IDisposable
     }
 
     /// <summary>
-    /// Lets go by saying so: a process that is just being started has a copy of the file until it runs its own program, and
-    /// with it the lock.
+    /// Unlocks explicitly: a child process that is being started shares the descriptor, and so the lock, until it calls exec.
     /// </summary>
     public void Dispose()
     {

@@ -1,8 +1,8 @@
 namespace Skep.Raft.Log;
 
 /// <summary>
-/// What the log holds of one group: its durable state, and the place of each entry on disk. It is built from the records in the order
-/// in which they lie on disk, both at recovery and in operation.
+/// What the log holds of one group: its durable state, and the place of each entry on disk. It is built from the records in the order in
+/// which they are on disk, both at recovery and in operation.
 /// </summary>
 internal sealed class GroupLog(ulong id)
 {
@@ -26,7 +26,7 @@ internal sealed class GroupLog(ulong id)
 
     public ulong LastTerm => _entries.Count > 0 ? _entries[_entries.Count - 1].Term : SnapshotTerm;
 
-    /// <summary>The last configuration entry that the log holds; null if there is none behind the snapshot.</summary>
+    /// <summary>The last configuration entry that the log holds; null if there is none after the snapshot.</summary>
     public ulong? ConfigurationIndex => _configurations.Count > 0 ? _configurations[^1] : null;
 
     /// <summary>The term of an entry, or of the snapshot's last entry; null if the log holds neither.</summary>

@@ -4,7 +4,7 @@ namespace Skep.Raft.Log;
 
 internal sealed partial class LogEngine
 {
-    // At most so many full segments are kept for followers that are a little behind.
+    // At most this many full segments are kept for followers that are a little behind.
     private const int KeepSegments = 2;
 
     private void Compact()
@@ -64,14 +64,15 @@ internal sealed partial class LogEngine
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The file is deleted all the same; its space is then freed on this thread.
+            // The file is deleted anyway; its space is then freed on this thread.
             return null;
         }
     }
 
     private bool IsNeedless(Segment segment)
     {
-        // Segments under an older data key, and those far behind, are deleted early. A follower that needs one gets a snapshot.
+        // Segments under an older data key, and those far below the snapshots, are deleted early. A follower that needs one gets a
+        // snapshot.
         bool isOld = !IsUnderCurrentKey(segment.Header);
         ulong keepEntries = isOld || _segments.Sum(static s => s.EndBytes)
             - segment.EndBytes >= KeepSegments * (long)_options.SegmentSizeBytes ? 0 : _options.KeepEntries;

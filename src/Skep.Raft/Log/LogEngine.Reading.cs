@@ -46,7 +46,7 @@ internal sealed partial class LogEngine
                 return [];
             }
 
-            // Entries that lie next to each other in a file are read at once.
+            // Adjacent entries in a file are read in one call.
             Place first = log.PlaceOf(fromIndex);
             long end = first.OffsetBytes + first.LengthBytes;
             ulong count = 1UL;
@@ -75,7 +75,7 @@ internal sealed partial class LogEngine
         }
     }
 
-    /// <summary>Decrypts entries that lie next to each other and have been read; two threads share the work if there are many.</summary>
+    /// <summary>Decrypts adjacent entries that have been read; two threads share the work if there are many.</summary>
     private static LogRecord[] Decode(GroupLog log, ulong fromIndex, int count, byte[] image)
     {
         long start = log.PlaceOf(fromIndex).OffsetBytes;

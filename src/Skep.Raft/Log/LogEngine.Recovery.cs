@@ -13,7 +13,7 @@ internal sealed partial class LogEngine
     public long RecoveredRecords { get; private set; }
 
     /// <summary>
-    /// Opens the folder's log, or begins one. An incomplete record at the end is cut off; any other damage is refused. The last batch is
+    /// Opens the folder's log, or creates one. An incomplete record at the end is truncated; any other damage is refused. The last batch is
     /// written again into the new segment: after a failed sync it may be in the kernel's cache and not on the disk.
     /// </summary>
     /// <exception cref="LogCorruptException">A durable record is missing or damaged.</exception>
@@ -72,7 +72,7 @@ internal sealed partial class LogEngine
     }
 
     /// <summary>Reads all segments. The records of the last batch are returned in the tail, to be written again.</summary>
-    /// <returns>The offset at which the last segment is cut.</returns>
+    /// <returns>The offset at which the last segment is truncated.</returns>
     private long ReadSegments(List<ulong> sequences)
     {
         var headers = new List<FileHeader>();

@@ -162,7 +162,7 @@ internal sealed partial class LogEngine : IDisposable
     }
 
     /// <summary>
-    /// Records that a snapshot is durable. Then deletes the group's older snapshots, and the segments in which each group's entries lie far
+    /// Records that a snapshot is durable. Then deletes the group's older snapshots, and the segments in which each group's entries are far
     /// enough below its snapshot.
     /// </summary>
     public void NoteSnapshot(ulong group, ulong index, ulong term)

@@ -28,7 +28,7 @@ internal sealed class PlaceQueue
         }
     }
 
-    /// <summary>Removes the first entries that lie in segments up to this one.</summary>
+    /// <summary>Removes the first entries in segments up to this one.</summary>
     /// <returns>The number of entries removed.</returns>
     public int RemoveSegments(ulong upToSequence)
     {
@@ -55,7 +55,7 @@ internal sealed class PlaceQueue
         }
     }
 
-    // Callers mostly ask for one entry after another.
+    // Callers usually read entries sequentially.
     private int Find(long position)
     {
         for (int i = _lastFound; i < Math.Min(_lastFound + 2, _runs.Count); i++)
@@ -77,7 +77,6 @@ internal sealed class PlaceQueue
     }
 
     /// <summary>The entries in one frame.</summary>
-    /// <param name="Place">The frame.</param>
     /// <param name="End">The number of entries up to the last one in the frame, counted from the first one ever queued.</param>
     private readonly record struct Run(Place Place, long End);
 }

@@ -16,7 +16,7 @@ internal sealed class Segment(IDiskFile file, string path, FileHeader header, by
 
     public ulong Sequence => header.Sequence;
 
-    /// <summary>The offset behind the last record.</summary>
+    /// <summary>The offset after the last record.</summary>
     public long EndBytes { get; set; }
 
     /// <summary>The last entry of each group in this file.</summary>
@@ -42,7 +42,7 @@ internal sealed class Segment(IDiskFile file, string path, FileHeader header, by
     /// <summary>Checks and decrypts a frame that has been read.</summary>
     /// <param name="offset">Its offset in the file.</param>
     /// <param name="index">The first record to return.</param>
-    /// <param name="records">Receives that record and the following ones, as far as there is room.</param>
+    /// <param name="records">Receives that record and the following ones, as many as fit.</param>
     /// <param name="reader">0 or 1: up to two threads can decrypt at a time.</param>
     /// <returns>The number of records returned.</returns>
     public int Decode(ReadOnlySpan<byte> frame, long offset, ulong index, Span<LogRecord> records, int reader = 0)

@@ -5,8 +5,8 @@ using System.Text;
 namespace Skep.Raft.Transport;
 
 /// <summary>
-/// The message by which members tell each other where members are reached: version, type, a count, and for each member its id, the length
-/// of its address and the address. Its type is none of Raft's, so earlier builds ignore it.
+/// The message with which members exchange addresses: version, type, a count, and for each member its id, the length of its address and the
+/// address. It is not a Raft message type, so earlier builds ignore it.
 /// </summary>
 internal static class AddressMessage
 {
@@ -43,7 +43,7 @@ internal static class AddressMessage
         return frame;
     }
 
-    /// <exception cref="InvalidDataException">It is cut short, too much, or names what can be no address.</exception>
+    /// <exception cref="InvalidDataException">It is truncated, too long, or contains an invalid address.</exception>
     public static List<RaftMember> Read(ReadOnlySpan<byte> payload)
     {
         if (payload.Length < 3 || payload[2] > MaxMembers)

@@ -1,9 +1,9 @@
 namespace Skep.Raft.Transport;
 
-/// <summary>What a peer has to do within a time.</summary>
+/// <summary>A deadline for an operation with a peer.</summary>
 internal static class Deadline
 {
-    /// <exception cref="IOException">The time was up.</exception>
+    /// <exception cref="IOException">The deadline expired.</exception>
     /// <exception cref="OperationCanceledException">It was cancelled.</exception>
     public static async Task KeepAsync(Func<CancellationToken, ValueTask> action, TimeSpan time, TimeProvider clock, CancellationToken ct)
     {

@@ -2,19 +2,19 @@ using System.Buffers.Binary;
 
 namespace Skep.Raft.Transport;
 
-/// <summary>Takes frames from a stream that brings many: a read takes in all that has come.</summary>
+/// <summary>Reads frames from a stream with buffering: one read gets everything that has arrived.</summary>
 internal sealed class FrameReader(Stream stream)
 {
     private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(64 * 1024);
     private int _begin;
     private int _end;
 
-    /// <summary>Whether more of the stream was read than has been given out.</summary>
+    /// <summary>Whether unreturned bytes are buffered.</summary>
     public bool HasMore => _end > _begin;
 
     /// <summary>Reads the next frame into memory of its own.</summary>
     /// <returns>null where the stream ends between two frames.</returns>
-    /// <exception cref="InvalidDataException">The length is none.</exception>
+    /// <exception cref="InvalidDataException">The length is invalid.</exception>
     /// <exception cref="EndOfStreamException">The stream ends within a frame.</exception>
     public async ValueTask<(ulong Group, byte[] Payload)?> ReadAsync(CancellationToken ct)
     {

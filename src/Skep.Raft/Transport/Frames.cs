@@ -2,12 +2,12 @@ using System.Buffers.Binary;
 
 namespace Skep.Raft.Transport;
 
-/// <summary>Frames of a stream: a length, the group, and what is for the group.</summary>
+/// <summary>The frames of a stream: a length, the group, and the payload.</summary>
 internal static class Frames
 {
     public const int HeadSizeBytes = 4 + 8;
 
-    /// <summary>One entry of the greatest size goes alone, and has this much around it at most.</summary>
+    /// <summary>An entry of the maximum size is sent alone, with at most this much overhead.</summary>
     public const int MaxSizeBytes = Log.LogFormat.MaxPayloadSizeBytes + (1024 * 1024);
 
     public static void WriteHead(Span<byte> head, ulong group, int payloadSizeBytes)
@@ -16,7 +16,7 @@ internal static class Frames
         BinaryPrimitives.WriteUInt64LittleEndian(head[4..], group);
     }
 
-    /// <exception cref="InvalidDataException">The length in a frame's head is none.</exception>
+    /// <exception cref="InvalidDataException">The length in a frame's header is invalid.</exception>
     public static int CheckedLength(ReadOnlySpan<byte> head)
     {
         int length = BinaryPrimitives.ReadInt32LittleEndian(head);
@@ -27,7 +27,7 @@ internal static class Frames
 
     /// <summary>Reads the next frame into memory of its own.</summary>
     /// <returns>null where the stream ends between two frames.</returns>
-    /// <exception cref="InvalidDataException">The length is none.</exception>
+    /// <exception cref="InvalidDataException">The length is invalid.</exception>
     /// <exception cref="EndOfStreamException">The stream ends within a frame.</exception>
     public static async ValueTask<(ulong Group, byte[] Payload)?> ReadAsync(Stream stream, byte[] head, CancellationToken ct)
     {

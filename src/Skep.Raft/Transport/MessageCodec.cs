@@ -13,7 +13,7 @@ internal static class MessageCodec
 {
     private const byte Version = 1;
 
-    /// <summary>Begins what is no message of the group's consensus but of those who use the group.</summary>
+    /// <summary>Marks an application message, as opposed to a Raft message.</summary>
     public const byte Aside = 0xA5;
 
     private const int HeadSizeBytes = 4 + (10 * 8) + 4;
@@ -85,14 +85,14 @@ internal static class MessageCodec
     }
 
     /// <summary>
-    /// Whether a message is of a type that is not known here yet. It is passed over, as if it was lost, so that a later build can add one
-    /// and still speak with this one.
+    /// Whether a message has an unknown type. It is skipped as if it were lost, so that a later build can add types and stay compatible
+    /// with this one.
     /// </summary>
     public static bool IsOfLaterBuild(ReadOnlySpan<byte> message) => message is [Version, > (byte)MessageType.Commit, ..];
 
     /// <param name="group">The group the message is for, which its entries name.</param>
-    /// <param name="bytes">What <see cref="Write(IBufferWriter{byte}, Message)"/> wrote. Entries go on lying in it.</param>
-    /// <exception cref="InvalidDataException">It is no message of this version.</exception>
+    /// <param name="bytes">What <see cref="Write(IBufferWriter{byte}, Message)"/> wrote. The entries refer to this memory.</param>
+    /// <exception cref="InvalidDataException">It is not a message of this version.</exception>
     public static Message Read(ulong group, ReadOnlyMemory<byte> bytes)
     {
         try
@@ -148,7 +148,7 @@ internal static class MessageCodec
 
     private static LogRecord[] ReadEntries(ulong group, ulong before, int count, ref ReadOnlyMemory<byte> rest)
     {
-        // Checked before it is trusted with an array: each entry has a head at least.
+        // Checked before an array is allocated: each entry has at least a header.
         if (count < 0 || count > rest.Length / EntryHeadSizeBytes)
         {
             throw new InvalidDataException($"a raft message of {rest.Length} bytes claims {count} entries");

@@ -1,6 +1,6 @@
 namespace Skep.Raft.Transport;
 
-/// <summary>What is new when a member was reached at an address.</summary>
+/// <summary>What was learned from reaching a member at an address.</summary>
 internal enum Sighting
 {
     /// <summary>The address was known.</summary>
@@ -14,22 +14,21 @@ internal enum Sighting
 }
 
 /// <summary>
-/// The addresses at which the other members may be reached, in the order in which they are tried: where a member was last reached, where
-/// the log says, where others reached it, and last the hints that were given at the start. None of them is trusted: who answers there has
-/// to prove who it is.
+/// The addresses at which the other members may be reached, in the order in which they are tried: where a member was last reached, its
+/// address in the log, where others reached it, and finally the hints given at startup. None is trusted: the peer must authenticate.
 /// </summary>
 /// <param name="self">This member, which is not looked for.</param>
 /// <param name="known">What is known from the start.</param>
 internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
 {
     /// <summary>
-    /// Members that are in no group and still remembered: a member that waits to be taken in must be able to answer its leader.
+    /// How many members outside all groups are remembered: a member that waits to be added must be able to respond to its leader.
     /// </summary>
     public const int MaxStrangers = 32;
 
     private const int MaxOfEach = 2;
 
-    /// <summary>A hint that led to another member is left out for so long: each attempt costs both a handshake.</summary>
+    /// <summary>A hint that led to another member is skipped for this long: each attempt costs both a handshake.</summary>
     private const long HintRestMs = 15_000;
 
     private readonly Dictionary<ulong, IReadOnlyList<RaftMember>> _groups = [];
@@ -38,7 +37,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
     private long _notes;
     private volatile string _own = self.Address;
 
-    /// <summary>Where this member is reached itself; what others claim to be there is not dialled.</summary>
+    /// <summary>This member's own address; it is never dialed for another member.</summary>
     public string Own
     {
         get => _own;
@@ -60,7 +59,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
         }
     }
 
-    /// <summary>Takes the members of a group, with the addresses of its log.</summary>
+    /// <summary>Records the members of a group, with their addresses from its log.</summary>
     /// <returns>Those for whom there is another address to try.</returns>
     public IReadOnlyList<ulong> Configure(ulong group, IReadOnlyList<RaftMember> members)
     {
@@ -72,7 +71,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
         }
     }
 
-    /// <summary>Notes where a member was reached, or says itself that it is.</summary>
+    /// <summary>Records an address at which a member was reached, or that it announced.</summary>
     public Sighting See(ulong member, string address)
     {
         lock (_gate)
@@ -97,7 +96,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
         }
     }
 
-    /// <summary>Notes where others say that they met a member.</summary>
+    /// <summary>Records an address at which others reached a member.</summary>
     /// <returns>Whether that is one more address to try.</returns>
     public bool Hear(ulong member, string address)
     {
@@ -119,7 +118,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
         }
     }
 
-    /// <summary>Notes that somebody else was found at an address where a member was looked for.</summary>
+    /// <summary>Records that another member responded at an address.</summary>
     public void Miss(ulong member, string address, long nowMs)
     {
         lock (_gate)
@@ -132,8 +131,8 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
     }
 
     /// <summary>
-    /// What others may be told: where this member is, and where it met members of its groups since it started. A hint may be a name that
-    /// only this machine's user can write so, and others would end the stream for it: it is left out.
+    /// The addresses to share with peers: this member's own, and those at which it has reached members of its groups since it started.
+    /// Hints are omitted: they may be names that are valid only here, and a peer would close the stream over one.
     /// </summary>
     public IReadOnlyList<RaftMember> ToTell()
     {
@@ -159,7 +158,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
     private IEnumerable<string> Configured(ulong member) =>
         _groups.Values.SelectMany(static g => g).Where(m => m.Id == member).Select(static m => m.Address);
 
-    // A member that knows of no group yet keeps all it met.
+    // A member that is in no group yet keeps all addresses.
     private RaftMember[] ToRemember() =>
         [.. _peers.Where(p => _groups.Values.All(static g => g.Count == 0) || Configured(p.Key).Any()).SelectMany(
             static p => p.Value.Seen.Select(a => new RaftMember(p.Key, a)))];
@@ -182,13 +181,13 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
 
     private sealed class Peer
     {
-        /// <summary>Where it was reached or said that it is, the latest first.</summary>
+        /// <summary>Where it was reached or announced itself, the latest first.</summary>
         public string[] Seen { get; set; } = [];
 
-        /// <summary>Where others say that it is.</summary>
+        /// <summary>Where others reached it.</summary>
         public string[] Told { get; set; } = [];
 
-        /// <summary>Whether that was since this member started: only then are others told.</summary>
+        /// <summary>Whether that was since this member started; only such addresses are shared.</summary>
         public bool IsMet { get; set; }
 
         public long? HintsRestUntilMs { get; set; }

@@ -9,14 +9,14 @@ internal static class PeerDialling
     /// <summary>The time after which the next address is tried, too.</summary>
     public static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The time after which an address is given up.</summary>
+    /// <summary>The timeout for one address.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    /// <param name="member">Who is looked for.</param>
-    /// <param name="addresses">Where; learns where somebody else is.</param>
+    /// <param name="member">The member to reach.</param>
+    /// <param name="addresses">Its addresses; records those that lead to another member.</param>
     /// <param name="dial">Opens a stream to a member at the address given, authenticated both ways.</param>
-    /// <returns>The stream, and where it leads.</returns>
-    /// <exception cref="IOException">It is reached nowhere; the message names each address, and why.</exception>
+    /// <returns>The stream, and its address.</returns>
+    /// <exception cref="IOException">It is unreachable; the message lists each address and its error.</exception>
     /// <exception cref="OperationCanceledException">It was cancelled.</exception>
     public static async Task<(Stream Stream, string Address)> RunAsync(
         ulong member,
@@ -68,7 +68,7 @@ internal static class PeerDialling
         throw new IOException(failures.Count > 0 ? string.Join("; ", failures) : "none of its addresses is known");
     }
 
-    // What it throws before it returns a task is its failure too.
+    // A synchronous exception counts as a failed attempt too.
     private static async Task<Stream> DialAsync(
         Func<RaftMember, CancellationToken, Task<Stream>> dial, RaftMember member, TimeProvider time, CancellationToken ct)
     {

@@ -7,7 +7,7 @@ namespace Skep.Raft.Transport;
 
 /// <summary>
 /// Sends messages to one peer, on one long-lived stream. The thread that has queued messages writes them itself. If a write is under way,
-/// everything queued meanwhile leaves in the next one. Beyond a bound messages are dropped: Raft sends each again until it is answered.
+/// everything queued meanwhile leaves in the next one. Beyond a bound messages are dropped: Raft sends each again until it is acknowledged.
 /// </summary>
 internal sealed class PeerSender : IAsyncDisposable
 {
@@ -16,7 +16,7 @@ internal sealed class PeerSender : IAsyncDisposable
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// A stream that lasted this long was accepted by the peer, and is opened again at once when it ends. A stream that ends earlier may
+    /// A stream that lasted this long was accepted by the peer, and is reopened immediately when it ends. A stream that ends earlier may
     /// have been refused: with TLS 1.3 that shows only after the handshake.
     /// </summary>
     private static readonly TimeSpan Stood = TimeSpan.FromSeconds(1);
@@ -37,12 +37,11 @@ internal sealed class PeerSender : IAsyncDisposable
     private long _dropped;
     private bool _isOver;
 
-    /// <param name="peer">The member.</param>
     /// <param name="opening">What a stream begins with.</param>
-    /// <param name="dial">Opens a stream to the member, and says where that leads.</param>
+    /// <param name="dial">Opens a stream to the member, and returns its address.</param>
     /// <param name="time">Measures the pauses between attempts.</param>
-    /// <param name="logger">Told when the member is missed, and when it is back.</param>
-    /// <param name="isMissed">Whether the logger was told already that it is missed.</param>
+    /// <param name="logger">Logs when the member becomes unreachable and reachable.</param>
+    /// <param name="isMissed">Whether it was already logged as unreachable.</param>
     public PeerSender(
         ulong peer,
         Func<byte[]> opening,
@@ -69,7 +68,7 @@ internal sealed class PeerSender : IAsyncDisposable
     /// <summary>Whether the last thing that was logged of the peer is that it cannot be reached.</summary>
     public bool IsMissed { get; private set; }
 
-    /// <summary>How many messages were dropped for want of room, or lost when a connection ended.</summary>
+    /// <summary>How many messages were dropped because the queue was full, or lost when a connection ended.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
     /// <summary>Queues a message; it leaves with the next <see cref="Flush"/>.</summary>
@@ -85,7 +84,7 @@ internal sealed class PeerSender : IAsyncDisposable
         }
     }
 
-    /// <summary>Queues a message of those who use the group, and not of Raft itself.</summary>
+    /// <summary>Queues an application message.</summary>
     public void SendAside(ulong group, ReadOnlySpan<byte> bytes)
     {
         lock (_gate)
@@ -98,7 +97,7 @@ internal sealed class PeerSender : IAsyncDisposable
         }
     }
 
-    /// <summary>Queues a frame that has its head already.</summary>
+    /// <summary>Queues a frame that has its header already.</summary>
     public void SendFrame(ReadOnlySpan<byte> frame)
     {
         lock (_gate)
@@ -160,7 +159,7 @@ internal sealed class PeerSender : IAsyncDisposable
         await _loop;
         lock (_gate)
         {
-            // Others may still hold this sender after another has taken its place.
+            // Others may still hold this sender after another has replaced it.
             _isOver = true;
             _wanted.Dispose();
         }
@@ -202,7 +201,7 @@ internal sealed class PeerSender : IAsyncDisposable
 
             if (stood)
             {
-                // The stream is opened again at once: if this member leads, the peer campaigns soon unless it hears from it.
+                // The stream is reopened immediately: if this member leads, the peer campaigns soon unless it hears from it.
                 DropWaiting();
                 continue;
             }
@@ -213,7 +212,7 @@ internal sealed class PeerSender : IAsyncDisposable
                 pause = Backoff.Next(pause, MaxPause);
                 DropWaiting();
 
-                // The peer is dialled again when there is a message for it. To a removed member there is none.
+                // The peer is dialed again when there is a message for it. A removed member gets none.
                 await _wanted.WaitAsync(_stop.Token);
             }
             catch (OperationCanceledException)
@@ -235,7 +234,7 @@ internal sealed class PeerSender : IAsyncDisposable
     }
 
     /// <summary>
-    /// Has <see cref="Flush"/> write to the stream until it breaks, and calls back when it has lasted for <see cref="Stood"/>.
+    /// Lets <see cref="Flush"/> write to the stream until it breaks, and calls back when it has lasted for <see cref="Stood"/>.
     /// </summary>
     private async Task ServeAsync(Stream stream, Action stands)
     {
@@ -285,7 +284,7 @@ internal sealed class PeerSender : IAsyncDisposable
         }
     }
 
-    // Messages for a peer that was away are out of date. A write that is still going on keeps its buffer.
+    // Messages for a peer that was down are stale. A write in progress keeps its buffer.
     private void DropWaiting()
     {
         lock (_gate)

@@ -11,8 +11,8 @@ namespace Skep.Raft.Transport;
 /// <param name="self">This member, and where its peers reach it.</param>
 /// <param name="dial">Opens a stream to a member, authenticated both ways.</param>
 /// <param name="time">Measures the pauses between attempts.</param>
-/// <param name="logger">Where peers that come and go are told of.</param>
-/// <param name="known">What is known of others' addresses beside the groups' logs.</param>
+/// <param name="logger">Logs when peers connect and disconnect.</param>
+/// <param name="known">The addresses that are known outside the groups' logs.</param>
 internal sealed class RaftTransport(
     RaftMember self,
     Func<RaftMember, CancellationToken, Task<Stream>> dial,
@@ -41,17 +41,17 @@ internal sealed class RaftTransport(
     /// <summary>Messages that were not sent, over all peers.</summary>
     public long Dropped => _peers.Values.Sum(p => p.Dropped);
 
-    /// <summary>Whether the stream to a member is open and the member answers requests for votes. True before the first message.</summary>
+    /// <summary>Whether the stream to a member is open and the member responds to vote requests. True before the first message.</summary>
     public bool IsConnected(ulong member) =>
         !_peers.TryGetValue(member, out PeerSender? sender) || (sender.IsConnected && !_silent.Has(member, NowMs));
 
-    /// <summary>Where a member is reached, or else looked for first; null where nothing is known of it.</summary>
+    /// <summary>The address at which a member is reached, or tried first; null if none is known.</summary>
     public string? AddressOf(ulong member) =>
         _peers.TryGetValue(member, out PeerSender? sender) && sender is { IsConnected: true, Address: { } address } ? address
         : _addresses.Of(member, NowMs) is [var first, ..] ? first
         : null;
 
-    /// <summary>Takes the members of a group, with where its log says that they are reached.</summary>
+    /// <summary>Records the members of a group, with their addresses from its log.</summary>
     public void Learn(ulong group, IReadOnlyList<RaftMember> members)
     {
         foreach (ulong moved in _addresses.Configure(group, members))
@@ -60,7 +60,7 @@ internal sealed class RaftTransport(
         }
     }
 
-    /// <summary>This member is reached at another address: the others are told.</summary>
+    /// <summary>Announces this member's new address to its peers.</summary>
     public void Move(string address)
     {
         _addresses.Own = address;
@@ -80,9 +80,7 @@ internal sealed class RaftTransport(
         SenderTo(to)?.Send(group, message);
     }
 
-    /// <summary>
-    /// Sends a message of those who use the group, and not of Raft itself. It is dropped where there is no room or no stream.
-    /// </summary>
+    /// <summary>Sends an application message. It is dropped if the queue is full or there is no stream.</summary>
     public void SendAside(ulong to, ulong group, ReadOnlySpan<byte> bytes)
     {
         if (SenderTo(to) is { } sender)
@@ -133,9 +131,7 @@ internal sealed class RaftTransport(
         return found;
     }
 
-    /// <summary>
-    /// A member was reached at an address, and has proved who it is. The others are told if they may not know that address.
-    /// </summary>
+    /// <summary>A member was reached and authenticated at an address. It is shared with peers that may not know it.</summary>
     private void See(ulong member, string address)
     {
         Sighting sighting = _addresses.See(member, address);
@@ -150,7 +146,7 @@ internal sealed class RaftTransport(
         }
     }
 
-    /// <summary>Another address of a member is known: if it is not connected, it is dialled at once.</summary>
+    /// <summary>A new address of a member is known: dials it immediately if it is not connected.</summary>
     private void SeekAnew(ulong member)
     {
         lock (_gate)
@@ -163,7 +159,7 @@ internal sealed class RaftTransport(
         }
     }
 
-    // Those to whom no stream was opened yet hear it in its opening.
+    // Peers without a stream get it when one is opened.
     private void TellOthers(ulong except = 0)
     {
         byte[] frame = AddressMessage.Frame(_addresses.ToTell());
@@ -211,7 +207,7 @@ internal sealed class RaftTransport(
     public DelayedFlush DelayFlush() => new(this);
 
     /// <summary>Sends a snapshot to a member, and then the message that announces it.</summary>
-    /// <returns>Whether it arrived whole.</returns>
+    /// <returns>Whether it arrived completely.</returns>
     public Task<bool> SendSnapshotAsync(ulong to, ulong group, Message message, Stream file, CancellationToken ct) =>
         _snapshots.SendAsync(
             to,
@@ -224,8 +220,7 @@ internal sealed class RaftTransport(
 
     /// <summary>Receives from a peer, on a stream that the peer opened, until the stream ends; then closes it.</summary>
     /// <param name="stream">Authenticated.</param>
-    /// <param name="from">Whose it is, as the authentication says: messages of anybody else end it.</param>
-    /// <param name="ct">Ends it.</param>
+    /// <param name="from">The authenticated peer; a message from any other member closes the stream.</param>
     public async Task ServeAsync(Stream stream, ulong from, CancellationToken ct)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _stop.Token);
@@ -299,7 +294,7 @@ internal sealed class RaftTransport(
         }
         finally
         {
-            // Under the lock, so that the groups hear of the end before the first message of a new stream.
+            // Under the lock, so that the groups see the end before the first message of a new stream.
             lock (_speaking)
             {
                 if (--_speaking[from] == 0)
@@ -324,7 +319,7 @@ internal sealed class RaftTransport(
 
     private async Task ServeMessagesAsync(Stream stream, ulong from, CancellationToken ct)
     {
-        // All messages that have arrived are read at once, and each group handles its own in one turn.
+        // All messages that have arrived are read together, and each group handles its own in one turn.
         var frames = new FrameReader(stream);
         var untold = new List<IGroupInbox>();
         while (await frames.ReadAsync(ct) is var (group, payload))
@@ -361,7 +356,7 @@ internal sealed class RaftTransport(
         }
     }
 
-    // A member that still has a leader ignores pre-votes, so the sender would take it for frozen. Any frame shows that it is alive.
+    // A member that still has a leader ignores pre-votes, so the sender would consider it frozen. Any frame shows that it is alive.
     private void ShowLife(ulong to) => SenderTo(to)?.SendFrame(AddressMessage.Frame([]));
 
     private void Handle(List<IGroupInbox> untold)

@@ -1,8 +1,8 @@
 namespace Skep.Raft.Transport;
 
 /// <summary>
-/// Finds the peers that are asked for votes again and again, and send nothing. The stream to a frozen peer stays open, so without this a
-/// member that cannot win an election would take that peer for reachable.
+/// Detects peers that do not respond to repeated vote requests. The stream to a frozen peer stays open, so a member that cannot win an
+/// election would otherwise consider that peer reachable.
 /// </summary>
 internal sealed class SilentVoters
 {
@@ -12,7 +12,7 @@ internal sealed class SilentVoters
     private readonly Dictionary<ulong, (long FirstMs, long LastMs)> _asked = [];
     private readonly Lock _gate = new();
 
-    /// <summary>A peer was asked for its vote.</summary>
+    /// <summary>A vote request was sent to a peer.</summary>
     public void Asked(ulong peer, long nowMs)
     {
         lock (_gate)
@@ -31,7 +31,7 @@ internal sealed class SilentVoters
         }
     }
 
-    /// <summary>Whether a peer is silent. Followers do not speak with each other, so this holds only while the peer is asked.</summary>
+    /// <summary>Whether a peer is silent. Followers do not talk to each other, so this is known only while votes are requested.</summary>
     public bool Has(ulong peer, long nowMs)
     {
         lock (_gate)

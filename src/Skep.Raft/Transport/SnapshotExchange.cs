@@ -6,8 +6,8 @@ using Skep.Raft.Consensus;
 namespace Skep.Raft.Transport;
 
 /// <summary>
-/// A snapshot's way to another member: its message as a frame, its bytes in chunks with a length before each and a zero
-/// behind the last, and one byte back once it is on the other's disk. TCP's window is the back-pressure.
+/// Transfers a snapshot to another member: its message as a frame, its bytes in length-prefixed chunks ending with a zero, and one byte in
+/// response once it is on the receiver's disk. The TCP window provides back pressure.
 /// </summary>
 internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
 {
@@ -17,11 +17,9 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
     private const byte Arrived = 1;
     private const byte NotWanted = 2;
 
-    /// <param name="to">The member.</param>
     /// <param name="dial">Opens a stream to it.</param>
     /// <param name="opening">What the stream begins with.</param>
-    /// <param name="message">What tells of the snapshot.</param>
-    /// <param name="file">The snapshot.</param>
+    /// <param name="message">The message that announces the snapshot.</param>
     /// <returns>Whether it is on the other's disk.</returns>
     public async Task<bool> SendAsync(
         ulong to,
@@ -56,7 +54,7 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
         }
     }
 
-    /// <exception cref="InvalidDataException">What comes is no snapshot, or of another than the peer.</exception>
+    /// <exception cref="InvalidDataException">The stream is not a snapshot, or is from another member than the peer.</exception>
     public async Task ReceiveAsync(Stream stream, ulong from, Func<ulong, IGroupInbox?> groups, CancellationToken ct)
     {
         byte[] head = new byte[Frames.HeadSizeBytes];
@@ -116,7 +114,7 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
         byte[] chunk = new byte[ChunkSizeBytes];
         while (true)
         {
-            // A peer that falls silent must not keep others from bringing theirs.
+            // A silent peer must not block snapshots from others.
             await Deadline.KeepAsync(t => from.ReadExactlyAsync(chunk.AsMemory(0, 4), t), Silence, time, ct);
             int size = BinaryPrimitives.ReadInt32LittleEndian(chunk);
             if (size == 0)

@@ -3,8 +3,7 @@ using System.Text;
 namespace Skep.Raft.Transport;
 
 /// <summary>
-/// How a stream between members begins: what it carries, and where its opener is reached, so that a member that knows nobody
-/// yet can answer.
+/// The start of a stream between members: what it carries, and the sender's address, so that a member that knows no peers yet can respond.
 /// </summary>
 internal static class StreamKind
 {
@@ -18,7 +17,7 @@ internal static class StreamKind
     }
 
     /// <returns>null where the stream ends before it began.</returns>
-    /// <exception cref="InvalidDataException">It begins with something else; nothing of it may be believed then.</exception>
+    /// <exception cref="InvalidDataException">The stream starts with something else, and must not be trusted.</exception>
     public static async ValueTask<(byte Kind, string Address)?> ReadOpeningAsync(Stream stream, CancellationToken ct)
     {
         byte[] head = new byte[2];
@@ -37,10 +36,10 @@ internal static class StreamKind
         return (head[0], ReadAddress(address));
     }
 
-    /// <summary>Whether a peer takes a text for an address.</summary>
+    /// <summary>Whether a peer accepts a string as an address.</summary>
     public static bool CanBeTold(string address) => address.Length <= byte.MaxValue && !address.AsSpan().ContainsAnyExceptInRange('!', '~');
 
-    /// <exception cref="InvalidDataException">It can be no address.</exception>
+    /// <exception cref="InvalidDataException">It is not a valid address.</exception>
     public static string ReadAddress(ReadOnlySpan<byte> address) => address.ContainsAnyExceptInRange((byte)'!', (byte)'~')
         ? throw new InvalidDataException("a peer sent an invalid address: expected host:port")
         : Encoding.ASCII.GetString(address);

@@ -3,9 +3,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Skep.Streams.Access;
 
-/// <summary>Decides what clients may do, and logs what it refuses.</summary>
-/// <param name="state">The cluster's users and rights.</param>
-/// <param name="logger">Where refusals go.</param>
+/// <summary>Authorizes client operations, and logs denials.</summary>
+/// <param name="state">The cluster's users and ACLs.</param>
 internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider time, ILogger logger)
 {
     private const int MaxRemembered = 50_000;
@@ -15,13 +14,13 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
 
     private volatile Decisions _decisions = new(AccessState.Empty, 0);
 
-    /// <summary>Whether a client may do something.</summary>
+    /// <summary>Whether a client is authorized for an operation.</summary>
     public bool May(Caller caller, StreamsOperation operation, StreamsResource resource, string name)
     {
         AccessState now = state();
         if (!now.IsClosed || name.Length == 0)
         {
-            // What has no name is an id of a topic that does not exist, and the client is told that.
+            // An empty name means an unknown topic id, and the client gets that error instead.
             return true;
         }
 
@@ -51,15 +50,17 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
         return isAllowed;
     }
 
-    /// <summary>Whether a client may do something with a topic. As in Kafka, Create on the cluster allows creating any topic.</summary>
+    /// <summary>
+    /// Whether a client is authorized for an operation on a topic. As in Kafka, Create on the cluster allows creating any topic.
+    /// </summary>
     public bool MayForTopic(Caller caller, StreamsOperation operation, string topic) =>
         (operation == StreamsOperation.Create && state().Of(caller).Allow(operation, StreamsResource.Cluster, Right.ClusterName))
         || May(caller, operation, StreamsResource.Topic, topic);
 
-    /// <summary>Whether a client may change users and rights. For that it needs a right, also where everybody may do everything.</summary>
+    /// <summary>Whether a client may change users and ACLs. This always needs a permission, even if ACLs are not enforced.</summary>
     public bool MayChangeAccess(Caller caller) => HasForCluster(caller, StreamsOperation.Alter);
 
-    /// <summary>The same for listing users and rights.</summary>
+    /// <summary>The same for listing users and ACLs.</summary>
     public bool MayDescribeAccess(Caller caller) => HasForCluster(caller, StreamsOperation.Describe);
 
     private bool HasForCluster(Caller caller, StreamsOperation operation)
@@ -82,7 +83,7 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
 
     private readonly record struct Asked(Caller Caller, StreamsOperation Operation, StreamsResource Resource, string Name);
 
-    // What was decided by one state of the rights within a minute. Clients ask again and again, and each refusal is logged once.
+    // Decisions for one version of the ACLs, cached for a minute. Clients retry constantly, and each denial is logged once.
     private sealed class Decisions(AccessState of, long begun)
     {
         private int _count;
@@ -95,7 +96,7 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
         public bool IsFull(TimeProvider time) =>
             Volatile.Read(ref _count) > MaxRemembered || (Volatile.Read(ref _refused) > 0 && time.GetElapsedTime(begun) > LogPause);
 
-        /// <returns>Whether to log it: it is a refusal, and there are not too many.</returns>
+        /// <returns>Only denials are logged, up to a limit.</returns>
         public bool Add(bool isAllowed)
         {
             Interlocked.Increment(ref _count);

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Skep.Streams.Access;
 
-/// <summary>The cluster's users and their rights. It never changes: a change makes another one.</summary>
+/// <summary>The cluster's users and ACLs. Immutable.</summary>
 internal sealed record AccessState
 {
     public static readonly AccessState Empty = new();
@@ -13,9 +13,9 @@ internal sealed record AccessState
 
     public ImmutableHashSet<Right> Rights { get; init; } = [];
 
-    /// <summary>Whether clients may do only what they have a right to. Otherwise everybody may do everything.</summary>
+    /// <summary>Whether ACLs are enforced. Otherwise every client may do everything.</summary>
     public bool IsClosed { get; init; }
 
-    /// <summary>What a client may do.</summary>
+    /// <summary>The permissions of a client.</summary>
     public CallerRights Of(Caller caller) => new(IsClosed, [.. Rights.Where(r => r.IsOf(caller))]);
 }

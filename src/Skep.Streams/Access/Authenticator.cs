@@ -3,14 +3,13 @@ using Skep.Api;
 
 namespace Skep.Streams.Access;
 
-/// <summary>What the logins of all of a broker's clients share: the passwords, and the limit for wrong ones.</summary>
+/// <summary>State shared by all logins on a broker: password checks, and the rate limit for failures.</summary>
 /// <param name="state">The cluster's users.</param>
-/// <param name="isReady">Returns when the broker knows the users, or false if it does not learn of them in time.</param>
-/// <param name="logger">Where failures go.</param>
+/// <param name="isReady">Completes when the broker has loaded the users; false on timeout.</param>
 internal sealed partial class Authenticator(Func<AccessState> state, Func<Task<bool>> isReady, TimeProvider time, ILogger logger)
     : IDisposable
 {
-    // A client that has failed waits for the answer, so that it does not guess quickly.
+    // The response to a failed login is delayed, to slow down guessing.
     private static readonly TimeSpan FailurePause = TimeSpan.FromMilliseconds(200);
 
     private readonly long _start = time.GetTimestamp();
@@ -23,7 +22,7 @@ internal sealed partial class Authenticator(Func<AccessState> state, Func<Task<b
     /// <summary>Whether there is such a user.</summary>
     public bool Knows(string user) => state().Users.ContainsKey(user);
 
-    /// <summary>Whether a user who has logged in is there no more. A broker that begins anew knows nobody for a moment.</summary>
+    /// <summary>Whether a logged-in user has been removed. A broker that re-registers briefly knows no users.</summary>
     public bool HasRemoved(string user) =>
         state() is var now && !ReferenceEquals(now, AccessState.Empty) && !now.Users.ContainsKey(user);
 
@@ -52,8 +51,7 @@ internal sealed partial class Authenticator(Func<AccessState> state, Func<Task<b
         }
     }
 
-    /// <summary>Notes a login that has failed, and returns when the client may hear of it.</summary>
-    /// <param name="host">The client's address.</param>
+    /// <summary>Records a failed login, and completes when the response may be sent.</summary>
     /// <param name="reason">Why.</param>
     /// <param name="isGuess">Whether the password was wrong.</param>
     public Task FailAsync(string user, string host, string reason, bool isGuess, CancellationToken ct)

@@ -1,14 +1,14 @@
 namespace Skep.Streams.Access;
 
-/// <summary>What one client may do.</summary>
-/// <param name="isClosed">Whether it needs a right.</param>
-/// <param name="rights">The rights and denials that are about it.</param>
+/// <summary>The permissions of one client.</summary>
+/// <param name="isClosed">Whether ACLs are enforced.</param>
+/// <param name="rights">The ACLs that match the client.</param>
 internal sealed class CallerRights(bool isClosed, Right[] rights)
 {
-    /// <summary>Whether it may do something.</summary>
+    /// <summary>Whether the client is authorized for an operation.</summary>
     public bool Allow(StreamsOperation operation, StreamsResource resource, string name) => !isClosed || Has(operation, resource, name);
 
-    /// <summary>Whether it has a right, also where everybody may do everything.</summary>
+    /// <summary>Whether an ACL allows the operation, even if ACLs are not enforced.</summary>
     public bool Has(StreamsOperation operation, StreamsResource resource, string name)
     {
         bool isAllowed = false;

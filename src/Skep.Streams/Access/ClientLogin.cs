@@ -3,26 +3,25 @@ using System.Text;
 
 namespace Skep.Streams.Access;
 
-/// <summary>What becomes of a message of a login.</summary>
+/// <summary>The outcome of one SASL message.</summary>
 internal enum LoginResult
 {
-    /// <summary>The client goes on with its next message.</summary>
+    /// <summary>The client must send another message.</summary>
     GoesOn,
 
     /// <summary>The client has logged in.</summary>
     Done,
 
-    /// <summary>The login is refused. Clients tell their users, and do not try again.</summary>
+    /// <summary>The login is rejected. Clients report the error and do not retry.</summary>
     Refused,
 
-    /// <summary>It cannot be tried at this moment. The connection is closed, so that the client tries again.</summary>
+    /// <summary>The login cannot be tried now. The connection is closed, so that the client retries.</summary>
     Later,
 }
 
-/// <summary>The login of one connection, by SASL.</summary>
+/// <summary>The SASL login of one connection.</summary>
 /// <param name="authenticator">What the logins of all connections share.</param>
-/// <param name="host">The client's address.</param>
-/// <param name="isPrivate">Whether nobody on the network can read the connection. Only there a password may travel.</param>
+/// <param name="isPrivate">Whether the connection is encrypted or local. Only then may a password be sent.</param>
 internal sealed class ClientLogin(Authenticator authenticator, string host, bool isPrivate)
 {
     private const string Plain = "PLAIN";
@@ -45,8 +44,8 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         return _mechanism is not null;
     }
 
-    /// <summary>Takes a message of the chosen mechanism.</summary>
-    /// <returns>The result, and what to tell the client.</returns>
+    /// <summary>Handles a message of the chosen mechanism.</summary>
+    /// <returns>The result, and the message for the client.</returns>
     public async Task<(LoginResult Result, string Answer)> TakeAsync(ReadOnlyMemory<byte> message, CancellationToken ct)
     {
         if (_mechanism is null)
@@ -81,7 +80,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         return taken;
     }
 
-    // On whose behalf the client acts (mostly empty), the user, and the password, with a zero between them.
+    // The authorization id (usually empty), the user and the password, separated by NUL.
     private async Task<((LoginResult Result, string Answer) Taken, string User)> TakePlainAsync(string text, CancellationToken ct)
     {
         if (text.Split('\0') is not [var behalf, var user, var password])

@@ -7,8 +7,8 @@ using Skep.V1;
 namespace Skep.Streams.Access;
 
 /// <summary>
-/// Checks passwords for the clients of a broker. Hashing one takes some milliseconds, so one is hashed at a time, and a password that was
-/// right is remembered by a quick hash until the user's changes: thousands of clients may come back at once.
+/// Verifies the passwords of a broker's clients. Hashing takes a few milliseconds, so only one runs at a time. A correct password is cached
+/// under a fast hash until it changes, because thousands of clients may reconnect together.
 /// </summary>
 /// <param name="state">The cluster's users.</param>
 internal sealed class Passwords(Func<AccessState> state) : IDisposable
@@ -20,7 +20,7 @@ internal sealed class Passwords(Func<AccessState> state) : IDisposable
     private readonly SemaphoreSlim _one = new(1);
     private int _waiting;
 
-    /// <summary>What is kept of a user's password; something made up if there is none.</summary>
+    /// <summary>The stored credential of a user; a fake one for an unknown user.</summary>
     public PasswordProof ProofOf(string user, int mechanism)
     {
         if (state().Users.TryGetValue(user, out User? known) && known.Proofs.FirstOrDefault(p => p.Mechanism == mechanism) is { } proof)
@@ -40,7 +40,7 @@ internal sealed class Passwords(Func<AccessState> state) : IDisposable
         };
     }
 
-    /// <summary>Whether a password is the user's. null: too many are waiting for an answer.</summary>
+    /// <summary>Whether a password is the user's; null if too many checks are queued.</summary>
     public async Task<bool?> IsRightAsync(string user, string password, CancellationToken ct)
     {
         PasswordProof proof = state().Users.TryGetValue(user, out User? known) && known.Proofs is [var first, ..] ? first

@@ -3,18 +3,18 @@ using Skep.V1;
 
 namespace Skep.Streams.Access;
 
-/// <summary>A user's right, or its denial.</summary>
-/// <param name="Resource">What it is for.</param>
-/// <param name="Name">The name of the topic or group, or its beginning; "*" for all.</param>
-/// <param name="IsPrefix">Whether it is the beginning of names.</param>
+/// <summary>An ACL: allows or denies an operation to a user.</summary>
+/// <param name="Resource">The resource type.</param>
+/// <param name="Name">The name of the topic or group, or a prefix; "*" for all.</param>
+/// <param name="IsPrefix">Whether the name is a prefix.</param>
 /// <param name="User">The user; "*" for everybody, logged in or not.</param>
 /// <param name="Host">The address that the client must have; "*" for any.</param>
-/// <param name="Operation">What it allows.</param>
-/// <param name="IsDenial">Whether it forbids that instead. A denial counts more than any right.</param>
+/// <param name="Operation">The operation that it allows.</param>
+/// <param name="IsDenial">Whether it denies the operation instead. Deny overrides allow.</param>
 internal sealed record Right(
     StreamsResource Resource, string Name, bool IsPrefix, string User, string Host, StreamsOperation Operation, bool IsDenial)
 {
-    /// <summary>Stands for all names, users or hosts.</summary>
+    /// <summary>The wildcard for names, users and hosts.</summary>
     public const string All = "*";
 
     /// <summary>The only name of the resource "cluster".</summary>
@@ -42,7 +42,7 @@ internal sealed record Right(
         IsDenial = IsDenial,
     };
 
-    /// <summary>What is wrong with it; null if nothing is.</summary>
+    /// <summary>Why the ACL is invalid; null if it is valid.</summary>
     public string? Refusal =>
         Resource is not (StreamsResource.Topic or StreamsResource.Group or StreamsResource.Cluster)
             ? $"a right for resource type {(int)Resource}: expected 2 (topic), 3 (group) or 4 (cluster)"
@@ -57,14 +57,14 @@ internal sealed record Right(
             ? $"a right for operation {(int)Operation}: expected 2 (all) to 12"
         : null;
 
-    /// <summary>Whether it is about a client.</summary>
+    /// <summary>Whether it matches a client.</summary>
     public bool IsOf(Caller caller) => (User == All || User == caller.User) && (Host == All || Host == caller.Host);
 
-    /// <summary>Whether it is about a resource.</summary>
+    /// <summary>Whether it matches a resource.</summary>
     public bool IsFor(StreamsResource resource, string name) => Resource == resource
         && (IsPrefix ? name.StartsWith(Name, StringComparison.Ordinal) : Name == All || Name == name);
 
-    /// <summary>Whether it allows an operation. Who may do something with a resource may also see it.</summary>
+    /// <summary>Whether it allows an operation. Permission to act on a resource implies permission to describe it.</summary>
     public bool Allows(StreamsOperation wanted) => Operation == StreamsOperation.All || Operation == wanted || wanted switch
     {
         StreamsOperation.Describe => Operation is StreamsOperation.Read or StreamsOperation.Write or StreamsOperation.Delete

@@ -5,10 +5,10 @@ using Skep.V1;
 
 namespace Skep.Streams.Access;
 
-/// <summary>The mechanisms of SCRAM (RFC 5802), and what they keep of a password.</summary>
+/// <summary>The SCRAM mechanisms (RFC 5802) and their stored credentials.</summary>
 internal static class Scram
 {
-    /// <summary>Kafka's tools take no more, and clients repeat it at each login.</summary>
+    /// <summary>The maximum that Kafka's tools accept; clients repeat the iterations at each login.</summary>
     public const int Iterations = 16_384;
 
     public const int MinIterations = 4_096;
@@ -23,14 +23,14 @@ internal static class Scram
             [2] = ("SCRAM-SHA-512", HashAlgorithmName.SHA512),
         };
 
-    /// <summary>Makes what is kept of a password, for all mechanisms.</summary>
+    /// <summary>Derives the stored credentials of a password for all mechanisms.</summary>
     public static PasswordProof[] Prove(string password) => [.. Mechanisms.Keys.Select(mechanism =>
     {
         byte[] salt = RandomNumberGenerator.GetBytes(SaltBytes);
         return Prove(mechanism, Iterations, salt, SaltedPassword(mechanism, Iterations, salt, password));
     })];
 
-    /// <summary>Makes what is kept of a salted password.</summary>
+    /// <summary>Derives the stored credential from a salted password.</summary>
     public static PasswordProof Prove(int mechanism, int iterations, byte[] salt, byte[] saltedPassword)
     {
         HashAlgorithmName hash = Mechanisms[mechanism].Hash;
@@ -45,7 +45,7 @@ internal static class Scram
         };
     }
 
-    /// <summary>Whether a password is the one of which something is kept. It takes some milliseconds.</summary>
+    /// <summary>Whether a password matches a stored credential. Takes a few milliseconds.</summary>
     public static bool IsRight(PasswordProof proof, string password)
     {
         byte[] salt = proof.Salt.ToByteArray();

@@ -4,11 +4,9 @@ using Skep.V1;
 
 namespace Skep.Streams.Access;
 
-/// <summary>
-/// The server's side of one login by SCRAM (RFC 5802): two messages of the client, and an answer to each. The password does not travel.
-/// </summary>
+/// <summary>The server side of one SCRAM login (RFC 5802): two client messages, each with a response. The password is never sent.</summary>
 /// <param name="mechanism">Kafka's number of the mechanism.</param>
-/// <param name="nonce">The server's part of the number that makes each login different.</param>
+/// <param name="nonce">The server's part of the nonce.</param>
 internal sealed class ScramExchange(int mechanism, string nonce)
 {
     private string _said = "";
@@ -16,16 +14,16 @@ internal sealed class ScramExchange(int mechanism, string nonce)
     private string _clientNonce = "";
     private PasswordProof _proof = new();
 
-    /// <summary>Who wants to log in.</summary>
+    /// <summary>The user who is logging in.</summary>
     public string User { get; private set; } = "";
 
-    /// <summary>Takes the first message.</summary>
+    /// <summary>Handles the client-first message.</summary>
     /// <returns>The user.</returns>
-    /// <exception cref="FormatException">It is none of SCRAM.</exception>
+    /// <exception cref="FormatException">The message is not valid SCRAM.</exception>
     public string Begin(string message)
     {
-        // "n,," says that there is no channel binding, "y,," that the client would have some. Between the commas may stand a name on
-        // whose behalf the client acts, which Kafka's clients leave out or repeat.
+        // "n,," means no channel binding, and "y,," that the client supports it. An authorization id may appear between the commas; Kafka's
+        // clients omit it or repeat the user.
         int bare = message.IndexOf("n=", StringComparison.Ordinal);
         Dictionary<char, string> values = Read(message);
         if (message.Split(',') is not ["n" or "y", _, ..] || bare < 3 || values.GetValueOrDefault('r') is not { Length: > 0 } given)
@@ -38,8 +36,8 @@ internal sealed class ScramExchange(int mechanism, string nonce)
         return User;
     }
 
-    /// <summary>What the client is to prove that it knows the password with.</summary>
-    /// <param name="proof">What is kept of the password.</param>
+    /// <summary>The server-first message.</summary>
+    /// <param name="proof">The stored credential.</param>
     public string Challenge(PasswordProof proof)
     {
         _proof = proof;
@@ -48,15 +46,15 @@ internal sealed class ScramExchange(int mechanism, string nonce)
         return answer;
     }
 
-    /// <summary>Takes the second message.</summary>
-    /// <returns>The answer, by which the server shows that it knows the password, too; null if the client does not know it.</returns>
-    /// <exception cref="FormatException">It is none of SCRAM.</exception>
+    /// <summary>Handles the client-final message.</summary>
+    /// <returns>The server-final message, with the server's signature; null if the client's proof is wrong.</returns>
+    /// <exception cref="FormatException">The message is not valid SCRAM.</exception>
     public string? End(string message)
     {
         int end = message.LastIndexOf(",p=", StringComparison.Ordinal);
         Dictionary<char, string> values = Read(message);
 
-        // librdkafka puts its own part of the number there twice. What counts is ours, at the end.
+        // librdkafka sends its part of the nonce twice. Only ours, at the end, is checked.
         if (end < 0 || !values.GetValueOrDefault('r', "").EndsWith(nonce, StringComparison.Ordinal)
             || values.GetValueOrDefault('c') != Convert.ToBase64String(Encoding.UTF8.GetBytes(_binding)))
         {

@@ -1,6 +1,6 @@
 namespace Skep.Streams.Access;
 
-/// <summary>What a right allows, by Kafka's number for it.</summary>
+/// <summary>The operation of an ACL, with Kafka's codes.</summary>
 internal enum StreamsOperation : sbyte
 {
     Any = 1,
@@ -17,7 +17,7 @@ internal enum StreamsOperation : sbyte
     IdempotentWrite = 12,
 }
 
-/// <summary>What a right is for, by Kafka's number for it.</summary>
+/// <summary>The resource type of an ACL, with Kafka's codes.</summary>
 internal enum StreamsResource : sbyte
 {
     Any = 1,

@@ -4,17 +4,17 @@ using Skep.V1;
 namespace Skep.Streams.Access;
 
 /// <summary>A user of the cluster.</summary>
-/// <param name="Proofs">What is kept of the password, for each mechanism.</param>
+/// <param name="Proofs">The stored credential for each mechanism.</param>
 internal sealed record User(string Name, ImmutableArray<PasswordProof> Proofs)
 {
     public const int MaxNameLength = 128;
 
-    /// <summary>The longest password. Nobody needs a longer one, and each is hashed thousands of times.</summary>
+    /// <summary>Bounds the work of hashing a password thousands of times.</summary>
     public const int MaxPasswordLength = 1024;
 
     private const int ShortestPassword = 8;
 
-    /// <summary>The name that Kafka gives clients that have not logged in. Rights for it would be mistaken for rights of a user.</summary>
+    /// <summary>Kafka's name for unauthenticated clients. It is reserved, so that their ACLs cannot be confused with a user's.</summary>
     private const string Nobody = "ANONYMOUS";
 
     public static User From(V1.User user) => new(user.Name, [.. user.Proofs]);

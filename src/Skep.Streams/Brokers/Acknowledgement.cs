@@ -1,6 +1,6 @@
 namespace Skep.Streams.Brokers;
 
-/// <summary>What becomes of a batch that a client has sent to a partition.</summary>
+/// <summary>The outcome of a batch that a client has produced.</summary>
 internal abstract class Acknowledgement
 {
     /// <summary>The offset of the batch's first record.</summary>
@@ -15,10 +15,10 @@ internal abstract class Acknowledgement
     /// <summary>The protocol's error; 0 if the batch is stored as the client wants it.</summary>
     public short Error { get; private set; }
 
-    /// <summary>What was wrong.</summary>
+    /// <summary>The error message.</summary>
     public string? Message { get; private set; }
 
-    /// <summary>Ends the wait. To be called once.</summary>
+    /// <summary>Completes the wait. Call it once.</summary>
     public void End(short error = 0, string? message = null)
     {
         (Error, Message) = (error, message);

@@ -3,7 +3,7 @@ using Skep.Streams.Metadata;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>Checks what clients send to a partition, in the order in which Kafka does. It has no clock and does no I/O.</summary>
+/// <summary>Validates produced batches, in the same order as Kafka. It has no clock and does no I/O.</summary>
 internal static class BatchCheck
 {
     /// <summary>A compressed batch may hold as much as the largest uncompressed request.</summary>
@@ -20,7 +20,7 @@ internal static class BatchCheck
     /// <param name="records">What the client has sent for the partition.</param>
     /// <param name="version">The version of the request.</param>
     /// <param name="nowMs">The time, in milliseconds since 1970.</param>
-    /// <returns>The protocol's error and what is wrong; 0 if nothing is.</returns>
+    /// <returns>The error code and message; 0 if the batch is valid.</returns>
     public static (short Error, string? Message) Check(Span<byte> records, short version, TopicSettings settings, long nowMs)
     {
         if (records.Length > FormatAt && records[FormatAt] < RecordBatch.Format)

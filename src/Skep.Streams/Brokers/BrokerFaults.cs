@@ -40,7 +40,6 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
     }
 
     /// <summary>Marks a fault as resolved, if it is active.</summary>
-    /// <param name="key">The fault.</param>
     /// <param name="how">What has resolved it; null if another fault replaces it, so that it is dropped.</param>
     public void Resolve(FaultKey key, string? how)
     {
@@ -67,7 +66,6 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
 
     /// <summary>Records an unexpected exception, after which a part of the broker restarts.</summary>
     /// <param name="part">The part, such as "the connection to broker 2".</param>
-    /// <param name="error">The exception.</param>
     public void Unexpected(string part, Exception error)
     {
         Add(new FaultKey(Kind.InternalError), $"{part} failed and was restarted: {error.Message}", isResolved: true);

@@ -5,7 +5,7 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>The metrics of a broker. All but the durations of requests are read only when somebody collects them.</summary>
+/// <summary>The metrics of a broker. All but request durations are computed only when collected.</summary>
 internal sealed class BrokerMetrics : IDisposable
 {
     private static readonly InstrumentAdvice<double> Buckets = new()

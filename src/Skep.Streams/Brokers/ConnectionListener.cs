@@ -8,7 +8,7 @@ using Skep.Linux;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>Takes connections in at an address, and has each of them served until it ends.</summary>
+/// <summary>Accepts connections on an address, and serves each until it ends.</summary>
 internal sealed partial class ConnectionListener : IAsyncDisposable
 {
     private const int MaxConnections = 20_000;
@@ -22,7 +22,6 @@ internal sealed partial class ConnectionListener : IAsyncDisposable
     private readonly ConcurrentDictionary<Socket, Task> _connections = [];
     private readonly Task _accepting;
 
-    /// <param name="address">Where to listen.</param>
     /// <param name="serve">Serves a connection.</param>
     /// <param name="faults">Where unexpected exceptions go.</param>
     /// <exception cref="SocketException">The address cannot be listened on.</exception>

@@ -6,7 +6,7 @@ using Skep.Streams.Storage;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>Serves a follower on another broker: takes what it asks, and sends records as they come.</summary>
+/// <summary>Serves a follower on another broker: reads its fetch requests, and sends records as they arrive.</summary>
 internal sealed class FollowerLink : FrameSender, IFollowerLink
 {
     private const int BudgetBytes = 4 * 1024 * 1024;
@@ -22,8 +22,6 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
     private readonly HashSet<Replica> _asked = [];
     private int _pieceBytes = FirstPieceBytes;
 
-    /// <param name="stream">The connection.</param>
-    /// <param name="frames">Reads from it.</param>
     /// <param name="find">Finds a partition of this broker.</param>
     /// <param name="broker">The follower.</param>
     /// <param name="epoch">Its broker epoch.</param>
@@ -31,7 +29,7 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
         : base(stream) => (_stream, _frames, _find, _broker, _epoch) = (stream, frames, find, broker, epoch);
 
     /// <summary>Serves until the follower goes away.</summary>
-    /// <exception cref="KafkaFormatException">It does not speak as is expected.</exception>
+    /// <exception cref="KafkaFormatException">The follower violates the protocol.</exception>
     public async Task RunAsync(bool isVersion1, CancellationToken ct)
     {
         try
@@ -90,14 +88,14 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
             }
             else
             {
-                // The follower has heard of the partition before this broker has.
+                // The follower learned of the partition before this broker did.
                 _ready.Enqueue((partition, null, request));
                 Outgoing.Add(this);
             }
         }
     }
 
-    // The records are read into the place that they have in the frame, behind the answer and their length.
+    // The records are read directly into the frame, after the response header and their length.
     private void Write(KafkaWriter writer, PartitionId partition, Replica? replica, ReplicaRequest request)
     {
         int start = writer.Length;

@@ -5,10 +5,9 @@ using Skep.Kafka;
 namespace Skep.Streams.Brokers;
 
 /// <summary>
-/// Reads frames with their length before them, as Kafka has them. What is announced is not allocated before most of it is there.
+/// Reads length-prefixed frames, as in Kafka's protocol. The announced length is not allocated until most of it has arrived.
 /// </summary>
-/// <param name="stream">Where they come from.</param>
-/// <param name="maxBytes">The longest that is taken.</param>
+/// <param name="maxBytes">The maximum frame length.</param>
 internal sealed class FrameReader(Stream stream, int maxBytes) : IDisposable
 {
     private const int LengthBytes = 4;
@@ -20,14 +19,14 @@ internal sealed class FrameReader(Stream stream, int maxBytes) : IDisposable
     private int _end;
     private int _usual;
 
-    /// <summary>Whether the next frame is there already.</summary>
+    /// <summary>Whether the next frame is already buffered.</summary>
     public bool HasNext => _end - _begin >= LengthBytes && _end - _begin - LengthBytes >= Length;
 
     private int Length => BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(_begin));
 
-    /// <summary>Reads the next frame. It is good until the next call.</summary>
+    /// <summary>Reads the next frame. It is valid until the next call.</summary>
     /// <returns>null at the end.</returns>
-    /// <exception cref="KafkaFormatException">The frame has an impossible length.</exception>
+    /// <exception cref="KafkaFormatException">The frame has an invalid length.</exception>
     public async ValueTask<Memory<byte>?> NextAsync(CancellationToken ct)
     {
         while (true)
@@ -52,7 +51,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes) : IDisposable
 
             if (_begin == _end && _buffer.Length > LargeBytes)
             {
-                // A connection at rest keeps no large buffer.
+                // An idle connection keeps no large buffer.
                 Dispose();
                 _ = await stream.ReadAsync(Memory<byte>.Empty, ct);
             }
@@ -74,7 +73,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes) : IDisposable
         (_buffer, _begin, _end) = ([], 0, 0);
     }
 
-    // A stranger's long frame gets room as its bytes come, one of the usual length at once.
+    // The buffer for an unusually long frame grows as its bytes arrive; that for a normal one is allocated immediately.
     private void MakeRoom(int wanted)
     {
         int there = _end - _begin;

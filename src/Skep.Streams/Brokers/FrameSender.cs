@@ -4,10 +4,7 @@ using Skep.Streams.Sending;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>
-/// Sends what its owner has to say, on the thread that has brought it. Whatever comes meanwhile goes with the next write.
-/// </summary>
-/// <param name="stream">Where it goes.</param>
+/// <summary>Sends its owner's pending data on the calling thread. Data that arrives during a write goes with the next one.</summary>
 internal abstract class FrameSender(Stream stream) : ISender
 {
     private const int AtRest = 0;
@@ -18,7 +15,7 @@ internal abstract class FrameSender(Stream stream) : ISender
     private KafkaWriter _writer = new();
     private int _state;
 
-    /// <summary>Told of an exception that is not the connection's. The connection is closed after it, as after any.</summary>
+    /// <summary>Called for an exception that is not a connection error. The connection is then closed.</summary>
     public Action<Exception> OnUnexpected { get; init; } = static _ => { };
 
     public void Send()
@@ -29,10 +26,10 @@ internal abstract class FrameSender(Stream stream) : ISender
         }
     }
 
-    /// <summary>Writes what there is to send; nothing if there is nothing.</summary>
+    /// <summary>Writes the pending data, if any.</summary>
     protected abstract void Fill(KafkaWriter writer);
 
-    /// <summary>The other side has gone.</summary>
+    /// <summary>Called when the connection has broken.</summary>
     protected abstract void OnBroken();
 
     private async Task SendAsync()

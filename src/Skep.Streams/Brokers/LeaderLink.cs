@@ -10,9 +10,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>
-/// The connection to a broker that leads partitions which this one follows. It is made again for as long as there are some.
-/// </summary>
+/// <summary>The connection to a broker that leads partitions which this one follows. It reconnects for as long as there are any.</summary>
 internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
@@ -32,10 +30,9 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
     private readonly Task _running;
     private volatile Asker? _asker;
 
-    /// <param name="broker">This broker.</param>
-    /// <param name="self">Who it is.</param>
+    /// <param name="self">This broker's identity.</param>
     /// <param name="leader">The other broker.</param>
-    /// <param name="throttle">Bounds what moves bring.</param>
+    /// <param name="throttle">Limits the rate of partition moves.</param>
     public LeaderLink(LocalBroker broker, BrokerIdentity self, int leader, MoveThrottle throttle, ILogger logger)
     {
         (_broker, _self, _leader, _throttle, _logger) = (broker, self, leader, throttle, logger);
@@ -96,7 +93,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             }
 
             _asker = null;
-            // The fault stands also when that broker has resigned, so that the managers do not make it the leader again.
+            // The fault stays active even after that broker has resigned, so that the managers do not make it the leader again.
             if (failures == 0 || !_broker.Metadata.IsAlive(_leader))
             {
                 lastGood = _broker.Now;
@@ -182,7 +179,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             return;
         }
 
-        // A delay of less than a millisecond would end at once, and this method would call itself.
+        // A delay of less than a millisecond would complete synchronously, and this method would call itself.
         await Task.Delay(pause + TimeSpan.FromMilliseconds(1), _broker.Time);
         _paused.TryRemove(replica, out _);
         using var outgoing = Outgoing.Defer();
@@ -192,7 +189,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
     [LoggerMessage(EventId = 2611, Level = LogLevel.Debug, Message = "The connection to broker {Leader} broke: {Reason}")]
     private static partial void LogBroken(ILogger logger, int leader, string reason);
 
-    // Sends what the replicas ask; of several requests of a replica the last one counts.
+    // Sends the replicas' fetch requests; only a replica's latest request is sent.
     private sealed class Asker(Stream stream, BrokerIdentity self, bool isVersion1) : FrameSender(stream)
     {
         private readonly Stream _stream = stream;

@@ -7,7 +7,7 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>What the broker does by the clock: timeouts, retention, free space, repairs, and its report to the managers.</summary>
+/// <summary>The broker's periodic work: timeouts, retention, free space, repairs, and its report to the managers.</summary>
 internal sealed partial class LocalBroker
 {
     private const int MaxReportedSizes = 1000;
@@ -47,7 +47,7 @@ internal sealed partial class LocalBroker
         }
     }
 
-    /// <summary>Records an exception after which a part of the broker carries on. Errors of the disk have their own faults.</summary>
+    /// <summary>Records an exception after which a part of the broker continues. Errors of the disk have their own faults.</summary>
     public void NoteError(string part, Exception error)
     {
         if (error is not IOException || !(HasFailed || _directory.Space.IsFull))

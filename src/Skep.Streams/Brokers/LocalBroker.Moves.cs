@@ -6,20 +6,20 @@ using Skep.V1;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>What the broker does about partitions that come and go.</summary>
+/// <summary>Handles replicas that are added to or removed from this broker.</summary>
 internal sealed partial class LocalBroker
 {
-    // Whether records that other brokers have instead could not go, because the disk is full.
+    // Whether reassigned replicas could not be deleted because the disk is full.
     private bool _hasLeftovers;
 
-    // From the moment on in which the managers count on a copy, it must not be taken for one that was given away.
+    // Once the managers rely on a replica, it must no longer be marked as removed.
     private void TakeBack(StreamsMetadata before, StreamsMetadata now) =>
         _directory.GivenAway.Remove([.. _directory.GivenAway.All.Where(id =>
         now.Find(id.Topic) is { } topic && !ReferenceEquals(before.Find(id.Topic), topic) && id.Index < topic.Partitions.Length
         && topic.Partitions[id.Index].Replicas.Contains(Self!.Id))]);
 
-    // What other brokers have instead goes. A state from before this broker's start never comes here, and older ones than the last are
-    // passed over, so it has nothing that others need.
+    // Delete replicas that were reassigned. States from before this broker's start never get here, and outdated ones are skipped, so no
+    // other broker needs these records.
     private void GiveAway(StreamsMetadata before, StreamsMetadata now)
     {
         var gone = new List<PartitionId>();

@@ -11,7 +11,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>This node's broker: its partitions, what the managers say of them, and the connections to the brokers that lead them.</summary>
+/// <summary>This node's broker: its replicas, their metadata, and the connections to their leaders.</summary>
 internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
 {
     private static readonly TimeSpan DecisionTimeout = TimeSpan.FromSeconds(1);
@@ -34,9 +34,8 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     private int _clientsPort;
     private int _peersPort;
 
-    /// <param name="options">How the node is a broker.</param>
     /// <exception cref="IOException">The data folder cannot be used.</exception>
-    /// <exception cref="InvalidDataException">The data folder is damaged, or of a later version.</exception>
+    /// <exception cref="InvalidDataException">The data folder is damaged, or from a later version.</exception>
     public LocalBroker(StreamsBrokerOptions options, TimeProvider time, ILogger logger)
     {
         (_options, Time, _logger, _started) = (options, time, logger, time.GetTimestamp());
@@ -61,13 +60,13 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     /// <summary>The faults that this broker has found.</summary>
     public BrokerFaults Faults { get; }
 
-    /// <summary>Decides what clients may do.</summary>
+    /// <summary>Authorizes clients.</summary>
     public AccessGuard Guard { get; }
 
-    /// <summary>Who the broker is; null until the managers have registered it.</summary>
+    /// <summary>The broker's identity; null until the managers have registered it.</summary>
     public BrokerIdentity? Self { get; private set; }
 
-    /// <summary>What the managers have agreed on, as far as it is known here.</summary>
+    /// <summary>The latest cluster metadata known here.</summary>
     public StreamsMetadata Metadata => Volatile.Read(ref _metadata);
 
     public ICollection<Replica> Replicas => _replicas.Values;
@@ -83,10 +82,10 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     /// <summary>Whether the disk has failed.</summary>
     public bool HasFailed => _failed.Task.IsCompleted;
 
-    /// <summary>Called with new metadata before clients hear of them.</summary>
+    /// <summary>Called with new metadata before clients see it.</summary>
     public Action<StreamsMetadata> OnBrokers { get; set; } = static _ => { };
 
-    /// <summary>Fails when the disk has.</summary>
+    /// <summary>Faults when the disk fails.</summary>
     public Task Failure => _failed.Task;
 
     BrokerStart IManagersListener.Start => new()
@@ -117,10 +116,10 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         Managers.Start();
     }
 
-    /// <summary>This broker's copy of a partition; null if it has none.</summary>
+    /// <summary>This broker's replica of a partition; null if it has none.</summary>
     public Replica? Find(PartitionId id) => _replicas.GetValueOrDefault(id);
 
-    /// <summary>Returns when this broker knows the metadata and serves, or after some time.</summary>
+    /// <summary>Completes when this broker has the metadata and is serving, or after a timeout.</summary>
     /// <returns>Whether it serves.</returns>
     public async Task<bool> WaitUntilServingAsync()
     {
@@ -132,14 +131,14 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     }
 
     /// <summary>
-    /// Returns when the managers have decided about the brokers whose connections to this one have broken, or after some time. Clients
-    /// that ask who leads would get the dead one otherwise, and ask again only a second later.
+    /// Completes when the managers have decided whether the brokers with broken connections are dead, or after a timeout. Otherwise clients
+    /// would be given a dead leader, and refresh their metadata only a second later.
     /// </summary>
     public Task WaitForDecisionAsync() => _suspects.IsEmpty
         ? Task.CompletedTask
         : WaitForAsync(m => !_suspects.Any(s => m.IsAlive(s.Key) && m.Brokers[s.Key].Record.Epoch == s.Value), DecisionTimeout);
 
-    /// <summary>A connection to another broker has broken, or is there again.</summary>
+    /// <summary>Records that a connection to another broker has broken or recovered.</summary>
     public void Suspect(int broker, bool isGone)
     {
         if (isGone && Metadata.IsAlive(broker))
@@ -152,7 +151,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         }
     }
 
-    /// <summary>Returns when the metadata are as wanted, or the time is over.</summary>
+    /// <summary>Completes when the metadata meets a condition, or after the timeout.</summary>
     public async Task WaitForAsync(Func<StreamsMetadata, bool> wanted, TimeSpan timeout)
     {
         TimeSpan end = Now + timeout;
@@ -176,7 +175,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             return false;
         }
 
-        // Until the epoch is stored, the broker serves nobody.
+        // Until the epoch is stored, the broker serves no requests.
         using (Outgoing.Defer())
         {
             foreach (Replica replica in _replicas.Values)
@@ -221,9 +220,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     }
 
     /// <summary>Serves a connection from another broker until it ends.</summary>
-    /// <param name="stream">The connection.</param>
-    /// <param name="serveClient">Serves a client that the other broker passes on.</param>
-    /// <param name="ct">Ends it.</param>
+    /// <param name="serveClient">Serves a client that the other broker proxies.</param>
     public async Task ServePeerAsync(Stream stream, Func<ClientPeer, FrameReader, Task> serveClient, CancellationToken ct)
     {
         using var frames = new FrameReader(stream, PeerMessages.MaxFrameBytes);
@@ -302,7 +299,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         _directory.Dispose();
     }
 
-    // After a restore from a backup there may be records of topics that are younger than the backup.
+    // After a restore from a backup there may be records of topics that are newer than the backup.
     private void TellUnknown(StreamsMetadata metadata)
     {
         PartitionId[] unknown = [.. _directory.Logs.Select(static l => l.Id).Where(l => metadata.Find(l.Topic) is null)];
@@ -392,7 +389,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
 
     private string NameOf(PartitionId id) => Metadata.Find(id.Topic) is { } topic ? $"{topic.Name}-{id.Index}" : id.ToString();
 
-    // Called on any thread, perhaps with a gate taken: the next tick stops the replicas.
+    // Called on any thread, possibly under a lock: the next tick stops the replicas.
     private void Fail(Exception error)
     {
         Faults.Raise(

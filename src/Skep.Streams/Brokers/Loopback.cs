@@ -4,8 +4,8 @@ using System.Net;
 namespace Skep.Streams.Brokers;
 
 /// <summary>
-/// A machine's loopback: whether two processes have the same one, and the addresses there that stand for brokers on other machines.
-/// Processes in different network namespaces have different ones.
+/// A machine's loopback: whether two processes share it, and the loopback addresses that represent brokers on other machines. Each network
+/// namespace has its own.
 /// </summary>
 internal static class Loopback
 {
@@ -15,7 +15,7 @@ internal static class Loopback
     /// <summary>The same for all processes that reach each other on 127.0.0.1.</summary>
     public static string Id { get; } = Read();
 
-    /// <summary>The address that stands for a broker.</summary>
+    /// <summary>The loopback address that represents a broker.</summary>
     public static IPAddress AddressOf(int broker)
     {
         Span<byte> address = stackalloc byte[sizeof(uint)];
@@ -23,7 +23,7 @@ internal static class Loopback
         return new IPAddress(address);
     }
 
-    /// <summary>The broker for which an address stands; null if it stands for none.</summary>
+    /// <summary>The broker that an address represents; null if none.</summary>
     public static int? BrokerAt(IPAddress address)
     {
         Span<byte> bytes = stackalloc byte[16];

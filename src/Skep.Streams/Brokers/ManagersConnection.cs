@@ -4,7 +4,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>One call from a broker to the managers' leader.</summary>
+/// <summary>One gRPC call from a broker to the leading manager.</summary>
 internal sealed class ManagersConnection : IDisposable
 {
     private const int MaxQueued = 100_000;
@@ -48,7 +48,7 @@ internal sealed class ManagersConnection : IDisposable
     public void StopHeartbeats() => _heartbeats?.Dispose();
 
     /// <summary>Receives the next message. After a timeout the call stays open, and must not be read again.</summary>
-    /// <exception cref="TimeoutException">None has come in time.</exception>
+    /// <exception cref="TimeoutException">No message arrived in time.</exception>
     /// <exception cref="IOException">The manager has ended the call.</exception>
     /// <exception cref="RpcException">The call has failed.</exception>
     public async Task<ManagersMessage> ReceiveAsync(TimeSpan timeout)

@@ -9,20 +9,20 @@ using Skep.V1;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>What a broker does with what the managers say.</summary>
+/// <summary>The broker's callbacks for messages from the managers.</summary>
 internal interface IManagersListener
 {
-    /// <summary>What the broker says at its start, with the epoch in which it serves; 0 at its first one.</summary>
+    /// <summary>The broker's start message, with the epoch in which it serves; 0 on its first start.</summary>
     BrokerStart Start { get; }
 
     /// <summary>Whether the broker's disk has failed, so that it only reports its faults.</summary>
     bool HasFailed { get; }
 
-    /// <summary>Whether the broker has been waiting for its disk for long, so that the managers are to give it up.</summary>
+    /// <summary>Whether the broker is stuck on its disk, so that the managers should fence it.</summary>
     bool IsStuck { get; }
 
-    /// <summary>The managers have registered the broker. It forgets what they said before that.</summary>
-    /// <returns>Whether this is a new start, so that the managers are to be told when it is stored.</returns>
+    /// <summary>The managers have registered the broker. It discards earlier metadata.</summary>
+    /// <returns>Whether this is a new start, which must be confirmed to the managers once it is stored.</returns>
     bool OnStarted(BrokerIdentity self);
 
     /// <summary>The metadata have changed.</summary>
@@ -30,15 +30,15 @@ internal interface IManagersListener
 }
 
 /// <summary>
-/// The broker's connection to the managers' leader, by any manager. It is made again whenever it breaks, and requests of clients that were
-/// under way are sent again where that does no harm.
+/// The broker's connection to the leading manager, through any manager. It reconnects when it breaks, and resends in-flight client requests
+/// that are idempotent.
 /// </summary>
 internal sealed partial class ManagersLink : IAsyncDisposable
 {
     private const int MaxWaiting = 10_000;
     private const int MaxChangesAtOnce = 1_000;
 
-    // The managers send a heartbeat every 400 ms, and give a broker up after 4 s. By then it has reached them through another manager.
+    // The managers send a heartbeat every 400 ms, and fence a broker after 4 s. By then it has reached them through another manager.
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan MaxStartTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
@@ -46,8 +46,8 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan MaxRebalanceTime = TimeSpan.FromMinutes(30);
 
-    // Calls of groups and changes of settings come to the same when they are repeated. A creation of a topic may then find the topic there
-    // already, as when the client itself repeats it.
+    // Group requests and config changes are idempotent. A repeated CreateTopics may find that the topic exists, as when the client itself
+    // retries.
     private static readonly HashSet<int> Repeatable =
     [
         ApiKeys.OffsetCommit, ApiKeys.OffsetFetch, ApiKeys.JoinGroup, ApiKeys.Heartbeat, ApiKeys.LeaveGroup, ApiKeys.SyncGroup,
@@ -66,7 +66,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     private volatile ManagersConnection? _connection;
     private volatile ManagersConnection? _out;
 
-    // A connection that fell silent stays open until the next one works: the managers take a closed one for a sign of death.
+    // A connection that fell silent stays open until the next one works: the managers treat a closed one as a sign that the broker died.
     private ManagersConnection? _silent;
     private Task _running = Task.CompletedTask;
     private StreamsMetadata _metadata = StreamsMetadata.Empty;
@@ -77,8 +77,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     private bool _isPartial;
 
     /// <param name="connect">Connects to a manager, another one after each failure.</param>
-    /// <param name="listener">The broker.</param>
-    /// <param name="faults">Takes unexpected errors.</param>
+    /// <param name="faults">Records unexpected errors.</param>
     public ManagersLink(
         Func<bool, (CallInvoker Invoker, IDisposable Channel)> connect, IManagersListener listener, BrokerFaults faults, TimeProvider time,
         ILogger logger) => (_connect, _listener, _faults, _time, _logger) = (connect, listener, faults, time, logger);
@@ -92,10 +91,10 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     /// <returns>Whether there is one.</returns>
     public bool Send(BrokerMessage message) => !_listener.IsStuck && _out?.Send(message) == true;
 
-    /// <summary>Connects again, so that the managers hear the broker's start as it is now.</summary>
+    /// <summary>Reconnects, to send the managers a current start message.</summary>
     public void Reconnect() => _connection?.Abort();
 
-    /// <summary>Has the managers answer a client's request.</summary>
+    /// <summary>Forwards a client's request to the managers.</summary>
     /// <returns>The answer's body; empty if there is none.</returns>
     public async Task<ReadOnlyMemory<byte>> AskAsync(KafkaCall call)
     {
@@ -110,7 +109,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         Send(new BrokerMessage { Call = call });
         try
         {
-            // A client that joins a group waits for the others; it says itself when it gives up.
+            // A client that joins a group waits for the other members, and has its own timeout.
             TimeSpan timeout = call.ApiKey is ApiKeys.JoinGroup or ApiKeys.SyncGroup ? MaxRebalanceTime : Timeout;
             return await pending.Answer.Task.WaitAsync(timeout, _time, _ending.Token);
         }
@@ -124,7 +123,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives the leaderships away; returns when others have them, or after some seconds.</summary>
+    /// <summary>Hands over all leaderships; completes when other brokers have them, or after a few seconds.</summary>
     public async Task StopAsync()
     {
         if (Send(new BrokerMessage { Stopping = true }))
@@ -140,7 +139,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         _ending.Dispose();
     }
 
-    // Partitions have no new leader before their brokers are back. All brokers together try some 200 times a second.
+    // Partitions have no new leader before their brokers are back. All brokers together retry about 200 times per second.
     private static TimeSpan MaxPause(int brokers) => TimeSpan.FromMilliseconds(Math.Clamp(5 * brokers, 100, 500));
 
     private async Task RunAsync(CancellationToken ct)
@@ -198,7 +197,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         _silent = null;
         if (start.HasFailed && !started.SendsHeartbeats)
         {
-            // Managers of Skep 0.2.0 take no reports from a broker that does not serve.
+            // Managers of Skep 0.2.0 accept no reports from a broker that does not serve.
             await Task.Delay(Timeout, _time, ct);
             return;
         }
@@ -298,14 +297,14 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         }
     }
 
-    // A request whose answer is awaited.
+    // A request that awaits its response.
     private sealed class PendingCall(KafkaCall call)
     {
         public KafkaCall Call => call;
 
         public TaskCompletionSource<ReadOnlyMemory<byte>> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>Whether managers may have got it.</summary>
+        /// <summary>Whether the managers may have received it.</summary>
         public bool IsSent { get; set; }
     }
 

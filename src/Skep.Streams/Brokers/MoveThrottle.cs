@@ -2,19 +2,21 @@ using Skep.Streams.Storage;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>How fast this broker copies partitions that move to it. Replicas that are in sync, and clients, have no such bound.</summary>
+/// <summary>
+/// Limits the rate at which this broker copies partitions that move to it. In-sync replicas and clients are not throttled.
+/// </summary>
 /// <param name="bytesPerSecond">The rate for all of them together.</param>
 /// <param name="clock">The time since the broker's process began.</param>
-/// <param name="room">Tells the room on the disk.</param>
+/// <param name="room">Returns the disk's capacity.</param>
 internal sealed class MoveThrottle(long bytesPerSecond, Func<TimeSpan> clock, Func<DiskCapacity> room)
 {
-    // The managers soon find another broker for the copy.
+    // The managers soon find another broker for the replica.
     private static readonly TimeSpan FullPause = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private TimeSpan _free;
 
-    /// <summary>Records of a partition that moves have come.</summary>
+    /// <summary>Counts received bytes of a moving partition.</summary>
     public void Take(int bytes)
     {
         lock (_gate)
@@ -24,7 +26,7 @@ internal sealed class MoveThrottle(long bytesPerSecond, Func<TimeSpan> clock, Fu
         }
     }
 
-    /// <summary>How long to wait before the next records are asked for; zero or less for not at all.</summary>
+    /// <summary>How long to wait before the next fetch; zero or less for no wait.</summary>
     public TimeSpan Wait()
     {
         if (room().IsLow)

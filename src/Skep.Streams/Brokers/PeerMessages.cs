@@ -5,10 +5,10 @@ using Skep.Streams.Storage;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>What a broker connects to another one for.</summary>
+/// <summary>The purpose of a connection between brokers.</summary>
 internal enum PeerPurpose : sbyte
 {
-    /// <summary>To follow, or to pass a client on, in version 1. That is all that Skep 0.2.0 knows.</summary>
+    /// <summary>Replication or a proxied client, in version 1. Skep 0.2.0 supports only this.</summary>
     Version1,
 
     Follow,
@@ -17,8 +17,8 @@ internal enum PeerPurpose : sbyte
 }
 
 /// <summary>
-/// What brokers tell each other. The first frame says who connects, and for what. Then each frame of a follower has requests, and each
-/// frame of the leader has answers with records. Version 2 is used with brokers that have registered with the second feature level.
+/// The protocol between brokers. The first frame identifies the sender and the purpose. After it, a follower's frames contain requests, and
+/// the leader's contain responses with records. Version 2 is used with brokers that have registered with the second feature level.
 /// </summary>
 internal static class PeerMessages
 {
@@ -26,7 +26,7 @@ internal static class PeerMessages
 
     /// <summary>The length of an answer without its records.</summary>
     public const int ResponseBytes = 74;
-    /// <summary>Begins a connection that passes on a client, whose requests follow as Kafka's protocol has them.</summary>
+    /// <summary>Opens a connection that proxies a client; its Kafka requests follow.</summary>
     public static void WriteHello(KafkaWriter writer, BrokerIdentity self, ClientPeer client) =>
         WriteHello(writer, self, PeerPurpose.Version1, client);
 
@@ -48,7 +48,7 @@ internal static class PeerMessages
         writer.Text(client?.Certificate ?? "", isFlexible: false);
     }
 
-    /// <exception cref="KafkaFormatException">It is no follower of this version and cluster.</exception>
+    /// <exception cref="KafkaFormatException">The peer is not a follower of this version and cluster.</exception>
     public static (int Broker, long Epoch, PeerPurpose Purpose, ClientPeer? Client) ReadHello(ReadOnlyMemory<byte> frame, string clusterId)
     {
         var reader = new KafkaReader(frame);

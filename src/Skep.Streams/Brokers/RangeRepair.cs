@@ -105,7 +105,7 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
         using var outgoing = Outgoing.Defer();
         foreach (MissingRange range in ranges)
         {
-            // A verdict stands until another attempt has heard from all live replicas.
+            // A verdict is kept until another attempt has reached all live replicas.
             MissingState next = outcome == MissingState.Repairing && range.State == MissingState.Lost ? range.State : outcome;
             replica.SetMissing(range with { State = next, RetryAt = broker.Now + PauseAfter(next) });
         }
@@ -125,7 +125,7 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
         _ => 60,
     });
 
-    // Returns whether the other replica has given all that it has of the ranges.
+    // Returns whether the other replica has sent everything that it has of the ranges.
     private async Task<bool> TryCopyAsync(Replica replica, int leaderEpoch, int other, MissingRange[] ranges)
     {
         MissingRange[] left = [.. replica.Missing.Where(m => ranges.Any(r => r.From <= m.From && m.To <= r.To))];

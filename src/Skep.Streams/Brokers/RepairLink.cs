@@ -5,7 +5,7 @@ using Skep.Streams.Storage;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>A connection on which one broker asks another for ranges of records, one request at a time.</summary>
+/// <summary>A connection on which one broker fetches ranges of records from another, one request at a time.</summary>
 internal sealed class RepairLink(Stream stream) : IDisposable
 {
     private readonly FrameReader _frames = new(stream, PeerMessages.MaxFrameBytes);
@@ -26,7 +26,7 @@ internal sealed class RepairLink(Stream stream) : IDisposable
         }
     }
 
-    /// <summary>Says who connects.</summary>
+    /// <summary>Sends the hello frame.</summary>
     public async Task BeginAsync(BrokerIdentity self, CancellationToken ct)
     {
         int frame = _writer.BeginFrame();
@@ -35,7 +35,7 @@ internal sealed class RepairLink(Stream stream) : IDisposable
         await stream.WriteAsync(_writer.Written, ct);
     }
 
-    /// <summary>Asks for the first records that the other replica has within some offsets.</summary>
+    /// <summary>Fetches the first records that the other replica has in a range of offsets.</summary>
     /// <returns>Records that are valid until the next call; none if it has none; null if it cannot tell now.</returns>
     public async Task<ReadOnlyMemory<byte>?> FetchAsync(PartitionId partition, int leaderEpoch, long from, long to, CancellationToken ct)
     {

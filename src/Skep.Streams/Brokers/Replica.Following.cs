@@ -8,11 +8,11 @@ namespace Skep.Streams.Brokers;
 /// <summary>A follower's connection to its leader, as the follower sees it.</summary>
 internal interface ILeaderLink
 {
-    /// <summary>There is something to ask the leader.</summary>
+    /// <summary>Called when the replica has a request for the leader.</summary>
     void Ask(Replica replica);
 }
 
-/// <summary>A leader's answer, with what a follower's log needs beside the rules.</summary>
+/// <summary>A leader's response, with the fields that a follower's log needs in addition to the replication rules.</summary>
 /// <param name="LogStart">The offset of the leader's first record.</param>
 /// <param name="HasMore">Whether the leader has more records than it sends.</param>
 internal readonly record struct LeaderAnswer(ReplicaAnswer Answer, long LogStart, bool HasMore)
@@ -34,13 +34,13 @@ internal sealed partial class Replica
     private bool _isMatched;
     private bool _wantsVerification;
 
-    /// <summary>The committed records that this replica lacks, as far as its leader has told it.</summary>
+    /// <summary>The committed records that this replica lacks, according to its leader's last response.</summary>
     public long Lag => Math.Max(0, _leaderWatermark - End);
 
     /// <summary>Why this follower keeps refusing its leader's records; null if it does not.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>Follows the leader by a connection.</summary>
+    /// <summary>Follows the leader over a connection.</summary>
     public void Follow(ILeaderLink? link)
     {
         lock (_log.Gate)
@@ -54,12 +54,12 @@ internal sealed partial class Replica
     public int? LeaderToFollow => _follower is null ? null : State?.Leader;
 
     /// <summary>
-    /// Whether this replica copies what was there before a move brought it here. With the last records it gets new ones as they come, and
-    /// writes may wait for it.
+    /// Whether this replica is copying the backlog of a partition that moves here. Once it is near the end, it gets new records as they
+    /// arrive, and writes may wait for it.
     /// </summary>
     public bool IsCopying { get; private set; }
 
-    /// <summary>What to ask the leader; null if there is nothing.</summary>
+    /// <summary>The next fetch request; null if there is none.</summary>
     public ReplicaRequest? NextRequest()
     {
         lock (_log.Gate)
@@ -74,8 +74,8 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>Takes a leader's answer.</summary>
-    /// <returns>When to ask again, if this replica does not do that by itself.</returns>
+    /// <summary>Handles a leader's response.</summary>
+    /// <returns>The delay before the next fetch, unless this replica triggers it itself.</returns>
     public TimeSpan? Take(in LeaderAnswer leader, ReadOnlySpan<byte> records)
     {
         lock (_log.Gate)
@@ -89,13 +89,13 @@ internal sealed partial class Replica
             (IsCopying, _needsTick) = (false, true);
             if (answer.Result == ReplicaResult.OtherEpoch)
             {
-                // One of both brokers does not know yet who leads.
+                // One of the two brokers has stale metadata.
                 return OtherEpochPause;
             }
 
             if (leader.LogStart > End)
             {
-                // The leader has deleted what comes next here.
+                // The leader has deleted the records that this replica needs next.
                 _log.Restart(leader.LogStart);
                 return null;
             }

@@ -6,19 +6,19 @@ namespace Skep.Streams.Brokers;
 /// <summary>A follower's connection to its leader, as the leader sees it.</summary>
 internal interface IFollowerLink
 {
-    /// <summary>There is an answer for the follower; it is made when the connection has room.</summary>
+    /// <summary>Queues a response for the follower. It is built when the connection can send it.</summary>
     void Answer(Replica replica, ReplicaRequest request);
 }
 
 internal sealed partial class Replica
 {
-    // The followers that have asked and wait for more records.
+    // The followers whose fetch is waiting for more records.
     private readonly Dictionary<int, (IFollowerLink Link, ReplicaRequest Request)> _followers = [];
 
     // The start of each follower's log on its disk.
     private readonly Dictionary<int, long> _followerStarts = [];
 
-    /// <summary>A follower asks.</summary>
+    /// <summary>Handles a follower's fetch request.</summary>
     public void Ask(ReplicaRequest request, IFollowerLink link)
     {
         lock (_log.Gate)
@@ -72,9 +72,9 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>Makes the answer for a follower.</summary>
-    /// <param name="request">What it asked.</param>
-    /// <param name="buffer">Takes the records.</param>
+    /// <summary>Builds the response for a follower.</summary>
+    /// <param name="request">Its fetch request.</param>
+    /// <param name="buffer">Receives the records.</param>
     /// <param name="length">Their bytes. If the next batch is longer than the buffer, minus its length.</param>
     /// <returns>null if another broker leads.</returns>
     public LeaderAnswer? MakeAnswer(ReplicaRequest request, Span<byte> buffer, out int length)
@@ -124,7 +124,7 @@ internal sealed partial class Replica
     private long LowWatermark(PartitionState state) =>
         state.InSync.Min(r => r == _self!.Id ? _log.SyncedStart : _followerStarts.GetValueOrDefault(r));
 
-    // A follower that waits has everything up to now, even if it asked long ago.
+    // A follower that waits has everything up to now, however old its request is.
     private void HearFollowers()
     {
         foreach ((_, ReplicaRequest request) in _followers.Values)
@@ -143,11 +143,11 @@ internal sealed partial class Replica
         _followers.Clear();
     }
 
-    // Under load, followers learn the high watermark with the next records. When those stop, they are told, since one of them may lead
-    // next.
+    // Under load, followers learn the high watermark with the next records. When those stop, it is sent separately, since one of them may
+    // be the next leader.
     private void TellFollowers() => AnswerWhere(HighWatermark, static (request, watermark) => request.HighWatermark < watermark);
 
-    // A follower that has left the in-sync replicas gets an answer without records: if it lives, it asks again.
+    // A follower that has left the in-sync replicas gets an answer without records: if it is alive, it fetches again.
     private void AskForLife(PartitionState state) => AnswerWhere(state, static (request, now) => !now.InSync.Contains(request.Broker));
 
     private void AnswerWhere<T>(T argument, Func<ReplicaRequest, T, bool> isDue)

@@ -5,10 +5,10 @@ using Skep.Streams.Storage;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>What a reader gets of a partition.</summary>
+/// <summary>The result of reading a partition.</summary>
 /// <param name="HighWatermark">Up to where records are committed.</param>
 /// <param name="Start">The offset of the first record.</param>
-/// <param name="Buffer">Has the records; it goes back to the shared pool.</param>
+/// <param name="Buffer">Holds the records; it must be returned to the shared pool.</param>
 /// <param name="Length">Their bytes.</param>
 internal readonly record struct Records(short Error, long HighWatermark = -1, long Start = -1, byte[]? Buffer = null, int Length = 0);
 
@@ -18,9 +18,9 @@ internal sealed partial class Replica
 
     /// <summary>Reads committed records.</summary>
     /// <param name="offset">The offset of the first one.</param>
-    /// <param name="maxBytes">The most that is wanted; a longer batch comes as a whole if <paramref name="isFirst"/>.</param>
+    /// <param name="maxBytes">The size limit; a larger batch is still returned if <paramref name="isFirst"/>.</param>
     /// <param name="epoch">The leader epoch that the reader knows; -1 for none.</param>
-    /// <param name="isFirst">Whether the reader gets nothing else with this answer.</param>
+    /// <param name="isFirst">Whether the response has no other records yet.</param>
     public Records ReadCommitted(long offset, int maxBytes, int epoch, bool isFirst)
     {
         Reading reading;
@@ -84,7 +84,7 @@ internal sealed partial class Replica
 
             if (timestamp is not (FirstOfAll or FirstHere) && HighWatermark < _epochStart)
             {
-                // What the former leader had committed last is not known yet.
+                // The former leader's last high watermark is not known yet.
                 return (KafkaError.OffsetNotAvailable, -1, -1, -1);
             }
 
@@ -110,7 +110,7 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>Where the records of an epoch end, for readers that look for lost records.</summary>
+    /// <summary>The end offset of a leader epoch, for consumers that detect truncation.</summary>
     public (short Error, int Epoch, long End) EndOf(int epoch, int currentEpoch)
     {
         lock (_log.Gate)
@@ -120,7 +120,7 @@ internal sealed partial class Replica
                 return (error, -1, -1);
             }
 
-            // An epoch from before all that are known ends where they begin. Without an epoch, clients would reset their offset.
+            // An epoch older than all known ones ends where the first begins. Without an epoch, clients would reset their offset.
             (int found, long end) = _log.Epochs.EndOf(epoch, End);
             return epoch < 0 || epoch > State!.LeaderEpoch ? ((short)0, -1, -1)
                 : found == EpochHistory.None ? ((short)0, epoch, Math.Max(end, Start))

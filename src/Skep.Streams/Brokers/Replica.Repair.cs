@@ -109,7 +109,7 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>Notes what the other replicas have said about a range.</summary>
+    /// <summary>Records the result of trying to repair a range from the other replicas.</summary>
     public void SetMissing(MissingRange range)
     {
         lock (_log.Gate)

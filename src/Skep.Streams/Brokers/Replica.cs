@@ -7,12 +7,12 @@ using Skep.Streams.Storage;
 namespace Skep.Streams.Brokers;
 
 /// <summary>
-/// This broker's copy of a partition: its log, and what the broker does with it, as leader or follower. The rules are those of
+/// This broker's replica of a partition: its log, and what the broker does with it, as leader or follower. The rules are those of
 /// <see cref="PartitionLeader"/> and <see cref="PartitionFollower"/>. All of it is guarded by the log's gate.
 /// </summary>
 internal sealed partial class Replica
 {
-    /// <summary>How long a follower may be behind before it leaves the in-sync replicas.</summary>
+    /// <summary>How long a follower may lag before it leaves the in-sync replicas.</summary>
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(8);
 
     // A proposal that has changed nothing may have been lost.
@@ -73,15 +73,14 @@ internal sealed partial class Replica
     }
 
     /// <summary>
-    /// Up to where readers get records. A follower knows what its leader has told it, and goes on with that when it leads itself.
+    /// The offset up to which consumers may read. A follower learns it from its leader, and keeps it when it becomes the leader.
     /// </summary>
     public long HighWatermark => _log.Committed;
 
     /// <summary>Called when there is more to read, with the gate taken.</summary>
     public event Action? MoreToRead;
 
-    /// <summary>Takes a state of the managers.</summary>
-    /// <param name="self">This broker.</param>
+    /// <summary>Applies a partition state from the managers.</summary>
     public void Learn(BrokerIdentity self, Topic topic)
     {
         lock (_log.Gate)
@@ -89,11 +88,11 @@ internal sealed partial class Replica
             PartitionState state = topic.Partitions[Id.Index];
             _needsTick = true;
 
-            // A copy that comes in replaces others, so it is on the disk before it counts, also where later records need not be.
+            // A new replica replaces others, so it must be on disk before it counts, even if the topic does not sync each batch.
             bool isLazy = topic.Settings.Log.IsLazy && state.InSync.Contains(self.Id);
             if (_log.Settings.IsLazy && !isLazy)
             {
-                // From here on others count on what this replica has.
+                // From here on others rely on what this replica has.
                 _log.Flush();
             }
 
@@ -122,7 +121,7 @@ internal sealed partial class Replica
 
             if (_leader is not null && state.Leader == self.Id)
             {
-                // It goes on in a new epoch, and those who wait for their records to be committed notice nothing.
+                // It stays the leader in a new epoch, so pending writes keep waiting.
                 _followers.Clear();
                 _followerStarts.Clear();
             }
@@ -146,7 +145,7 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>Serves nobody until the next state: the managers have given this broker up, or it stops.</summary>
+    /// <summary>Stops serving until the next state: the broker was fenced, or is shutting down.</summary>
     public void Forget()
     {
         lock (_log.Gate)
@@ -156,12 +155,12 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>Takes a batch of a client.</summary>
+    /// <summary>Appends a produced batch.</summary>
     /// <param name="batch">The batch, which has been checked. Its offset and epoch are written into it.</param>
     /// <param name="acks">-1: all in-sync replicas must have it; 1: this broker; 0: nobody.</param>
-    /// <param name="expires">When the wait for them is over.</param>
-    /// <param name="result">Is told, perhaps before this returns.</param>
-    /// <param name="mayBeDeposed">Whether the broker is cut off from the managers, so that another one may lead by now.</param>
+    /// <param name="expires">The deadline for the acknowledgement.</param>
+    /// <param name="result">Completed with the outcome, possibly before this returns.</param>
+    /// <param name="mayBeDeposed">Whether the broker is disconnected from the managers, so that another one may be the leader.</param>
     public void Append(Memory<byte> batch, short acks, TimeSpan expires, Acknowledgement result, bool mayBeDeposed = false)
     {
         lock (_log.Gate)
@@ -196,7 +195,7 @@ internal sealed partial class Replica
                     Wait(known + read.Count, acks, expires, result);
                     return;
                 case SequenceResult.OutOfOrder when mayBeDeposed:
-                    // The batches in between may have gone to a new leader, and clients give up for good when told of a gap.
+                    // The batches in between may have gone to a new leader, and clients treat a sequence gap as fatal.
                     result.End(KafkaError.LeaderNotAvailable, "this broker is disconnected from the managers, and may not be the leader");
                     return;
                 case SequenceResult.OutOfOrder:
@@ -237,9 +236,9 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>Ends waits that have timed out, and looks after followers and files.</summary>
+    /// <summary>Fails waits that have timed out, and checks followers and files.</summary>
     /// <param name="mayResign">Whether the managers let a leader resign.</param>
-    /// <returns>What to ask the managers for; null for nothing.</returns>
+    /// <returns>The ISR change to request from the managers; null for none.</returns>
     public SetChange? Tick(TimeSpan now, bool mayResign = false)
     {
         if (!_needsTick)
@@ -298,7 +297,7 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>Deletes what is too old or too much, and closes files that nobody uses.</summary>
+    /// <summary>Deletes segments beyond the retention time or size, and closes unused files.</summary>
     public void ApplyRetention(long nowMs)
     {
         lock (_log.Gate)
@@ -319,7 +318,7 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>Deletes the records before an offset, at the wish of a user.</summary>
+    /// <summary>Deletes the records before an offset, for DeleteRecords.</summary>
     /// <param name="before">The offset; -1 for all that is committed.</param>
     /// <returns>The offset of the first record that is left, or the error.</returns>
     public (long Start, short Error) Delete(long before)
@@ -343,7 +342,7 @@ internal sealed partial class Replica
     }
 
     /// <summary>
-    /// Waits until the disks of all in-sync replicas have a start of the log, so that no leader brings deleted records back.
+    /// Waits until all in-sync replicas have stored the new log start offset, so that no future leader brings deleted records back.
     /// </summary>
     public void WaitForDeletion(long start, TimeSpan expires, Acknowledgement result)
     {
@@ -400,12 +399,12 @@ internal sealed partial class Replica
         }
         else if (!IsCopying)
         {
-            // While it copies, it asks for more with each answer.
+            // While it copies, it fetches again after each response.
             AskLeader();
         }
     }
 
-    // Tells those who wait for records to be committed.
+    // Completes the writes that wait for their records to be committed.
     private void Commit()
     {
         if (_leader is not { } leader)

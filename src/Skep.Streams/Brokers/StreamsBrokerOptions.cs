@@ -4,7 +4,7 @@ using Grpc.Core;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>How a node is a broker.</summary>
+/// <summary>The settings of a broker.</summary>
 public sealed record StreamsBrokerOptions
 {
     /// <summary>The folder for records.</summary>
@@ -28,7 +28,7 @@ public sealed record StreamsBrokerOptions
     /// <summary>The host by which other brokers reach this one.</summary>
     public required string PeersHost { get; init; }
 
-    /// <summary>The place of the machine, so that copies are spread over several; empty if there is only one.</summary>
+    /// <summary>The broker's rack, so that replicas are spread over racks; empty if there is only one.</summary>
     public string Rack { get; init; } = "";
 
     /// <summary>How fast partitions that move to this broker are copied, all together.</summary>
@@ -43,21 +43,21 @@ public sealed record StreamsBrokerOptions
     /// <summary>How the simulated disk is measured and written.</summary>
     internal Storage.StorageOptions? Storage { get; init; }
 
-    /// <summary>How clients' connections are secured, by this machine's address that they came to; null for not at all.</summary>
+    /// <summary>The TLS options for client connections, by the local address that they arrive on; null for plaintext.</summary>
     public Func<IPAddress, SslServerAuthenticationOptions>? Tls { get; init; }
 
-    /// <summary>Whether clients must log in, or show a certificate with a user's name.</summary>
+    /// <summary>Whether clients must log in, or present a certificate with a user's name.</summary>
     public bool MustLogIn { get; init; }
 
     /// <summary>
-    /// Connects to a manager, with what is to be disposed of afterwards. It gets whether the last connection was good, and chooses another
-    /// manager if not.
+    /// Connects to a manager, and returns the channel to dispose of. The argument is whether the last connection worked; if not, it picks
+    /// another manager.
     /// </summary>
     public required Func<bool, (CallInvoker Invoker, IDisposable Channel)> ConnectManagers { get; init; }
 
-    /// <summary>Connects to the broker on a node, by its address, and makes sure of who it is.</summary>
+    /// <summary>Connects to the broker on a node, and verifies its identity.</summary>
     public required Func<string, string, CancellationToken, Task<Stream>> DialPeer { get; init; }
 
-    /// <summary>Makes sure that a connection is another broker's.</summary>
+    /// <summary>Verifies that a connection is from another broker.</summary>
     public required Func<Stream, CancellationToken, Task<Stream>> AcceptPeer { get; init; }
 }

@@ -5,11 +5,10 @@ using Skep.Streams.Metadata;
 namespace Skep.Streams.Clients;
 
 /// <summary>
-/// Where a client reaches each broker. All brokers must tell it the same, so the addresses depend on the broker by which the client came,
-/// and not on the one that is asked.
+/// The broker addresses that a client is given. All brokers must give it the same ones, so they depend on the broker that the client first
+/// connected to, not on the one that responds.
 /// </summary>
-/// <param name="broker">The broker that is asked.</param>
-/// <param name="peer">The client.</param>
+/// <param name="broker">The responding broker.</param>
 internal sealed class AddressBook(LocalBroker broker, ClientPeer peer)
 {
     /// <summary>The brokers that serve.</summary>
@@ -18,21 +17,22 @@ internal sealed class AddressBook(LocalBroker broker, ClientPeer peer)
         .Select(b => (Known: b, At: Of(b)))
         .Select(static b => (b.Known.Id, b.At.Host, b.At.Port, b.Known.Start.Rack.Length > 0 ? b.Known.Start.Rack : null));
 
-    /// <summary>Where the client reaches the broker that is asked.</summary>
+    /// <summary>The responding broker's address for this client.</summary>
     public (string Host, int Port) Here => broker.Metadata.Brokers.TryGetValue(broker.Self?.Id ?? 0, out Metadata.Broker? self)
         ? Of(self)
         : (Text(peer.CameTo.Address), peer.CameTo.Port);
 
     /// <summary>
-    /// Whether this broker is the one that lists consumer groups. All know all groups, and clients put together what each broker lists.
+    /// Whether this broker is the one that lists consumer groups. Every broker knows all groups, and clients concatenate the lists of all
+    /// brokers.
     /// </summary>
     public bool ListsGroups => broker.Self is { } self
         && broker.Metadata.Brokers.Values.All(b => b.Id >= self.Id || !b.Record.IsAlive);
 
     /// <summary>
-    /// Whether a client is told the advertised address of the broker that it has connected to. The socket's address may be behind a
-    /// forwarded port, and certificates name the advertised one. Only a local client without TLS keeps the loopback, because a machine
-    /// often cannot reach its own public address; unless the advertised address can only be that of a tunnel or proxy on this machine.
+    /// Whether a client gets the advertised address of the broker that it has connected to. The socket's address may be behind a forwarded
+    /// port, and certificates name the advertised one. Only a local client without TLS keeps the loopback, because a machine often cannot
+    /// reach its own public address; unless the advertised address can only be that of a tunnel or proxy on this machine.
     /// </summary>
     public static bool GetsAdvertised(StreamsBrokerOptions options, bool isLocal) => options.IsAdvertisedExplicitly
         && (!isLocal || options.Tls is not null || IPAddress.IsLoopback(options.Listen.Address) || options.AdvertisedHost == "localhost"
@@ -40,7 +40,7 @@ internal sealed class AddressBook(LocalBroker broker, ClientPeer peer)
 
     private (string Host, int Port) Of(Metadata.Broker other)
     {
-        // A broker that passes clients on listens on the loopback, so a host that it advertises is the operator's choice.
+        // A broker that proxies clients listens on the loopback, so a host that it advertises is the operator's choice.
         int by = peer.By ?? broker.Self?.Id ?? 0;
         bool isAdvertised = other.Start.ClientsHost.Length > 0 && (other.Id != by || peer.GetsAdvertised || peer.By is not null);
         return isAdvertised ? (other.Start.ClientsHost.Trim('[', ']'), other.Start.ClientsPort)

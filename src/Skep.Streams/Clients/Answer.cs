@@ -2,10 +2,8 @@ using Skep.Kafka;
 
 namespace Skep.Streams.Clients;
 
-/// <summary>The answer to a request, which goes out when those to earlier requests have.</summary>
-/// <param name="connection">Whose it is.</param>
+/// <summary>The response to a request. It is sent after the responses to all earlier requests.</summary>
 /// <param name="correlationId">The client's number for the request.</param>
-/// <param name="api">The call.</param>
 internal sealed class Answer(ClientConnection connection, int correlationId, KafkaApi api, short version)
 {
     private IKafkaStructure? _body;
@@ -24,11 +22,10 @@ internal sealed class Answer(ClientConnection connection, int correlationId, Kaf
 
     public bool IsDone => _isDone;
 
-    /// <summary>Whether it has no header, as the oldest logins have none.</summary>
+    /// <summary>Whether it has no header, as with SASL after a version 0 handshake.</summary>
     public bool IsBare { get; init; }
 
-    /// <summary>Gives the answer.</summary>
-    /// <param name="body">What it says.</param>
+    /// <summary>Completes the response.</summary>
     /// <param name="written">Called when its bytes have been copied.</param>
     public void End(IKafkaStructure body, Action? written = null)
     {
@@ -36,14 +33,14 @@ internal sealed class Answer(ClientConnection connection, int correlationId, Kaf
         End();
     }
 
-    /// <summary>Gives an answer that is written already.</summary>
+    /// <summary>Completes the response with a serialized body.</summary>
     public void End(ReadOnlyMemory<byte> body)
     {
         _bytes = body;
         End();
     }
 
-    /// <summary>There is no answer, as with acks=0.</summary>
+    /// <summary>Completes the request without a response, as with acks=0.</summary>
     public void End()
     {
         _isDone = true;

@@ -6,12 +6,11 @@ using Skep.Streams.Sending;
 namespace Skep.Streams.Clients;
 
 /// <summary>
-/// A client's connection. The next request begins while earlier ones wait, so a client gets as much done as it sends; the answers leave in
-/// the order of the requests.
+/// A client's connection. Requests are pipelined: the next one starts while earlier ones wait, and responses are sent in request order.
 /// </summary>
 internal sealed class ClientConnection : FrameSender
 {
-    /// <summary>The longest request that is taken, as in Kafka.</summary>
+    /// <summary>The maximum request size, as in Kafka.</summary>
     public const int MaxFrameBytes = 100 * 1024 * 1024;
 
     private const int MaxWaiting = 1024;
@@ -25,10 +24,8 @@ internal sealed class ClientConnection : FrameSender
     private volatile bool _isClosed;
     private int _idleChecks;
 
-    /// <param name="stream">The connection.</param>
-    /// <param name="peer">Who the client is.</param>
     /// <param name="router">Handles the requests.</param>
-    /// <param name="login">Handles those that log the client in.</param>
+    /// <param name="login">Handles SASL requests.</param>
     public ClientConnection(Stream stream, ClientPeer peer, RequestRouter router, LoginCalls login)
         : base(stream) => (_stream, Peer, _router, _login) = (stream, peer, router, login);
 
@@ -37,13 +34,11 @@ internal sealed class ClientConnection : FrameSender
     /// <summary>Who makes the requests.</summary>
     public Caller Caller => new(_login.User, Peer.Host);
 
-    /// <summary>What the client calls itself.</summary>
+    /// <summary>The client.id of the last request.</summary>
     public string ClientId { get; private set; } = "";
 
     /// <summary>Serves the client until it goes away.</summary>
-    /// <param name="frames">Its requests.</param>
-    /// <param name="ct">Ends the connection.</param>
-    /// <exception cref="KafkaFormatException">It does not speak the protocol.</exception>
+    /// <exception cref="KafkaFormatException">The client violates the protocol.</exception>
     public async Task RunAsync(FrameReader frames, CancellationToken ct)
     {
         while (!_isClosed && await frames.NextAsync(ct) is { } frame)
@@ -56,7 +51,7 @@ internal sealed class ClientConnection : FrameSender
 
             if (_login.UnderWay is { } login)
             {
-                // What follows depends on who the client is, and in the oldest versions also how it is to be read.
+                // The next request depends on the client's identity, and in the oldest versions so does its framing.
                 await login.WaitAsync(ct);
             }
 
@@ -64,7 +59,7 @@ internal sealed class ClientConnection : FrameSender
         }
     }
 
-    /// <summary>Closes the connection: there is no other way to tell the client.</summary>
+    /// <summary>Closes the connection, for errors that the protocol cannot report.</summary>
     public void Close()
     {
         _isClosed = true;
@@ -85,7 +80,7 @@ internal sealed class ClientConnection : FrameSender
         }
     }
 
-    /// <summary>An answer is there.</summary>
+    /// <summary>Called when a response is complete.</summary>
     public void OnAnswer() => Outgoing.Add(this);
 
     protected override void Fill(KafkaWriter writer)
@@ -112,7 +107,7 @@ internal sealed class ClientConnection : FrameSender
 
     protected override void OnBroken() => Close();
 
-    // Returns false where Kafka closes the connection: the call or its version is not served.
+    // Returns false where Kafka closes the connection: the API or its version is not served.
     private bool Take(Memory<byte> frame)
     {
         using var outgoing = Outgoing.Defer();

@@ -5,7 +5,7 @@ using Skep.Streams.Metadata;
 
 namespace Skep.Streams.Clients;
 
-/// <summary>Tells tools of settings and of what is on the disk.</summary>
+/// <summary>Handles DescribeConfigs and DescribeLogDirs.</summary>
 internal sealed class DescribeCalls(LocalBroker broker)
 {
     private const sbyte TopicResource = 2, BrokerResource = 4;

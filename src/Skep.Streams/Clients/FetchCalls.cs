@@ -8,7 +8,7 @@ using Skep.Streams.Storage;
 
 namespace Skep.Streams.Clients;
 
-/// <summary>Gives consumers records, and waits for more where there are too few.</summary>
+/// <summary>Handles Fetch, and waits for more records if there are too few.</summary>
 internal sealed class FetchCalls(LocalBroker broker)
 {
     private const short FirstVersionWithIds = 13;
@@ -25,7 +25,7 @@ internal sealed class FetchCalls(LocalBroker broker)
         {
             if (!ReferenceEquals(access, broker.Metadata.Access))
             {
-                // The client may have lost its right while it waited.
+                // The client may have lost its permission while it waited.
                 access = broker.Metadata.Access;
                 asked = Find(request, answer);
             }

@@ -7,9 +7,8 @@ using Skep.Streams.Sending;
 
 namespace Skep.Streams.Clients;
 
-/// <summary>Logs the client of a connection in, and knows who it is.</summary>
+/// <summary>Authenticates the client of a connection.</summary>
 /// <param name="authenticator">What all logins share.</param>
-/// <param name="peer">The client.</param>
 /// <param name="isNeeded">Whether a client must log in before anything else.</param>
 internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer peer, bool isNeeded, ILogger logger)
 {
@@ -23,13 +22,13 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
     /// <summary>The user that the client was at its last request; null if it was none.</summary>
     public string? LastUser => _login.User ?? _certified;
 
-    /// <summary>The part of a login that is being worked on; null if there is none.</summary>
+    /// <summary>The SASL step in progress; null if there is none.</summary>
     public Task? UnderWay { get; private set; }
 
-    /// <summary>Whether the next frames have messages of the login without a header.</summary>
+    /// <summary>Whether the next frames are SASL messages without a header.</summary>
     public bool TakesBareMessages { get; private set; }
 
-    /// <summary>Whether a call is served already.</summary>
+    /// <summary>Whether an API is allowed in the current login state.</summary>
     public bool Takes(short key)
     {
         bool takes = !isNeeded || key is ApiKeys.ApiVersions or ApiKeys.SaslHandshake or ApiKeys.SaslAuthenticate || User.Length > 0;
@@ -96,7 +95,7 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
         TakesBareMessages = result == LoginResult.GoesOn;
         if (result is LoginResult.Refused or LoginResult.Later)
         {
-            // There is no other way to say it.
+            // The protocol has no way to report the error.
             answer.Connection.Close();
             return;
         }

@@ -9,14 +9,14 @@ using Skep.V1;
 
 namespace Skep.Streams.Clients;
 
-/// <summary>Tells clients of brokers and topics, and creates topics that they name.</summary>
+/// <summary>Handles metadata requests, and auto-creates topics.</summary>
 internal sealed class MetadataCalls(LocalBroker broker)
 {
     private const short FirstVersionWithCreation = 4;
     private const short FirstVersionWithoutNames = 12;
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Lists what is served. A client that asks in a later version gets the oldest layout, and asks again.</summary>
+    /// <summary>Lists the supported APIs. A client that uses a later version gets a version 0 response, and retries.</summary>
     public static void Handle(Answer answer, ApiVersionsRequest? request) => answer.End(request is null
         ? new ApiVersionsResponse
         {
@@ -44,7 +44,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
         StreamsMetadata now = broker.Metadata;
         if (broker.Self is not { } self || !now.IsAlive(self.Id))
         {
-            // Clients would believe a response without brokers or topics, and fail their records. So they ask another broker.
+            // Clients would believe a response without brokers or topics, and fail their records. This makes them try another broker.
             answer.Connection.Close();
             return;
         }
@@ -84,14 +84,14 @@ internal sealed class MetadataCalls(LocalBroker broker)
         });
     }
 
-    /// <summary>Any broker passes requests of groups on to the managers, so the asked one is as good as another.</summary>
+    /// <summary>Every broker forwards group requests to the managers, so this one names itself as the coordinator.</summary>
     public void Handle(Answer answer, FindCoordinatorRequest request)
     {
         const sbyte OfGroup = 0, OfTransaction = 1;
         (string host, int port) = new AddressBook(broker, answer.Connection.Peer).Here;
         bool isKnown = broker.Self is not null && request.KeyType == OfGroup;
 
-        // Only with this error do both Java's client and librdkafka give up at once and show the message.
+        // Only with this error do both Java's client and librdkafka fail immediately and show the message.
         short error = isKnown ? (short)0
             : request.KeyType != OfGroup ? KafkaError.ClusterAuthorizationFailed
             : KafkaError.CoordinatorNotAvailable;
@@ -188,7 +188,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
         answer.End(response);
     }
 
-    // Null if the client asks by id. Java's client then sends an empty name.
+    // Null if the client requests the topic by id. Java's client then sends an empty name.
     private static string? NameOf(MetadataTopicName asked) => asked.Name is "" && asked.TopicId != default ? null : asked.Name;
 
     private static bool IsName(string name, short version) =>
@@ -237,7 +237,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
         StreamsOperation.Describe, StreamsOperation.DescribeConfigs, StreamsOperation.AlterConfigs,
     ];
 
-    // The client gets the topic with its leader at once, where others have it ask again and again.
+    // The client gets the topic with its leader in this response, and need not poll for it.
     private async Task CreateMissingAsync(Caller caller, string[] names)
     {
         string[] missing = [.. names.Where(

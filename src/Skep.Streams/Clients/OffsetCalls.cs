@@ -7,7 +7,7 @@ using Skep.Streams.Storage;
 
 namespace Skep.Streams.Clients;
 
-/// <summary>Answers where records are, and deletes them.</summary>
+/// <summary>Handles offset lookups and DeleteRecords.</summary>
 internal sealed class OffsetCalls(LocalBroker broker)
 {
     public void Handle(Answer answer, ListOffsetsRequest request) => answer.End(new ListOffsetsResponse

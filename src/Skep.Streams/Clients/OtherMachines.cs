@@ -9,8 +9,8 @@ using Skep.Streams.Metadata;
 namespace Skep.Streams.Clients;
 
 /// <summary>
-/// Lets clients of this machine reach brokers that serve only their own machine: each of those has an address of its own on this machine's
-/// loopback, and what comes there is passed on to it.
+/// Lets local clients reach brokers that listen only on their own machine's loopback. Each such broker gets its own loopback address here,
+/// and connections to it are proxied.
 /// </summary>
 /// <param name="broker">This machine's broker.</param>
 /// <param name="serve">Serves a connection that a client has made.</param>
@@ -19,8 +19,7 @@ internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, Can
 {
     private readonly ConcurrentDictionary<int, ConnectionListener?> _listeners = [];
 
-    /// <summary>Listens for all brokers that serve only their own machine, which is another one.</summary>
-    /// <param name="metadata">The brokers.</param>
+    /// <summary>Listens for all remote brokers that serve only their own machine.</summary>
     /// <param name="port">The port at which this broker serves its clients.</param>
     public void Listen(StreamsMetadata metadata, int port)
     {
@@ -33,7 +32,7 @@ internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, Can
         }
     }
 
-    /// <summary>Passes a client's connection on to another broker until one of both ends it.</summary>
+    /// <summary>Proxies a client's connection to another broker until either side closes it.</summary>
     public async Task PassAsync(Stream client, ClientPeer peer, int other, CancellationToken ct)
     {
         if (broker.Self is not { } self)

@@ -7,7 +7,7 @@ using Skep.Streams.Storage;
 
 namespace Skep.Streams.Clients;
 
-/// <summary>Takes records of producers.</summary>
+/// <summary>Handles Produce.</summary>
 internal sealed class ProduceCalls(LocalBroker broker)
 {
     private const short FirstVersionWithIds = 13;
@@ -60,7 +60,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
     private void Append(
         Replica replica, Topic topic, ProducePartition partition, short acks, short version, long nowMs, TimeSpan expires, ProducePart part)
     {
-        // The frame is this connection's own, so offsets and times are written where the client's bytes are.
+        // The connection owns the frame, so offsets and timestamps are written in place.
         Memory<byte> records = MemoryMarshal.AsMemory(partition.Records ?? default);
         (short error, string? message) = BatchCheck.Check(records.Span, version, topic.Settings, nowMs);
         if (error != 0)
@@ -78,7 +78,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
         replica.Append(records, acks, expires, part, mayBeDeposed: !broker.Managers.IsConnected);
     }
 
-    // A request is answered when all its partitions are.
+    // The response is sent when all partitions have completed.
     private sealed class ProduceCall(LocalBroker broker, Answer answer, ProduceRequest request)
     {
         // One for the request itself, so that it does not end while it is read.

@@ -7,8 +7,8 @@ using Skep.V1;
 namespace Skep.Streams.Clients;
 
 /// <summary>
-/// Hands out ids to idempotent producers. The broker gets them from the managers in blocks, ahead of need, so that producers can also
-/// start while the managers have no quorum.
+/// Assigns ids to idempotent producers. The broker reserves blocks of ids in advance, so that producers can start even while the managers
+/// have no quorum.
 /// </summary>
 internal sealed class ProducerIds(LocalBroker broker)
 {
@@ -20,7 +20,7 @@ internal sealed class ProducerIds(LocalBroker broker)
     // Of the first block.
     private int _used;
 
-    /// <summary>Asks the managers for another block, unless a whole one is left.</summary>
+    /// <summary>Requests another block from the managers, unless a full one is left.</summary>
     public void Reserve()
     {
         lock (_gate)
@@ -36,7 +36,7 @@ internal sealed class ProducerIds(LocalBroker broker)
     {
         if (request.TransactionalId is not null)
         {
-            // Skep has no transactions; by this error clients say that the broker does not support them.
+            // Skep has no transactions; on this error clients report that the broker does not support them.
             answer.End(new InitProducerIdResponse { ErrorCode = KafkaError.UnsupportedVersion });
             return;
         }

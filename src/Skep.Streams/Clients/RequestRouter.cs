@@ -7,7 +7,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Clients;
 
-/// <summary>Hands each request to the class that answers it, or to the managers.</summary>
+/// <summary>Routes each request to its handler, or to the managers.</summary>
 internal sealed class RequestRouter(LocalBroker broker)
 {
     private readonly ProduceCalls _produce = new(broker);
@@ -22,10 +22,10 @@ internal sealed class RequestRouter(LocalBroker broker)
     /// </summary>
     public bool IsReady => !ReferenceEquals(broker.Metadata, StreamsMetadata.Empty);
 
-    /// <summary>Returns when the broker serves, or with false after a few seconds.</summary>
+    /// <summary>Completes when the broker is serving; false after a few seconds.</summary>
     public Task<bool> WaitUntilReadyAsync() => broker.WaitUntilServingAsync();
 
-    /// <summary>Asks the managers for producer ids, if few are left.</summary>
+    /// <summary>Requests producer ids from the managers, if few are left.</summary>
     public void ReserveProducerIds() => _producerIds.Reserve();
 
     /// <summary>The broker's clock.</summary>
@@ -34,8 +34,8 @@ internal sealed class RequestRouter(LocalBroker broker)
     /// <summary>Measures a request whose response has been written.</summary>
     public void Responded(Answer answer) => broker.Traffic.Responded(answer.Api, Now - answer.ReadAt);
 
-    /// <summary>Handles a request. What it needs of the frame after its return, it copies.</summary>
-    /// <param name="answer">Takes the answer, now or later.</param>
+    /// <summary>Handles a request. Handlers copy whatever they need of the frame after this returns.</summary>
+    /// <param name="answer">Completed now or later.</param>
     /// <param name="reader">At the request's body.</param>
     /// <param name="frame">The frame, into which a leader writes offsets.</param>
     /// <param name="isKnown">Whether the version is served; false only for ApiVersions.</param>
@@ -92,7 +92,7 @@ internal sealed class RequestRouter(LocalBroker broker)
         }
     }
 
-    // Without an answer, those to all later requests would wait.
+    // Without a response, those to all later requests would be blocked.
     private async Task CloseIfFailedAsync(Answer answer, Task handling)
     {
         try
@@ -111,7 +111,7 @@ internal sealed class RequestRouter(LocalBroker broker)
         }
     }
 
-    // Consumer groups and changes of topics are the managers'.
+    // The managers handle consumer groups and topic changes.
     private async Task AskManagersAsync(Answer answer, ReadOnlyMemory<byte> body)
     {
         var call = new KafkaCall
@@ -126,7 +126,7 @@ internal sealed class RequestRouter(LocalBroker broker)
         ReadOnlyMemory<byte> said = await broker.Managers.AskAsync(call);
         if (said.IsEmpty)
         {
-            // The client connects again, and asks again.
+            // The client reconnects and retries.
             answer.Connection.Close();
             return;
         }

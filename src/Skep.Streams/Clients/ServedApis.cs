@@ -2,12 +2,12 @@ using Skep.Kafka;
 
 namespace Skep.Streams.Clients;
 
-/// <summary>The calls that clients may make. Clients decide by this list what they use, so only what works is in it.</summary>
+/// <summary>The supported APIs. Clients choose features by this list, so it contains only what works.</summary>
 internal static class ServedApis
 {
     private static readonly Dictionary<short, KafkaApi> ByKey = KafkaApis.All.ToDictionary(static a => a.Key);
 
-    /// <summary>The call of a number; null if it is not served.</summary>
+    /// <summary>The API with a key; null if it is not supported.</summary>
     public static KafkaApi? Find(short key) => ByKey.GetValueOrDefault(key);
 
     /// <summary>The list for clients. librdkafka compresses only where it finds version 0 of Produce, and never sends it.</summary>

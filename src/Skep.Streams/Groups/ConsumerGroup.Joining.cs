@@ -10,13 +10,12 @@ internal sealed partial class ConsumerGroup
     private const int FirstVersionWithIds = 4;
     private const int FirstVersionToSkipAssignment = 9;
 
-    /// <summary>A client joins, or joins again. The answer comes when all members have.</summary>
-    /// <param name="request">What it asks for.</param>
+    /// <summary>Handles JoinGroup. The response is sent when all members have joined.</summary>
     /// <param name="version">The version of the request.</param>
     /// <param name="client">The client's own name and its address.</param>
     /// <param name="newId">The id for a new member.</param>
     /// <param name="defaults">Has the bounds of the session timeout.</param>
-    /// <param name="answer">Gets the answer, once.</param>
+    /// <param name="answer">Called once with the response.</param>
     public void Join(
         JoinGroupRequest request, short version, (string Id, string Host) client, string newId, ClusterDefaults defaults, TimeSpan now,
         Action<JoinGroupResponse> answer)
@@ -33,7 +32,7 @@ internal sealed partial class ConsumerGroup
 
         if (known is null && request.MemberId.Length == 0 && request.GroupInstanceId is null && version >= FirstVersionWithIds)
         {
-            // So a lost answer leaves no member behind that the others would wait for.
+            // This way a lost response leaves no member that the others would wait for.
             _expected[newId] = now + TimeSpan.FromMilliseconds(request.SessionTimeoutMs);
             answer(new JoinGroupResponse { ErrorCode = KafkaError.MemberIdRequired, MemberId = newId });
             return;
@@ -62,7 +61,7 @@ internal sealed partial class ConsumerGroup
         Member member = known ?? new Member(state, now);
         (member.State, member.Heard) = (state, now);
         _members[state.Id] = member;
-        AnswerJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.UnknownMemberId }); // it has come by another connection
+        AnswerJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.UnknownMemberId }); // it rejoined on another connection
         member.Joining = answer;
         if (isUnchanged && (Phase == GroupPhase.CompletingRebalance || (Phase == GroupPhase.Stable && !isLeader)))
         {
@@ -103,8 +102,7 @@ internal sealed partial class ConsumerGroup
             && request.Protocols.Any(p => others.All(m => m.State.Protocols.Any(q => q.Name == p.Name))));
     }
 
-    // A member with a fixed instance has started again. It keeps its partitions, and the others notice nothing, unless it wants
-    // other topics or the group now chooses another protocol.
+    // A static member has restarted. It keeps its partitions without a rebalance, unless its topics or the group's protocol change.
     private void Replace(Member member, GroupMember state, short version, TimeSpan now, Action<JoinGroupResponse> answer)
     {
         string former = member.State.Id;
@@ -127,7 +125,7 @@ internal sealed partial class ConsumerGroup
             }
             else if (isLeader)
             {
-                // It would assign anew if it knew that it leads.
+                // It would compute a new assignment if it knew that it is the leader.
                 (response.Leader, response.Members) = (former, []);
             }
 

@@ -4,7 +4,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Groups;
 
-/// <summary>What a group is doing. The names are those that tools show.</summary>
+/// <summary>The state of a group, with Kafka's names.</summary>
 internal enum GroupPhase
 {
     /// <summary>It has no members.</summary>
@@ -21,16 +21,14 @@ internal enum GroupPhase
 }
 
 /// <summary>
-/// A consumer group as its coordinator sees it, by Kafka's classic protocol: the members join, the one that leads them assigns the
-/// partitions, and the group hands the assignments out. It has no clock and does no I/O; its owner stores <see cref="ToState"/> before an
-/// assignment counts.
+/// A consumer group as its coordinator sees it, by Kafka's classic protocol: the members join, their leader assigns the partitions, and the
+/// group distributes the assignments. It has no clock and does no I/O; its owner stores <see cref="ToState"/> before an assignment counts.
 /// </summary>
-/// <param name="id">The group's name.</param>
 internal sealed partial class ConsumerGroup(string id)
 {
     private const int MaxMembers = 10_000;
 
-    // The first members of a group mostly come together, and each that came later would cost a rebalance.
+    // The first members of a group usually start together, and each late one would cause a rebalance.
     private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MaxFirstWait = TimeSpan.FromSeconds(3);
 
@@ -58,7 +56,7 @@ internal sealed partial class ConsumerGroup(string id)
 
     public IReadOnlyCollection<Member> Members => _members.Values;
 
-    /// <summary>Whether it has never had a member, and nobody is about to join: somebody has only asked for it.</summary>
+    /// <summary>Whether it has never had a member, and none is about to join: it was only looked up.</summary>
     public bool IsUnused => Generation == 0 && _members.Count == 0 && _expected.Count == 0;
 
     /// <summary>The topics that its members subscribe to; null if they are not consumers, so that this is unknown.</summary>
@@ -70,10 +68,10 @@ internal sealed partial class ConsumerGroup(string id)
     public IEnumerable<Member> Missing => Phase == GroupPhase.PreparingRebalance ? _members.Values.Where(static m => m.Joining is null)
         : [];
 
-    /// <summary>Whether the state has changed in a way that must be stored; <see cref="Stored"/> says that it is.</summary>
+    /// <summary>Whether the state has changed in a way that must be stored; <see cref="Stored"/> confirms that it was.</summary>
     public bool MustStore { get; private set; }
 
-    /// <summary>Goes on with what another coordinator stored. The members have their session time anew.</summary>
+    /// <summary>Restores a group that another coordinator stored. The members' session timeouts restart.</summary>
     public static ConsumerGroup From(GroupState state, TimeSpan now)
     {
         var group = new ConsumerGroup(state.Id)
@@ -150,7 +148,7 @@ internal sealed partial class ConsumerGroup(string id)
         return Phase == GroupPhase.CompletingRebalance ? KafkaError.RebalanceInProgress : (short)0;
     }
 
-    /// <summary>A member waits for its assignment, or brings those of all as their leader.</summary>
+    /// <summary>Handles SyncGroup: a member waits for its assignment, and the leader supplies all of them.</summary>
     public void Sync(SyncGroupRequest request, TimeSpan now, Action<SyncGroupResponse> answer)
     {
         short error = Check(request.MemberId, request.GroupInstanceId, request.GenerationId, out Member? member);
@@ -166,7 +164,7 @@ internal sealed partial class ConsumerGroup(string id)
         }
 
         member!.Heard = now;
-        Answer(member, KafkaError.RebalanceInProgress); // it has come by another connection
+        Answer(member, KafkaError.RebalanceInProgress); // it retried on another connection
         member.Syncing = answer;
         if (Phase == GroupPhase.Stable)
         {
@@ -208,13 +206,13 @@ internal sealed partial class ConsumerGroup(string id)
     /// <summary>Removes members that are silent, and ends a rebalance that has waited long enough.</summary>
     public void Tick(TimeSpan now)
     {
-        // Whoever waits for the others says nothing meanwhile.
+        // Members that wait for the others send no heartbeats.
         foreach (Member waiting in _members.Values.Where(static m => m.Joining is not null || m.Syncing is not null))
         {
             waiting.Heard = now;
         }
 
-        // The leader lives, and does not assign anything.
+        // The leader is alive, but sends no assignment.
         if (Phase == GroupPhase.CompletingRebalance && now > _roundEnds && _members.GetValueOrDefault(Leader) is { Syncing: null } idle)
         {
             Remove(idle, now);
@@ -233,7 +231,7 @@ internal sealed partial class ConsumerGroup(string id)
         EndRound(now);
     }
 
-    /// <summary>Tells all that wait that another manager coordinates the group.</summary>
+    /// <summary>Fails all waiting requests, because another manager is now the coordinator.</summary>
     public void Resign()
     {
         foreach (Member member in _members.Values)
@@ -243,7 +241,7 @@ internal sealed partial class ConsumerGroup(string id)
         }
     }
 
-    /// <summary>The state that is to be stored has been taken.</summary>
+    /// <summary>Marks the pending state as being stored.</summary>
     public void TakeStore() => MustStore = false;
 
     private short Check(string memberId, string? instance, int generation, out Member? member)

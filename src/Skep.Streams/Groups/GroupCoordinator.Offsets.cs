@@ -95,7 +95,6 @@ internal sealed partial class GroupCoordinator
     }
 
     /// <summary>Deletes offsets, except those of topics that the group's members subscribe to.</summary>
-    /// <param name="request">The offsets.</param>
     /// <param name="mayRead">Whether the client may read a topic.</param>
     public async Task<OffsetDeleteResponse> DeleteAsync(OffsetDeleteRequest request, Func<string, bool> mayRead)
     {

@@ -8,11 +8,10 @@ using Skep.V1;
 namespace Skep.Streams.Groups;
 
 /// <summary>
-/// Coordinates all consumer groups at the managers' leader. Members, assignments and offsets are in the managers' log, so another leader
+/// Coordinates all consumer groups on the leading manager. Members, assignments and offsets are in the managers' log, so another leader
 /// goes on with them.
 /// </summary>
 /// <param name="table">The groups in the log.</param>
-/// <param name="metadata">The topics.</param>
 internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMetadata> metadata, TimeProvider time)
 {
     private const string OnlyType = "classic";
@@ -30,7 +29,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
     /// <summary>Begins to coordinate whenever this manager leads.</summary>
     public void Begin(ReplicaGroup log) => _log = log;
 
-    /// <summary>Looks after sessions and rebalances; to be called several times a second.</summary>
+    /// <summary>Expires sessions and rebalances. Call it several times per second.</summary>
     public void Tick()
     {
         lock (_gate)
@@ -212,11 +211,11 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
         })],
     };
 
-    // An empty filter wants all.
+    // An empty filter matches all.
     private static bool IsWanted(string[]? filter, string value) =>
         filter is not { Length: > 0 } || filter.Contains(value, StringComparer.OrdinalIgnoreCase);
 
-    // All groups that there are, by their names; null if another manager coordinates them.
+    // All groups by name; null if another manager is the coordinator.
     private List<ConsumerGroup>? All()
     {
         lock (_gate)
@@ -255,7 +254,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
     private ConsumerGroup Load(string id) =>
         table.Groups.GetValueOrDefault(id)?.State is { } state ? ConsumerGroup.From(state, Now) : new ConsumerGroup(id);
 
-    // Whoever led before may have changed groups since this manager last did.
+    // The previous leader may have changed groups since this manager last led.
     private bool Leads()
     {
         ReplicaStatus? status = _log?.Status;

@@ -15,7 +15,7 @@ internal sealed record StoredGroup(GroupState? State, ImmutableDictionary<Partit
     public static readonly StoredGroup New = new(null, ImmutableDictionary<PartitionId, CommittedOffset>.Empty);
 }
 
-/// <summary>The consumer groups on which the managers have agreed.</summary>
+/// <summary>The replicated state of all consumer groups.</summary>
 internal sealed class GroupTable : IStateMachine
 {
     private ImmutableDictionary<string, StoredGroup> _groups = ImmutableDictionary<string, StoredGroup>.Empty;
@@ -89,7 +89,7 @@ internal sealed class GroupTable : IStateMachine
             case GroupCommand.CommandOneofCase.DeleteOffsets:
                 return Without(groups, command.DeleteOffsets);
             default:
-                // A later version's.
+                // A command from a later version.
                 return groups;
         }
     }

@@ -5,18 +5,18 @@ using Skep.V1;
 namespace Skep.Streams.Groups;
 
 /// <summary>A member of a consumer group.</summary>
-/// <param name="state">What the managers keep of it.</param>
+/// <param name="state">Its replicated state.</param>
 internal sealed class Member(GroupMember state, TimeSpan now)
 {
     public GroupMember State { get; set; } = state;
 
-    /// <summary>When it was heard last.</summary>
+    /// <summary>The time of its last request.</summary>
     public TimeSpan Heard { get; set; } = now;
 
-    /// <summary>Answers its JoinGroup, which waits for the others; null while there is none.</summary>
+    /// <summary>Completes its pending JoinGroup; null if there is none.</summary>
     public Action<JoinGroupResponse>? Joining { get; set; }
 
-    /// <summary>Answers its SyncGroup, which waits for the leader's assignment; null while there is none.</summary>
+    /// <summary>Completes its pending SyncGroup; null if there is none.</summary>
     public Action<SyncGroupResponse>? Syncing { get; set; }
 
     public bool IsStatic => State.Instance.Length > 0;

@@ -6,10 +6,8 @@ using User = Skep.V1.User;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>Kafka's calls about rights and passwords, as the managers' leader answers them.</summary>
+/// <summary>Handles Kafka's ACL and SCRAM credential requests on the leading manager.</summary>
 /// <param name="metadata">The latest users and rights.</param>
-/// <param name="propose">Proposes a command.</param>
-/// <param name="guard">Decides what clients may do.</param>
 internal sealed class AccessCalls(
     Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, AccessGuard guard)
 {
@@ -20,7 +18,7 @@ internal sealed class AccessCalls(
 
     private Task _lastCredentialChange = Task.CompletedTask;
 
-    /// <summary>Answers a call; null if it is none of these.</summary>
+    /// <summary>Handles a request; null if it belongs to another API.</summary>
     public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
     {
         Caller caller = Call.CallerOf(call);
@@ -240,7 +238,7 @@ internal sealed class AccessCalls(
         (StreamsOperation)asked.Operation,
         asked.PermissionType == Deny);
 
-    // A filter names what must be equal. "Match" finds all rights that hold for a name.
+    // A filter's fields must be equal. "Match" finds all ACLs that apply to a name.
     private static bool Fits(Right right, AclFilter filter) =>
         (filter.ResourceType == Any || (StreamsResource)filter.ResourceType == right.Resource)
         && (filter.Principal is null || filter.Principal == UserPrefix + right.User)

@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>Proposes commands for callers by gRPC.</summary>
+/// <summary>Proposes commands for gRPC callers.</summary>
 internal static class AccessCommands
 {
     /// <exception cref="RpcException">The command is refused, or there is no leader.</exception>

@@ -9,7 +9,8 @@ internal sealed partial class Balancer
     private const int MaxElections = 4;
     private const int MaxOrders = 100;
 
-    // The first replica of each partition is to lead it. To change their order costs clients nothing; elections follow, a few at a time.
+    // The first replica of each partition is its preferred leader. Reordering replicas does not affect clients; elections follow, a few at
+    // a time.
     private void SpreadLeaders()
     {
         HashSet<int> able = [.. _now.Brokers.Values.Where(b => b.TakesCopies && _sights[b.Id].IsSteady).Select(static b => b.Id)];
@@ -33,7 +34,7 @@ internal sealed partial class Balancer
         }
     }
 
-    // The shortest chain of partitions by which a broker with many leads gives one to a broker with at least two fewer.
+    // The shortest chain of partitions by which a broker with many leaderships passes one to a broker with at least two fewer.
     private List<(Place Place, int Next)>? FindWay(HashSet<int> able, Dictionary<int, int> leads)
     {
         ILookup<int, Place> led = _places.Where(static p => !p.IsChosen && !p.State.IsMoving).ToLookup(static p => p.Goal[0]);

@@ -7,12 +7,12 @@ using Skep.V1;
 namespace Skep.Streams.Managers;
 
 /// <summary>
-/// Says which partitions are to move next. First those with a copy on a broker that is drained, removed or lost; then those by which copies
-/// and leaders come to be spread evenly. Each step brings the cluster nearer to that, so a balanced one gets none. It is pure.
+/// Decides which partitions move next: first those with a replica on a drained, removed or lost broker, then those that even out replicas
+/// and leaders. Each step improves the balance, so a balanced cluster gets no moves. It is pure.
 /// </summary>
 internal sealed partial class Balancer
 {
-    /// <summary>So many partitions move to or from a broker at a time. The others wait, and lose nothing by it.</summary>
+    /// <summary>The maximum number of partitions that move to or from one broker at a time.</summary>
     public const int MaxConcurrent = 4;
 
     private readonly StreamsMetadata _now;
@@ -50,9 +50,9 @@ internal sealed partial class Balancer
         }
     }
 
-    /// <summary>The next commands; none if everything is as it is to be, or under way.</summary>
-    /// <param name="now">What the managers have agreed on.</param>
-    /// <param name="sights">What is seen of each broker.</param>
+    /// <summary>The next commands; none if the cluster is balanced or the needed moves are in progress.</summary>
+    /// <param name="now">The cluster metadata.</param>
+    /// <param name="sights">The observed state of each broker.</param>
     /// <param name="sizeOf">The bytes of a partition, as far as they matter.</param>
     public static IReadOnlyList<StreamsCommand> Next(
         StreamsMetadata now, IReadOnlyDictionary<int, BrokerSight> sights, Func<PartitionId, long> sizeOf)
@@ -71,7 +71,7 @@ internal sealed partial class Balancer
         return balancer._commands;
     }
 
-    // A move whose target has died or run full goes elsewhere, or back.
+    // A move whose target has died or is full is redirected or canceled.
     private void Redirect()
     {
         foreach (Place place in _places.Where(static p => p.State.IsMoving))
@@ -146,7 +146,7 @@ internal sealed partial class Balancer
         {
             foreach (int from in byCopies.Reverse().TakeWhile(b => _copies[b] - _copies[to] > 1))
             {
-                // To take a copy from a broker that does not lead costs clients nothing.
+                // Moving a follower does not affect clients.
                 Place? found = null;
                 foreach (Place place in _places.Where(p => p.Goal.Contains(from) && !p.Goal.Contains(to) && IsAtRest(p)))
                 {
@@ -170,7 +170,7 @@ internal sealed partial class Balancer
         return null;
     }
 
-    // The broker that is best for a copy in the place of another one; null if there is none.
+    // The best broker to replace a replica; null if there is none.
     private int? Choose(PartitionId partition, ImmutableArray<int> goal, int old)
     {
         string[] racks = [.. goal.Where(b => b != old).Select(RackOf)];
@@ -179,7 +179,7 @@ internal sealed partial class Balancer
             .OrderBy(b => racks.Contains(b.Start.Rack)).ThenBy(b => _copies[b.Id]).ThenBy(static b => b.Id).FirstOrDefault()?.Id;
     }
 
-    // Whether the leader and the receiver of a copy have less to do than they may.
+    // Whether the leader and the target are below the limit of concurrent moves.
     private bool IsFree(Place place, int receiver) =>
         _busy[receiver] < MaxConcurrent && _busy.GetValueOrDefault(place.State.Leader) < MaxConcurrent;
 
@@ -244,7 +244,7 @@ internal sealed partial class Balancer
 
     private string RackOf(int broker) => _now.Brokers.GetValueOrDefault(broker)?.Start.Rack ?? "";
 
-    // Nothing is moved for the sake of balance while a replica is missing.
+    // Nothing is moved for balance while a replica is missing.
     private static bool IsAtRest(Place place) => !place.State.IsMoving && !place.IsChosen
         && place.State.Leader != PartitionState.NoLeader && place.State.InSync.Length == place.State.Replicas.Length;
 

@@ -8,7 +8,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>A broker's connection to the managers' leader: the broker registers, says that it is alive, and hears of changes.</summary>
+/// <summary>A broker's session with the leading manager: the broker registers, sends heartbeats, and receives metadata changes.</summary>
 internal sealed class BrokerSession : IDisposable
 {
     // Each partition of a broker that returns is a change of its own.
@@ -33,10 +33,9 @@ internal sealed class BrokerSession : IDisposable
         (_managers, _ending) = (managers, CancellationTokenSource.CreateLinkedTokenSource(ct));
 
     /// <summary>Serves the broker until it goes away.</summary>
-    /// <param name="nodeId">Its node.</param>
     /// <param name="from">Its messages.</param>
-    /// <param name="to">Takes the managers' messages.</param>
-    /// <exception cref="RpcException">The broker does not begin with its start.</exception>
+    /// <param name="to">Receives the managers' messages.</param>
+    /// <exception cref="RpcException">The first message is not a start message.</exception>
     public async Task RunAsync(string nodeId, IAsyncStreamReader<BrokerMessage> from, IServerStreamWriter<ManagersMessage> to)
     {
         if (!await from.MoveNext(_ending.Token) || from.Current.Start is not { } start)
@@ -71,11 +70,11 @@ internal sealed class BrokerSession : IDisposable
         }
     }
 
-    // Whether the managers count on the broker. One that was frozen learns here that they have given it up.
+    // Whether the managers consider the broker alive. One that was frozen learns here that it was fenced.
     private bool IsAlive =>
         _managers.Metadata.Brokers.TryGetValue(_broker, out Broker? broker) && broker.Record.IsAlive && broker.Record.Epoch == _epoch;
 
-    /// <summary>Tells the broker that this manager still leads.</summary>
+    /// <summary>Confirms to the broker that this manager is still the leader.</summary>
     public void SendHeartbeat()
     {
         if (_hasStarted)
@@ -96,7 +95,7 @@ internal sealed class BrokerSession : IDisposable
         }
     }
 
-    /// <summary>Returns when the broker knows all that has been sent to it, or has gone.</summary>
+    /// <summary>Completes when the broker has applied everything sent to it, or has disconnected.</summary>
     public async Task WaitAsync()
     {
         long sent = Interlocked.Read(ref _sent);
@@ -123,7 +122,7 @@ internal sealed class BrokerSession : IDisposable
         _ending.Dispose();
     }
 
-    // A broker whose connection broke goes on, unless it has been given up. Then it begins anew, as after a crash.
+    // A broker whose connection broke resumes, unless it was fenced. Then it registers again, as after a crash.
     private async Task BeginAsync(string nodeId, BrokerStart start)
     {
         Broker? known = _managers.Metadata.Brokers.Values.FirstOrDefault(b => b.NodeId == nodeId);
@@ -136,7 +135,7 @@ internal sealed class BrokerSession : IDisposable
 
         if (start.HasFailed)
         {
-            // It stays connected, so that the status can say what has happened to it.
+            // It stays connected, so that the status can show its faults.
             (_broker, _epoch, _isStopping) = known is not null ? (known.Id, known.Record.Epoch, true)
                 : throw new RpcException(new Status(StatusCode.FailedPrecondition, "the broker's disk failed before it was registered"));
             if (known.Record.IsAlive)
@@ -218,11 +217,11 @@ internal sealed class BrokerSession : IDisposable
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException
             or OperationCanceledException)
         {
-            // The broker asks again, or connects to another leader.
+            // The broker retries, or connects to another leader.
         }
     }
 
-    // A leader repeats its proposal until it hears of a change. With thousands of partitions, repetitions would bury the log.
+    // A leader repeats its proposal until it sees a change. With thousands of partitions, repetitions would flood the log.
     private async Task ChangeInSyncAsync(InSyncChange change)
     {
         var partition = new PartitionId(Wire.Id(change.Topic), change.Index);
@@ -253,7 +252,7 @@ internal sealed class BrokerSession : IDisposable
     {
         if (!_out.Writer.TryWrite(message))
         {
-            // The broker does not read. It gets everything anew when it connects again.
+            // The broker is not reading. It gets the full metadata when it reconnects.
             End();
         }
     }

@@ -4,14 +4,14 @@ using Skep.V1;
 namespace Skep.Streams.Managers;
 
 /// <summary>
-/// What the managers are to want of each broker: it follows from what operators do with its node, and from how long it has been away. It is
-/// pure; the managers' leader tells it the time.
+/// The desired state of each broker. It follows from its node's availability, and from how long it has been unreachable. It is pure; the
+/// leading manager passes in the time.
 /// </summary>
 /// <param name="ofNode">Whether a node is active, drained or removed; null if that is not known.</param>
 /// <param name="replaceAfter">The time after which a broker that does not answer is lost.</param>
 internal sealed class BrokerStandings(Func<string, BrokerStanding?> ofNode, TimeSpan replaceAfter)
 {
-    // A node that joins may be heard here before its object is.
+    // A joining node may connect before its object is in the store.
     private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -19,14 +19,14 @@ internal sealed class BrokerStandings(Func<string, BrokerStanding?> ofNode, Time
     private readonly Dictionary<int, (bool IsAlive, TimeSpan Since)> _lives = [];
     private readonly Dictionary<int, (BrokerStanding Wanted, TimeSpan Since)> _wishes = [];
 
-    /// <summary>Begins anew, as another manager leads.</summary>
+    /// <summary>Resets the state after a leader change.</summary>
     public void Clear()
     {
         _lives.Clear();
         _wishes.Clear();
     }
 
-    /// <summary>Looks at all brokers.</summary>
+    /// <summary>Evaluates all brokers.</summary>
     /// <returns>The commands that bring the metadata up to date.</returns>
     public List<StreamsCommand> Look(StreamsMetadata metadata, TimeSpan now)
     {
@@ -61,7 +61,7 @@ internal sealed class BrokerStandings(Func<string, BrokerStanding?> ofNode, Time
     public bool IsSteady(int broker, TimeSpan now) =>
         _lives.TryGetValue(broker, out (bool IsAlive, TimeSpan Since) life) && life.IsAlive && now - life.Since >= Settling;
 
-    /// <summary>Whether a broker has not answered for a while.</summary>
+    /// <summary>Whether a broker has not responded for a while.</summary>
     public bool IsGone(int broker, TimeSpan now) => IsAway(broker, now, Timeout < replaceAfter ? Timeout : replaceAfter);
 
     private bool IsAway(int broker, TimeSpan now, TimeSpan time) =>

@@ -3,15 +3,15 @@ using Skep.Streams.Metadata;
 namespace Skep.Streams.Managers;
 
 /// <summary>
-/// Which brokers are to be given up: those that are silent, and those whose connection has ended and not come back. It is pure; the
-/// managers' leader tells it what it hears.
+/// Decides which brokers to fence: those that are silent, and those that disconnected and did not return. It is pure; the leading manager
+/// passes in the events.
 /// </summary>
 internal sealed class BrokerWatch
 {
-    /// <summary>A broker that is alive says so much more often, even on a busy machine.</summary>
+    /// <summary>A live broker sends heartbeats much more often, even on a busy machine.</summary>
     public static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(4);
 
-    /// <summary>The time after which a broker counts as dead whose connection has ended and whose node seems to be gone.</summary>
+    /// <summary>How long a disconnected broker whose node seems to be gone is still considered alive.</summary>
     public static readonly TimeSpan MaxAbsence = TimeSpan.FromMilliseconds(150);
 
     private readonly Dictionary<int, Contact> _contacts = [];
@@ -25,7 +25,7 @@ internal sealed class BrokerWatch
         }
     }
 
-    /// <summary>A broker is heard. What comes late by a former connection says nothing.</summary>
+    /// <summary>Records a message from a broker. Late messages on an earlier connection are ignored.</summary>
     public void Hear(int broker, long epoch, object connection, TimeSpan now)
     {
         if (!_contacts.TryGetValue(broker, out Contact contact) || contact.Connection is null || contact.Connection == connection)
@@ -43,7 +43,7 @@ internal sealed class BrokerWatch
         }
     }
 
-    /// <summary>Gives every broker its full time again, because this manager could not listen.</summary>
+    /// <summary>Restarts every broker's timeout, because this manager was paused.</summary>
     public void Pardon(TimeSpan now)
     {
         foreach ((int broker, Contact contact) in _contacts.ToArray())
@@ -52,14 +52,14 @@ internal sealed class BrokerWatch
         }
     }
 
-    /// <summary>Begins anew, as another manager leads.</summary>
+    /// <summary>Resets the state after a leader change.</summary>
     public void Clear() => _contacts.Clear();
 
-    /// <summary>The brokers that are alive by the metadata, and are to be given up.</summary>
-    /// <param name="metadata">What the managers have agreed on.</param>
+    /// <summary>The brokers that are alive in the metadata, and must be fenced.</summary>
+    /// <param name="metadata">The cluster metadata.</param>
     /// <param name="seemsGone">
-    /// Whether a broker's node seems to be gone. If not, its connection may have ended with the manager that it led by, and the broker has
-    /// as long to come back as a silent one.
+    /// Whether a broker's node seems to be gone. If not, its connection may have ended with the manager that forwarded it, and the broker
+    /// gets the same timeout as a silent one.
     /// </param>
     public IEnumerable<(int Broker, long Epoch)> Missing(StreamsMetadata metadata, Func<string, bool> seemsGone, TimeSpan now)
     {

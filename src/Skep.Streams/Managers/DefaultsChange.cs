@@ -13,7 +13,6 @@ internal static class DefaultsChange
         "leader.replication.throttled.rate", "follower.replication.throttled.rate", "replica.alter.log.dirs.io.max.bytes.per.second",
     ];
 
-    /// <param name="now">The latest state.</param>
     /// <param name="broker">The broker that the request names; empty for all.</param>
     /// <param name="set">The new values.</param>
     /// <param name="reset">The settings that go back to their built-in values.</param>

@@ -6,14 +6,12 @@ using Skep.V1;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>Kafka's calls about consumer groups, as the managers' leader answers them.</summary>
-/// <param name="metadata">The latest topics.</param>
-/// <param name="guard">Decides what clients may do.</param>
+/// <summary>Handles Kafka's consumer group requests on the leading manager.</summary>
 internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> metadata, AccessGuard guard)
 {
     private const short FirstVersionWithIds = 10;
 
-    /// <summary>Answers a call; null if it is none of these.</summary>
+    /// <summary>Handles a request; null if it belongs to another API.</summary>
     public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
     {
         short version = (short)call.ApiVersion;
@@ -54,7 +52,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                 answer = Describe(Call.Read<DescribeGroupsRequest>(call), version, May);
                 break;
             case ApiKeys.ListGroups:
-                // What a client may not see is not refused, but missing.
+                // Groups that a client may not describe are omitted, not denied.
                 ListGroupsResponse all = groups.List(Call.Read<ListGroupsRequest>(call));
                 CallerRights rights = metadata().Access.Of(caller);
                 bool seesAll = rights.Allow(StreamsOperation.Describe, StreamsResource.Cluster, Right.ClusterName);
@@ -104,7 +102,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
         return response;
     }
 
-    // Who commits an offset reads the topic.
+    // Committing an offset requires Read on the topic.
     private async Task<OffsetCommitResponse> CommitAsync(Caller caller, OffsetCommitRequest request, short version)
     {
         bool mayGroup = guard.May(caller, StreamsOperation.Read, StreamsResource.Group, request.GroupId);
@@ -131,7 +129,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
         return response;
     }
 
-    // A forbidden topic gets an error if the client names it: without one, a consumer would take it for a topic without offsets.
+    // A forbidden topic gets an error if the client names it: without one, a consumer would mistake it for a topic without offsets.
     private OffsetFetchResponse Fetch(Caller caller, OffsetFetchRequest request, short version)
     {
         const short FirstWithGroups = 8;
@@ -182,7 +180,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
         topic is null || guard.May(caller, operation, StreamsResource.Topic, topic);
 }
 
-/// <summary>Reads requests that brokers pass on, and writes the answers.</summary>
+/// <summary>Parses requests that brokers forward, and serializes the responses.</summary>
 internal static class Call
 {
     public static T Read<T>(KafkaCall call)

@@ -3,7 +3,7 @@ using Skep.Streams.Monitoring;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>The streams metrics of a manager. They are read only when somebody collects them.</summary>
+/// <summary>The streams metrics of a manager. They are computed only when collected.</summary>
 public sealed class ManagerMetrics : IDisposable
 {
     private readonly Meter _meter = new(StreamsMeters.Name);

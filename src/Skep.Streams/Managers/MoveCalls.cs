@@ -8,11 +8,8 @@ using Skep.V1;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>Kafka's calls that move partitions and elect leaders, as the managers' leader answers them.</summary>
-/// <param name="metadata">The latest state.</param>
-/// <param name="propose">Proposes a command.</param>
-/// <param name="roomOf">Tells the room on a broker's disk; null if it is not known.</param>
-/// <param name="guard">Decides what clients may do.</param>
+/// <summary>Handles Kafka's reassignment and election requests on the leading manager.</summary>
+/// <param name="roomOf">Returns a broker's disk capacity; null if it is not known.</param>
 internal sealed class MoveCalls(
     Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, Func<int, DiskCapacity?> roomOf,
     AccessGuard guard)
@@ -20,10 +17,10 @@ internal sealed class MoveCalls(
     /// <summary>Makes the command that elects a partition's longest log; null if a live replica does not report its own.</summary>
     public Func<Guid, int, Task<StreamsCommand?>>? ElectLongest { get; init; }
 
-    /// <summary>Tells what is wrong with brokers and partitions.</summary>
+    /// <summary>Returns the problems of brokers and partitions.</summary>
     public Func<StreamsFindings>? Findings { get; init; }
 
-    /// <summary>Answers a call; null if it is none of these.</summary>
+    /// <summary>Handles a request; null if it belongs to another API.</summary>
     public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
     {
         const short No = KafkaError.ClusterAuthorizationFailed;
@@ -62,7 +59,7 @@ internal sealed class MoveCalls(
                 return new ElectedPartition { PartitionId = p, ErrorCode = outcome.Error, ErrorMessage = outcome.Message };
             }));
 
-            // Whoever asks for all wants to hear only of those where there was something to do.
+            // A request for all partitions reports only those that needed an election.
             results.Add(new ElectedTopic
             {
                 Topic = topic.Topic,

@@ -6,11 +6,10 @@ using Skep.V1;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>Has the managers' leader do what <see cref="BrokerStandings"/> and <see cref="Balancer"/> say.</summary>
-/// <param name="standings">What is wanted of each broker.</param>
+/// <summary>Proposes the decisions of <see cref="BrokerStandings"/> and <see cref="Balancer"/> on the leading manager.</summary>
+/// <param name="standings">The desired state of each broker.</param>
 /// <param name="reports">What the brokers have reported.</param>
 /// <param name="levelOfManagers">Tells the lowest feature level of any manager.</param>
-/// <param name="propose">Proposes a command.</param>
 internal sealed partial class PartitionMover(
     BrokerStandings standings, BrokerReports reports, Func<int?> levelOfManagers, Func<StreamsCommand, Task<Outcome>> propose,
     ILogger logger)
@@ -27,7 +26,7 @@ internal sealed partial class PartitionMover(
     private bool _isBalanced;
     private bool _isActing;
 
-    /// <summary>Begins anew, as another manager leads.</summary>
+    /// <summary>Resets the state after a leader change.</summary>
     public void Clear()
     {
         lock (_gate)
@@ -37,7 +36,7 @@ internal sealed partial class PartitionMover(
         }
     }
 
-    /// <summary>A broker tells what is on its disk.</summary>
+    /// <summary>Records a broker's disk report.</summary>
     public void Measure(int broker, BrokerDisk disk)
     {
         var sizes = new Dictionary<PartitionId, long>();
@@ -52,7 +51,7 @@ internal sealed partial class PartitionMover(
         }
     }
 
-    /// <summary>The room on a broker's disk; null until it has told.</summary>
+    /// <summary>A broker's disk capacity; null until it has reported.</summary>
     public DiskCapacity? RoomOf(int broker)
     {
         lock (_gate)
@@ -61,7 +60,7 @@ internal sealed partial class PartitionMover(
         }
     }
 
-    /// <summary>The bytes of a partition on a broker; 0 if the broker has not told.</summary>
+    /// <summary>The bytes of a partition on a broker; 0 if the broker has not reported.</summary>
     public long SizeOf(PartitionId partition, int broker)
     {
         lock (_gate)
@@ -70,7 +69,7 @@ internal sealed partial class PartitionMover(
         }
     }
 
-    /// <summary>Looks every second, and soon after each change.</summary>
+    /// <summary>Evaluates every second, and soon after each change.</summary>
     public void Tick(StreamsMetadata metadata, TimeSpan now)
     {
         List<StreamsCommand> commands;
@@ -128,7 +127,7 @@ internal sealed partial class PartitionMover(
         }
     }
 
-    // The largest copy of each partition.
+    // The largest replica of each partition.
     private Dictionary<PartitionId, long> Sizes()
     {
         var sizes = new Dictionary<PartitionId, long>();
@@ -149,7 +148,7 @@ internal sealed partial class PartitionMover(
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)
         {
-            // The next leader sees the same.
+            // The next leader reaches the same decision.
         }
         finally
         {

@@ -6,9 +6,9 @@ using Skep.V1;
 namespace Skep.Streams.Managers;
 
 /// <summary>
-/// Topics and consumer groups from a backup. The brokers' records may be younger than the backup, so all epochs go on far above those that
-/// it has: what was decided after it must not look newer than what is decided from here on. No broker counts as alive until it has started,
-/// so that a new node can take over the data folder of a lost one.
+/// Topics and consumer groups from a backup. The brokers' records may be newer than the backup, so all epochs continue far above the
+/// backup's: decisions made after the backup must not look newer than future ones. No broker counts as alive until it has started, so that
+/// a new node can take over the data directory of a lost one.
 /// </summary>
 public static class RestoredStreams
 {
@@ -28,7 +28,7 @@ public static class RestoredStreams
                     record.Partition.Leader = PartitionState.NoLeader;
                     record.Partition.LeaderEpoch += Ahead;
                     record.Partition.Version += Ahead;
-                    record.Partition.Left.Clear(); // what a broker has may be younger than this
+                    record.Partition.Left.Clear(); // what a broker has may be newer than this
                     record.Partition.Eligible.Clear(); // records may have been committed without them since
                     record.Partition.Suspect.Clear();
                     break;

@@ -5,8 +5,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>The calls about rights to streams.</summary>
-/// <param name="streams">The managers' part of streams.</param>
+/// <summary>The gRPC service for the ACLs of streams.</summary>
 public sealed class StreamsRightsService(StreamsService streams) : StreamsRights.StreamsRightsBase
 {
     public override Task<ListStreamsRightsResponse> List(ListStreamsRightsRequest request, ServerCallContext context)

@@ -10,15 +10,15 @@ using Skep.V1;
 namespace Skep.Streams.Managers;
 
 /// <summary>
-/// What managers do for streams: they agree on brokers, topics, leaders and in-sync replicas, and their leader coordinates consumer groups.
-/// Every manager takes part, whether or not it is a broker.
+/// The controller of streams. The managers replicate brokers, topics, leaders and in-sync replicas, and their leader coordinates consumer
+/// groups. Every manager takes part, whether or not it is a broker.
 /// </summary>
 public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase, IAsyncDisposable
 {
-    /// <summary>The group of brokers and topics, of all groups in the managers' log.</summary>
+    /// <summary>The Raft group for brokers and topics.</summary>
     public const ulong MetadataGroupId = 3;
 
-    /// <summary>The group of consumer groups and their offsets.</summary>
+    /// <summary>The Raft group for consumer groups and their offsets.</summary>
     public const ulong CoordinatorGroupId = 4;
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
@@ -52,12 +52,12 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private TimeSpan _lastExpiry;
 
     /// <param name="clusterId">Tells the cluster's id.</param>
-    /// <param name="nodeOf">Tells which node makes a call.</param>
+    /// <param name="nodeOf">Returns the calling node.</param>
     /// <param name="isReached">
-    /// Whether the managers' leader reaches the manager on a node; null if there is none. Of an empty id: whether it reaches all.
+    /// Whether the managers' leader reaches the manager on a node; null if there is none. For an empty id: whether it reaches all.
     /// </param>
     /// <param name="standingOf">Whether a node is active, drained or removed; null if that is not known.</param>
-    /// <param name="replaceAfter">The time after which the copies of a broker that does not answer are made anew on others.</param>
+    /// <param name="replaceAfter">How long a broker may be unreachable before its partitions are re-replicated.</param>
     public StreamsService(
         Func<string> clusterId, Func<ServerCallContext, string> nodeOf, Func<string, bool?> isReached,
             Func<string, BrokerStanding?> standingOf, TimeSpan replaceAfter, TimeProvider time, ILoggerFactory logs)
@@ -79,10 +79,10 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         _ticker = time.CreateTimer(static me => ((StreamsService)me!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>What the group of brokers and topics is to be opened with.</summary>
+    /// <summary>The state machine of the Raft group for brokers and topics.</summary>
     public IStateMachine MetadataMachine => _machine;
 
-    /// <summary>What the group of consumer groups is to be opened with.</summary>
+    /// <summary>The state machine of the Raft group for consumer groups.</summary>
     public IStateMachine CoordinatorMachine => _groupTable;
 
     /// <summary>Tells the lowest feature level that any manager supports; null while that is not known.</summary>
@@ -103,7 +103,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
 
-    /// <summary>Begins, with the opened groups.</summary>
+    /// <summary>Starts the service with the opened Raft groups.</summary>
     public void Start(ReplicaGroup metadata, ReplicaGroup coordinator)
     {
         Groups.Begin(coordinator);
@@ -118,7 +118,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         _ticker.Change(Period, Period);
     }
 
-    /// <summary>What the managers have agreed on, for a backup of the cluster.</summary>
+    /// <summary>The replicated state, for a backup of the cluster.</summary>
     public StreamsBackup BackUp()
     {
         var backup = new StreamsBackup { Index = _log?.Status().AppliedIndex ?? 0 };
@@ -199,7 +199,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
     internal Task<Outcome> ProposeAsync(StreamsCommand command, CancellationToken ct) => _machine.ProposeAsync(_log!.Append, command, ct);
 
-    // A client that creates a topic uses it at once, by whichever broker: all know of it when the answer comes.
+    // A client may use a new topic immediately, through any broker, so all brokers must know it before the response is sent.
     internal async Task<Outcome> ProposeAndSpreadAsync(StreamsCommand command, CancellationToken ct)
     {
         Outcome outcome = await ProposeAsync(command, ct);
@@ -300,7 +300,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         }
     }
 
-    // Brokers on workers connect by any manager. If all managers are there, the broker itself is gone.
+    // Brokers on workers connect through any manager. If all managers are up, the broker itself is gone.
     private bool SeemsGone(string nodeId) =>
         _isReached(nodeId) is { } isReached ? !isReached : Now - _ledSince > BrokerWatch.MaxSilence && _isReached("") == true;
 
@@ -316,7 +316,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)
         {
-            // The next leader sees the same.
+            // The next leader reaches the same decision.
         }
         finally
         {
@@ -337,7 +337,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         }
     }
 
-    // The brokers report their logs as soon as they hear that a partition has no leader.
+    // The brokers report their logs as soon as they learn that a partition has no leader.
     private async Task<StreamsCommand?> ElectLongestAsync(Guid topic, int index)
     {
         for (TimeSpan end = Now + BrokerWatch.MaxSilence; Now < end && Metadata.Find(topic) is { } known;)

@@ -8,11 +8,8 @@ using NewTopic = Skep.Kafka.CreateTopic;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>Kafka's calls that change topics and cluster defaults, as the managers' leader answers them.</summary>
-/// <param name="metadata">The latest state.</param>
-/// <param name="propose">Proposes a command.</param>
+/// <summary>Handles Kafka's requests that change topics and cluster defaults on the leading manager.</summary>
 /// <param name="groups">Forgets the offsets of deleted topics.</param>
-/// <param name="guard">Decides what clients may do.</param>
 internal sealed class TopicCalls(
     Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, GroupCoordinator groups,
     AccessGuard guard)
@@ -21,7 +18,7 @@ internal sealed class TopicCalls(
     private const sbyte TopicResource = 2, BrokerResource = 4;
     private const sbyte DeleteSetting = 1;
 
-    /// <summary>Answers a call; null if it is none of these.</summary>
+    /// <summary>Handles a request; null if it belongs to another API.</summary>
     public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
     {
         short version = (short)call.ApiVersion;

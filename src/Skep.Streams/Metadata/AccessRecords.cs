@@ -5,12 +5,12 @@ using User = Skep.Streams.Access.User;
 
 namespace Skep.Streams.Metadata;
 
-/// <summary>How users and rights stand in the metadata, and how commands change them. It is pure.</summary>
+/// <summary>How users and ACLs are stored in the metadata, and how commands change them. It is pure.</summary>
 internal static class AccessRecords
 {
     private const int MaxUsers = 100_000;
 
-    /// <summary>Each refusal looks at all rights once.</summary>
+    /// <summary>Each denial scans all ACLs once.</summary>
     private const int MaxPermissions = 10_000;
 
     /// <summary>The state after a record; the same one if the record is about something else.</summary>

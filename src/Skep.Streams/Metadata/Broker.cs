@@ -6,14 +6,14 @@ namespace Skep.Streams.Metadata;
 /// <summary>A broker, as the managers know it.</summary>
 /// <param name="Id">Its number, which its node keeps.</param>
 /// <param name="NodeId">Its node.</param>
-/// <param name="Start">What it said at its last start: where it is reached.</param>
+/// <param name="Start">Its last start message, with its addresses.</param>
 /// <param name="Record">Whether it is alive, and which data it has.</param>
 internal sealed record Broker(int Id, string NodeId, BrokerStart Start, BrokerRecord Record)
 {
-    /// <summary>What the managers want of it.</summary>
+    /// <summary>Its desired state.</summary>
     public BrokerStanding Standing { get; init; }
 
-    /// <summary>Whether it may get copies.</summary>
+    /// <summary>Whether new replicas may be placed on it.</summary>
     public bool TakesCopies => Record.IsAlive && Standing == BrokerStanding.Active;
 
     public static Broker From(BrokerInfo info) => new(

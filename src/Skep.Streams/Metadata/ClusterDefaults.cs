@@ -4,7 +4,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Metadata;
 
-/// <summary>The settings that hold for the whole cluster, by the names of Kafka's broker settings.</summary>
+/// <summary>The settings that apply to the whole cluster, by the names of Kafka's broker settings.</summary>
 /// <param name="given">Those that were set.</param>
 internal sealed class ClusterDefaults(ImmutableSortedDictionary<string, string> given)
 {
@@ -50,7 +50,7 @@ internal sealed class ClusterDefaults(ImmutableSortedDictionary<string, string> 
     /// <summary>The setting of a name; null if there is none.</summary>
     public static KnownSetting? Find(string name) => All.FirstOrDefault(s => s.Name == name);
 
-    /// <summary>The number of replicas of a new topic, in a cluster with so many brokers.</summary>
+    /// <summary>The replication factor of a new topic, given the number of brokers.</summary>
     public int Replicas(int brokers) =>
         given.ContainsKey(ReplicationFactorName) ? Number(ReplicationFactorName) : Math.Clamp(brokers, 1, Placement.DefaultReplicas);
 

@@ -16,8 +16,8 @@ internal static class ConfigTexts
     ];
 
     /// <summary>The settings of a topic.</summary>
-    /// <param name="names">The settings that the client asks for; null for all.</param>
-    /// <param name="request">Says whether synonyms and documentation are wanted.</param>
+    /// <param name="names">The settings that the client requests; null for all.</param>
+    /// <param name="request">Specifies whether synonyms and documentation are wanted.</param>
     public static DescribedConfig[] Of(Topic topic, ClusterDefaults defaults, string[]? names, DescribeConfigsRequest request) =>
     [
         .. Named(KnownSetting.All, names).Select(
@@ -41,7 +41,7 @@ internal static class ConfigTexts
     private static IEnumerable<KnownSetting> Named(IEnumerable<KnownSetting> all, string[]? names) =>
         all.Where(s => names is not { Length: > 0 } || names.Contains(s.Name));
 
-    // The value that holds comes first.
+    // The effective value comes first.
     private static ConfigSynonym[] Sources(
         KnownSetting setting, IReadOnlyDictionary<string, string> given, int replicas, ClusterDefaults defaults) =>
     [

@@ -19,10 +19,10 @@ internal enum SettingType : sbyte
 /// effect here are kept.
 /// </summary>
 /// <param name="Type">The type of its value.</param>
-/// <param name="Default">The value that holds where none is given.</param>
+/// <param name="Default">The default value.</param>
 /// <param name="Documentation">What it does.</param>
-/// <param name="Min">The least number.</param>
-/// <param name="Max">The largest number.</param>
+/// <param name="Min">The minimum value.</param>
+/// <param name="Max">The maximum value.</param>
 internal sealed record KnownSetting(
     string Name, SettingType Type, string Default, string Documentation, long Min = long.MinValue, long Max = long.MaxValue)
 {
@@ -76,7 +76,7 @@ internal sealed record KnownSetting(
 
     private static readonly FrozenDictionary<string, KnownSetting> ByName = All.ToFrozenDictionary(static s => s.Name);
 
-    // What would be ignored with loss of data, or of what the user relies on.
+    // Settings that cannot be ignored without losing data or a guarantee.
     private static readonly (string Name, string[] Taken, string Why)[] Limited =
     [
         ("cleanup.policy", ["delete"], "records are deleted by age or size, and Skep does not compact"),
@@ -86,7 +86,7 @@ internal sealed record KnownSetting(
         ("compression.type", ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"], "there are no others"),
     ];
 
-    /// <summary>For a cluster default: the setting of topics that it stands in for.</summary>
+    /// <summary>For a cluster default: the topic setting that it is the default of.</summary>
     public string? DefaultOf { get; init; }
 
     /// <summary>The topic setting of a name; null if there is none.</summary>

@@ -5,7 +5,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Metadata;
 
-/// <summary>How commands move partitions, elect leaders and say what becomes of brokers. A part of <see cref="StreamsRules"/>.</summary>
+/// <summary>How commands move partitions, elect leaders and change the state of brokers. A part of <see cref="StreamsRules"/>.</summary>
 internal static class MoveRules
 {
     /// <summary>More replicas than any rack or disk calls for.</summary>
@@ -117,7 +117,7 @@ internal static class MoveRules
         return default;
     }
 
-    /// <summary>Forgets a broker that has left the cluster and has no copy.</summary>
+    /// <summary>Forgets a broker that has left the cluster and has no replicas.</summary>
     public static Outcome Remove(StreamsMetadata now, int id, StreamsRecords changes)
     {
         if (now.Brokers.GetValueOrDefault(id) is not { } broker || !CanGo(now, broker))
@@ -129,7 +129,7 @@ internal static class MoveRules
         return default;
     }
 
-    /// <summary>Whether nothing speaks of a broker any more.</summary>
+    /// <summary>Whether no partition refers to a broker any more.</summary>
     public static bool CanGo(StreamsMetadata now, Broker broker) =>
         broker is { Standing: BrokerStanding.Removed, Record.IsAlive: false }
         && !now.Topics.Values.Any(t => t.Partitions.Any(p => p.Replicas.Contains(broker.Id)));

@@ -5,7 +5,7 @@ namespace Skep.Streams.Metadata;
 /// <summary>Chooses the brokers of new partitions. It is pure.</summary>
 internal static class Placement
 {
-    /// <summary>The replicas that a topic gets where nobody says how many.</summary>
+    /// <summary>The default replication factor.</summary>
     public const int DefaultReplicas = 3;
 
     /// <summary>
@@ -13,8 +13,7 @@ internal static class Placement
     /// way.
     /// </summary>
     /// <param name="metadata">The brokers and what they have.</param>
-    /// <param name="partitions">The number of partitions.</param>
-    /// <param name="replicas">The replicas of each; at most as many as there are brokers.</param>
+    /// <param name="replicas">The replication factor; at most the number of brokers.</param>
     public static List<ImmutableArray<int>> Choose(StreamsMetadata metadata, int partitions, int replicas)
     {
         var copies = metadata.Brokers.Keys.ToDictionary(static b => b, static _ => 0);

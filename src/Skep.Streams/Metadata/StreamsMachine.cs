@@ -5,7 +5,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Metadata;
 
-/// <summary>The metadata on which the managers have agreed, and who is told of its changes.</summary>
+/// <summary>The state machine of the replicated metadata, and its subscribers.</summary>
 internal sealed class StreamsMachine : IStateMachine
 {
     private readonly Lock _gate = new();
@@ -36,10 +36,10 @@ internal sealed class StreamsMachine : IStateMachine
         }
     }
 
-    /// <summary>Tells a follower of each change from now on.</summary>
-    /// <param name="follower">It must return at once.</param>
-    /// <param name="begin">Gets the state before the first change, and must return at once, too.</param>
-    /// <returns>Ends that.</returns>
+    /// <summary>Subscribes to all future changes.</summary>
+    /// <param name="follower">It must not block.</param>
+    /// <param name="begin">Gets the state before the first change. It must not block.</param>
+    /// <returns>Ends the subscription.</returns>
     public Action Follow(Action<StreamsRecords> follower, Action<StreamsMetadata> begin)
     {
         lock (_gate)

@@ -6,12 +6,12 @@ using Skep.V1;
 namespace Skep.Streams.Metadata;
 
 /// <summary>
-/// What the managers have agreed on about brokers and topics. It never changes: a change makes another one. Brokers have a copy, which the
-/// managers keep up to date by sending the records that have changed.
+/// The replicated metadata of brokers and topics. Immutable. Brokers have a copy, which the managers keep current by sending the changed
+/// records.
 /// </summary>
 internal sealed record StreamsMetadata
 {
-    /// <summary>So many topics are remembered after their deletion, so that a broker that was away deletes them, too.</summary>
+    /// <summary>This many deleted topics are remembered, so that a broker that was down deletes them too.</summary>
     private const int MaxDeleted = 100_000;
 
     public static readonly StreamsMetadata Empty = new();
@@ -35,10 +35,10 @@ internal sealed record StreamsMetadata
     /// <summary>The users, and what they may do.</summary>
     public AccessState Access { get; private init; } = AccessState.Empty;
 
-    /// <summary>The next id for a producer that numbers its batches.</summary>
+    /// <summary>The next id for an idempotent producer.</summary>
     public long NextProducerId { get; private init; } = 1;
 
-    /// <summary>No broker gets a number up to this one again.</summary>
+    /// <summary>Broker ids up to this one are never reused.</summary>
     public int HighestRemoved { get; private init; }
 
     /// <summary>The feature level that all managers and brokers support; see <see cref="StreamsLevel"/>.</summary>
@@ -115,7 +115,7 @@ internal sealed record StreamsMetadata
 
                     break;
                 default:
-                    // One of users and rights, or a later version's.
+                    // A record of users or ACLs, or one from a later version.
                     access = AccessRecords.Apply(access, record);
                     break;
             }

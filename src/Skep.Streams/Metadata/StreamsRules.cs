@@ -5,7 +5,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Metadata;
 
-/// <summary>What became of a command.</summary>
+/// <summary>The result of a command.</summary>
 /// <param name="Error">Kafka's error code; 0 if it was done.</param>
 /// <param name="Number">The broker's number, or the first producer id.</param>
 internal readonly record struct Outcome(short Error, string? Message = null, long Number = 0, long Epoch = 0);
@@ -14,7 +14,6 @@ internal readonly record struct Outcome(short Error, string? Message = null, lon
 internal static class StreamsRules
 {
     /// <summary>Applies a command.</summary>
-    /// <param name="now">The latest state.</param>
     /// <param name="index">Its place in the log.</param>
     /// <returns>The records that change, and the outcome.</returns>
     public static (StreamsRecords Changes, Outcome Outcome) Apply(StreamsMetadata now, StreamsCommand command, long index)
@@ -47,8 +46,8 @@ internal static class StreamsRules
         return (changes, outcome);
     }
 
-    // What a broker reports of its own data decides whether it stays in sync, so nobody leads with an empty folder. Where a topic does not
-    // sync each batch, a restart may lose records that others count on.
+    // What a broker reports of its own data decides whether it stays in sync, so that no broker leads with an empty directory. Where a
+    // topic does not sync each batch, a restart may lose records that others rely on.
     private static Outcome Start(StreamsMetadata now, StartBroker command, long index, StreamsRecords changes)
     {
         // A data folder that has moved to another node brings its broker with it.

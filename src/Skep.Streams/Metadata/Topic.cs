@@ -6,7 +6,7 @@ using Skep.V1;
 namespace Skep.Streams.Metadata;
 
 /// <summary>A topic with its partitions.</summary>
-/// <param name="Id">Its id. One that is made again under the same name has another.</param>
+/// <param name="Id">Its id. A topic that is recreated under the same name has another.</param>
 /// <param name="Settings">How its records are kept.</param>
 /// <param name="Partitions">The state of each partition.</param>
 internal sealed record Topic(Guid Id, string Name, TopicSettings Settings, ImmutableArray<PartitionState> Partitions)

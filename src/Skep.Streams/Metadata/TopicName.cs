@@ -7,7 +7,7 @@ internal static class TopicName
 {
     private const int MaxLetters = 249;
 
-    /// <summary>Why a name cannot be taken; null if it can.</summary>
+    /// <summary>Why a name is invalid; null if it can.</summary>
     public static Outcome? Refusal(StreamsMetadata now, string name) =>
         now.Find(name) is not null ? new Outcome(KafkaError.TopicAlreadyExists, $"topic '{name}' already exists")
         : name is "" or "." or ".." || name.Length > MaxLetters

@@ -13,7 +13,7 @@ internal sealed class TopicSettings(ImmutableSortedDictionary<string, string> gi
 
     public ImmutableSortedDictionary<string, string> Given => given;
 
-    /// <summary>The largest batch that is taken.</summary>
+    /// <summary>The maximum batch size.</summary>
     public int MaxBatchBytes { get; } = (int)Number(given, defaults, "max.message.bytes");
 
     /// <summary>The age after which records are deleted; null for never.</summary>
@@ -22,7 +22,7 @@ internal sealed class TopicSettings(ImmutableSortedDictionary<string, string> gi
     /// <summary>The size above which the oldest segments are deleted; null for none.</summary>
     public long? RetentionBytes { get; } = Number(given, defaults, "retention.bytes") is >= 0 and var bytes ? bytes : null;
 
-    /// <summary>Whether records have the time at which the broker takes them.</summary>
+    /// <summary>Whether records get the broker's time (LogAppendTime).</summary>
     public bool HasBrokerTimes { get; } = given.GetValueOrDefault("message.timestamp.type") == "LogAppendTime";
 
     /// <summary>How far ahead of the clock a record's time may be.</summary>
@@ -43,7 +43,7 @@ internal sealed class TopicSettings(ImmutableSortedDictionary<string, string> gi
     public int MinInSync(int replicas) =>
         given.ContainsKey("min.insync.replicas") ? (int)Number(given, null, "min.insync.replicas") : DefaultMinInSync(replicas);
 
-    /// <summary>What holds where the topic does not say it.</summary>
+    /// <summary>The default min.insync.replicas.</summary>
     public static int DefaultMinInSync(int replicas) => replicas >= 3 ? 2 : 1;
 
     private static long Number(ImmutableSortedDictionary<string, string> given, ClusterDefaults? defaults, string name)

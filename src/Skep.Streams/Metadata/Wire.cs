@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace Skep.Streams.Metadata;
 
-/// <summary>How messages hold ids, and how snapshots hold messages.</summary>
+/// <summary>How ids are encoded in messages, and messages in snapshots.</summary>
 internal static class Wire
 {
     private const int MaxLength = 5;
@@ -11,7 +11,7 @@ internal static class Wire
 
     public static Guid Id(ByteString bytes) => bytes.Length == 16 ? new Guid(bytes.Span, bigEndian: true) : default;
 
-    /// <summary>Reads the next message with its length before it.</summary>
+    /// <summary>Reads the next length-prefixed message.</summary>
     /// <returns>null at the end.</returns>
     public static T? TryRead<T>(Stream from, MessageParser<T> parser)
         where T : class, IMessage<T>

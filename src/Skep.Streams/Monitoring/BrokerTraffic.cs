@@ -14,7 +14,7 @@ internal sealed class BrokerTraffic(Func<StreamsMetadata> metadata)
     private readonly ConcurrentDictionary<Guid, TopicTraffic> _topics = [];
     private int _pruneAt = MinTopicsToPrune;
 
-    /// <summary>Takes the duration of each request; null while the broker has no metrics.</summary>
+    /// <summary>Records the duration of each request; null while the broker has no metrics.</summary>
     public Histogram<double>? Durations { get; set; }
 
     /// <summary>The topics that still exist, with their counts.</summary>

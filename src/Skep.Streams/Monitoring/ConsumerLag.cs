@@ -5,7 +5,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Monitoring;
 
-/// <summary>How many records lie between the committed offsets of consumer groups and the high watermarks. Pure.</summary>
+/// <summary>How many records are between the committed offsets of consumer groups and the high watermarks. Pure.</summary>
 internal static class ConsumerLag
 {
     /// <summary>

@@ -5,7 +5,7 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Streams.Monitoring;
 
-/// <summary>Says what a broker's fault is, and what to do about it, in the words of the broker's log.</summary>
+/// <summary>Describes a broker's fault, and what to do about it, in the words of the broker's log.</summary>
 internal static class FaultTexts
 {
     private const int MaxDetailLength = 500;

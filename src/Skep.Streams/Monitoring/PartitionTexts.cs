@@ -3,7 +3,7 @@ using Skep.Streams.Replication;
 
 namespace Skep.Streams.Monitoring;
 
-/// <summary>Says what is wrong with a partition that is not healthy, and what to do about it.</summary>
+/// <summary>Describes the problem of an unhealthy partition, and what to do about it.</summary>
 internal static class PartitionTexts
 {
     /// <summary>The rest of a sentence that begins with the partition.</summary>

@@ -5,7 +5,7 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 namespace Skep.Streams.Monitoring;
 
 /// <summary>Turns the metadata and the brokers' reports into findings: what is wrong, and what to do. Pure.</summary>
-/// <param name="metadata">What the managers have agreed on.</param>
+/// <param name="metadata">The cluster metadata.</param>
 /// <param name="faultsOf">The faults in a broker's latest report, or null without one. null at a manager that does not lead.</param>
 /// <param name="nameOfNode">Tells the name of a node.</param>
 internal sealed class StreamsFindings(

@@ -13,7 +13,7 @@ public static class StreamsMeters
     /// <summary>The most time series of a metric with a topic or a group as its label.</summary>
     public const int MaxSeries = 10_000;
 
-    /// <summary>Whether a metric needs room for <see cref="MaxSeries"/> time series.</summary>
+    /// <summary>Whether a metric needs capacity for <see cref="MaxSeries"/> time series.</summary>
     public static bool HasManySeries(Instrument instrument) => instrument is { Meter.Name: Name, Name: var name }
         && (name.StartsWith("skep.streams.topic.", StringComparison.Ordinal)
             || name.StartsWith("skep.streams.group.", StringComparison.Ordinal));

@@ -7,7 +7,7 @@ using Skep.V1;
 namespace Skep.Streams.Overview;
 
 /// <summary>The lists of topics and of a topic's partitions. Pure.</summary>
-/// <param name="metadata">What the managers have agreed on.</param>
+/// <param name="metadata">The cluster metadata.</param>
 /// <param name="sizeOf">The bytes of a partition on a broker.</param>
 internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int, long> sizeOf)
 {

@@ -1,13 +1,13 @@
 namespace Skep.Streams.Replication;
 
 /// <summary>
-/// What the managers know of a broker. It tells whether a broker that starts again still has the data on which others rely: its folder
-/// may be empty, exchanged, or a copy from before its last start. A copy that was made since then cannot be told from the folder itself.
+/// What the managers know of a broker. It shows whether a restarted broker still has the data that others rely on: its directory may be
+/// empty, replaced, or a copy from before its last start. A copy made since that start is indistinguishable from the directory itself.
 /// </summary>
 /// <param name="Directory">The id of its data folder.</param>
 /// <param name="Epoch">Rises with each start.</param>
-/// <param name="ServedEpoch">The last epoch that the broker has stored in its folder. Before that it serves nobody.</param>
-/// <param name="IsAlive">Whether it serves, and answers in time.</param>
+/// <param name="ServedEpoch">The last epoch that the broker has stored in its folder. Before that it serves no requests.</param>
+/// <param name="IsAlive">Whether it serves, and responds in time.</param>
 public sealed record BrokerRecord(Guid Directory, long Epoch, long ServedEpoch, bool IsAlive)
 {
     /// <summary>A broker starts.</summary>
@@ -22,6 +22,6 @@ public sealed record BrokerRecord(Guid Directory, long Epoch, long ServedEpoch, 
         return (new BrokerRecord(directory, epoch, hasItsData ? known?.ServedEpoch ?? 0 : 0, IsAlive: false), hasItsData);
     }
 
-    /// <summary>The broker has stored its epoch in its folder, and answers.</summary>
+    /// <summary>The broker has stored its epoch in its folder, and responds.</summary>
     public BrokerRecord Serve() => this with { ServedEpoch = Epoch, IsAlive = true };
 }

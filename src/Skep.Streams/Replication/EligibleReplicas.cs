@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Skep.Streams.Replication;
 
 /// <summary>
-/// Eligible leader replicas (KIP-966). The high watermark stands still while fewer replicas are in sync than the minimum. So a replica that
-/// leaves the set then has every committed record, and can lead when the rest of the set is gone.
+/// Eligible leader replicas (KIP-966). The high watermark does not advance while fewer replicas are in sync than the minimum. So a replica
+/// that leaves the set then has every committed record, and can lead when the rest of the set is gone.
 /// </summary>
 internal static class EligibleReplicas
 {

@@ -1,6 +1,6 @@
 namespace Skep.Streams.Replication;
 
-/// <summary>Where each leader epoch begins in a replica's log. It shows where the logs of two replicas part.</summary>
+/// <summary>The start offset of each leader epoch in a replica's log. It shows where the logs of two replicas diverge.</summary>
 public sealed class EpochHistory
 {
     private readonly List<(int Epoch, long Start)> _entries = [];
@@ -44,7 +44,7 @@ public sealed class EpochHistory
     }
 
     /// <summary>The latest epoch that is not above the given one, and where its records end.</summary>
-    /// <param name="epoch">The epoch that is asked for.</param>
+    /// <param name="epoch">The requested epoch.</param>
     /// <param name="logEnd">The end of this replica's log.</param>
     public (int Epoch, long End) EndOf(int epoch, long logEnd)
     {
@@ -90,6 +90,6 @@ public sealed class EpochHistory
     /// <summary>Forgets the epochs above one.</summary>
     public void ForgetAbove(int epoch) => _entries.RemoveAll(e => e.Epoch > epoch);
 
-    /// <summary>Forgets the epochs that begin at an offset or behind it, because the log is cut there.</summary>
+    /// <summary>Removes the epochs that start at or after an offset, because the log is truncated there.</summary>
     public void Cut(long offset) => _entries.RemoveAll(e => e.Start >= offset);
 }

@@ -5,15 +5,14 @@ namespace Skep.Streams.Replication;
 /// <summary>How the managers change a partition's state. They apply each change to the latest state, one after the other.</summary>
 public static class PartitionDecisions
 {
-    /// <summary>Begins a partition, of which all replicas that are alive are in sync.</summary>
+    /// <summary>Creates a partition with all live replicas in sync.</summary>
     /// <param name="replicas">The replicas, the preferred leader first.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState Create(ImmutableArray<int> replicas, Func<int, bool> isAlive) => Elect(
         new PartitionState(replicas, [.. replicas.Where(isAlive)], PartitionState.NoLeader, LeaderEpoch: 0, Version: 0), isAlive);
 
-    /// <summary>Changes the in-sync replicas as their leader asks.</summary>
-    /// <param name="state">The latest state.</param>
-    /// <param name="change">What the leader asks for.</param>
+    /// <summary>Changes the in-sync replicas as their leader requests.</summary>
+    /// <param name="change">The leader's request.</param>
     /// <param name="epochOf">The broker epoch of a broker that is alive; null for others.</param>
     /// <returns>The result, and the state, which is the same unless the result is <see cref="SetChangeResult.Done"/>.</returns>
     public static (SetChangeResult Result, PartitionState State) Change(PartitionState state, SetChange change, Func<int, long?> epochOf) =>
@@ -23,7 +22,7 @@ public static class PartitionDecisions
     internal static (SetChangeResult Result, PartitionState State) Change(
         PartitionState state, SetChange change, Func<int, long?> epochOf, bool mayResign)
     {
-        // A leader that is cut off from its followers has not heard their broker epochs.
+        // A leader that is partitioned from its followers does not know their broker epochs.
         bool Stays(int broker) => mayResign && state.InSync.Contains(broker) && epochOf(broker) is not null;
         SetChangeResult result =
             change.Leader != state.Leader || change.LeaderEpoch != state.LeaderEpoch ? SetChangeResult.NotLeader
@@ -40,10 +39,9 @@ public static class PartitionDecisions
     }
 
     /// <summary>
-    /// Takes a broker that does not answer out of the in-sync replicas, and elects another leader if it led. The last in-sync replica stays
-    /// in the set, because no other has every committed record.
+    /// Removes an unresponsive broker from the in-sync replicas, and elects another leader if it led. The last in-sync replica stays in the
+    /// set, because no other has every committed record.
     /// </summary>
-    /// <param name="state">The latest state.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState Leave(PartitionState state, int broker, Func<int, bool> isAlive)
     {
@@ -54,7 +52,6 @@ public static class PartitionDecisions
     /// A broker has lost its data: it leaves the in-sync replicas. If it was the last, the partition has no leader until an operator
     /// decides which replica's records are good enough.
     /// </summary>
-    /// <param name="state">The latest state.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState LoseData(PartitionState state, int broker, Func<int, bool> isAlive)
     {
@@ -65,10 +62,9 @@ public static class PartitionDecisions
     }
 
     /// <summary>
-    /// Gives a partition another leader if its leader is not alive or not in sync: the first in-sync replica that is alive. A move that has
-    /// come to its end ends before that.
+    /// Gives a partition another leader if its leader is not alive or not in sync: the first in-sync replica that is alive. A finished move
+    /// is completed first.
     /// </summary>
-    /// <param name="state">The latest state.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState Elect(PartitionState state, Func<int, bool> isAlive)
     {

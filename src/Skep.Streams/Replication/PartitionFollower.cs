@@ -1,7 +1,6 @@
 namespace Skep.Streams.Replication;
 
-/// <summary>A replica that copies the log of one leader. The log itself is its owner's.</summary>
-/// <param name="broker">This broker.</param>
+/// <summary>A replica that copies the log of one leader. The caller owns the log itself.</summary>
 /// <param name="brokerEpoch">Its broker epoch.</param>
 /// <param name="leaderEpoch">The epoch of the leader.</param>
 /// <param name="epochs">The epochs of the log.</param>
@@ -12,7 +11,7 @@ public sealed class PartitionFollower(int broker, long brokerEpoch, int leaderEp
     /// <param name="synced">Up to where it is on disk.</param>
     public ReplicaRequest Next(long end, long synced) => new(broker, brokerEpoch, leaderEpoch, end, synced, epochs.Before(end));
 
-    /// <summary>Whether an answer is to what the log is like. If not, it came late, and must be ignored.</summary>
+    /// <summary>Whether a response matches the log's current state. If not, it is stale and must be ignored.</summary>
     public bool IsFor(ReplicaAnswer answer, long end)
     {
         return answer.To.LeaderEpoch == leaderEpoch && answer.To.BrokerEpoch == brokerEpoch && answer.To.End == end
@@ -20,8 +19,8 @@ public sealed class PartitionFollower(int broker, long brokerEpoch, int leaderEp
     }
 
     /// <summary>
-    /// Where to cut the log after <see cref="ReplicaResult.Diverges"/>. Never at the high watermark: what this replica knows of it is old,
-    /// so committed records may lie behind it.
+    /// The offset to truncate to after <see cref="ReplicaResult.Diverges"/>. Never the high watermark: this replica's value is stale, so
+    /// committed records may follow it.
     /// </summary>
     public long CutAt(ReplicaAnswer answer, long end)
     {

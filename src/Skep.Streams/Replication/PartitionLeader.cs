@@ -18,7 +18,6 @@ public sealed class PartitionLeader
     // The replicas that the managers may have put in sync since the state that is known here.
     private readonly HashSet<int> _asked = [];
 
-    /// <param name="broker">This broker.</param>
     /// <param name="brokerEpoch">Its broker epoch.</param>
     /// <param name="state">The state that makes it the leader.</param>
     /// <param name="epochs">The epochs of its log, which get this one.</param>
@@ -42,15 +41,13 @@ public sealed class PartitionLeader
     /// <summary>Up to where the log is on this broker's disk.</summary>
     public long Synced { get; private set; }
 
-    /// <summary>
-    /// Up to where records are committed. Readers get no others. It is 0 until the in-sync replicas have asked for records.
-    /// </summary>
+    /// <summary>Up to where records are committed. Readers get no others. It is 0 until the in-sync replicas have fetched.</summary>
     public long HighWatermark { get; private set; }
 
     /// <summary>The in-sync replicas without which no record is committed.</summary>
     public int MinInSync { get; set; }
 
-    /// <summary>Whether a write that wants every in-sync replica may begin.</summary>
+    /// <summary>Whether a write with acks=all may start.</summary>
     public bool HasEnoughInSync => State.HasEnoughInSync(MinInSync);
 
     /// <summary>Whether the managers accept in-sync replicas without the leader, and then elect one of them.</summary>
@@ -69,7 +66,7 @@ public sealed class PartitionLeader
         Commit(now);
     }
 
-    /// <summary>A follower asks for records, and says with it how far it is.</summary>
+    /// <summary>Handles a follower's fetch, which also reports its progress.</summary>
     public ReplicaAnswer Fetch(ReplicaRequest request, TimeSpan now)
     {
         ReplicaAnswer answer = Answer(request);
@@ -83,7 +80,7 @@ public sealed class PartitionLeader
         return answer with { HighWatermark = HighWatermark };
     }
 
-    /// <summary>The answer to a follower that has asked before. It does not show that the follower is still there.</summary>
+    /// <summary>The response to an earlier fetch. It does not prove that the follower is still alive.</summary>
     public ReplicaAnswer Answer(ReplicaRequest request)
     {
         if (request.LeaderEpoch != State.LeaderEpoch || !_followers.TryGetValue(request.Broker, out Progress? follower)
@@ -92,7 +89,7 @@ public sealed class PartitionLeader
             return new ReplicaAnswer(request, ReplicaResult.OtherEpoch, 0);
         }
 
-        // A follower without a record may still begin behind offset 0, where the records before that are deleted.
+        // A follower without a record may still begin after offset 0, where the records before that are deleted.
         (int epoch, long epochEnd) = request.LastEpoch == EpochHistory.None
             ? (EpochHistory.None, End)
             : _epochs.EndOf(request.LastEpoch, End);
@@ -105,12 +102,12 @@ public sealed class PartitionLeader
     }
 
     /// <summary>
-    /// What to ask the managers for; null if the right replicas are in sync. Ask again until the state changes: an answer may have been
+    /// The ISR change to request from the managers; null if none is needed. Repeat it until the state changes, because a response may be
     /// lost.
     /// </summary>
     public SetChange? Propose(TimeSpan now)
     {
-        Commit(now); // a follower that has stopped asking must not hold back the high watermark
+        Commit(now); // a follower that has stopped fetching must not hold back the high watermark
         ImmutableArray<int> wanted = [.. State.Replicas.Where(r => r == _broker || ShouldBeInSync(r, now))];
         if (MayResign && Successors(wanted) is { IsEmpty: false } successors)
         {
@@ -164,7 +161,7 @@ public sealed class PartitionLeader
             return [.. wanted.Where(r => r != _broker && State.InSync.Contains(r))];
         }
 
-        // If enough followers to continue all fall behind at once, it is more likely that this broker is cut off from them.
+        // If enough followers to continue all fall behind at once, it is more likely that this broker is partitioned from them.
         int minimum = Math.Min(MinInSync, State.Copies);
         return wanted.Length < minimum && State.InSync.Where(r => r != _broker && !_followers[r].IsUnfit).ToImmutableArray() is var others
             && others.Length >= minimum ? others : [];
@@ -207,7 +204,7 @@ public sealed class PartitionLeader
     {
         private static readonly TimeSpan ShortRound = TimeSpan.FromMilliseconds(200);
 
-        // What was there at a time, until the follower has it.
+        // The log end at a point in time, kept until the follower reaches it.
         private (long End, TimeSpan Time)? _mark;
         private TimeSpan _round = TimeSpan.MaxValue;
 
@@ -215,22 +212,22 @@ public sealed class PartitionLeader
 
         public long Synced { get; private set; }
 
-        /// <summary>The latest time that is known of which the follower has everything; null if there is none.</summary>
+        /// <summary>The latest time up to which the follower is known to have everything; null if there is none.</summary>
         public TimeSpan? CaughtUp { get; set; }
 
         /// <summary>
-        /// Whether the follower is as near to the end as it comes. Writes wait for a follower that comes in, so one that still gains ground
-        /// is left to do so.
+        /// Whether the follower is as close to the end as it will get. Writes wait for a follower that joins the ISR, so one that is still
+        /// catching up stays out.
         /// </summary>
         public bool IsNear { get; private set; }
 
-        /// <summary>Begins to measure anew: the follower may be dead, and shows that it is not by catching up.</summary>
+        /// <summary>Restarts the measurement: the follower may be dead, and proves otherwise by catching up.</summary>
         public void Forget() => (CaughtUp, _mark, _round, IsNear) = (null, null, TimeSpan.MaxValue, false);
 
         /// <summary>Whether the follower has asked to be left out, because it cannot write or lacks records.</summary>
         public bool IsUnfit { get; private set; }
 
-        // A follower under steady load is never quite at the end. It keeps up if it soon has what was there.
+        // A follower under steady load is never quite at the end. It keeps up if it soon has an earlier log end.
         public void Hear(ReplicaRequest request, long end, TimeSpan now)
         {
             if (request.BrokerEpoch > BrokerEpoch)

@@ -8,8 +8,7 @@ namespace Skep.Streams.Replication;
 /// </summary>
 public static class PartitionMoves
 {
-    /// <summary>Begins a move, or leads the one under way elsewhere.</summary>
-    /// <param name="state">The latest state.</param>
+    /// <summary>Starts a move, or redirects the one in progress.</summary>
     /// <param name="target">The wanted replicas, the preferred leader first.</param>
     /// <param name="reason">Why the managers want it; empty if an operator does.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
@@ -17,15 +16,14 @@ public static class PartitionMoves
     {
         ImmutableArray<int> before = state.IsMoving ? state.Before : state.Replicas;
 
-        // A replica that a former target added stays if it is in sync: acknowledged records may count on it.
+        // A replica that a former target added stays if it is in sync: acknowledged records may depend on it.
         ImmutableArray<int> replicas =
             [.. target, .. state.Replicas.Where(r => !target.Contains(r) && (before.Contains(r) || state.InSync.Contains(r)))];
         return PartitionDecisions.Elect(
             With(state, replicas) with { Target = target, Before = before, Reason = reason, Version = state.Version + 1 }, isAlive);
     }
 
-    /// <summary>Leads a move back to where it began.</summary>
-    /// <param name="state">The latest state.</param>
+    /// <summary>Reverts a move to the original replicas.</summary>
     /// <param name="reason">Why the managers want it; empty if an operator does.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState Cancel(PartitionState state, string reason, Func<int, bool> isAlive)
@@ -34,7 +32,6 @@ public static class PartitionMoves
     }
 
     /// <summary>Makes the first replica the leader, if it is alive and in sync.</summary>
-    /// <param name="state">The latest state.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState ElectPreferred(PartitionState state, Func<int, bool> isAlive)
     {
@@ -47,7 +44,6 @@ public static class PartitionMoves
     /// may want that, and only where no in-sync replica is alive. One that a move has only begun to fill, or that has lost its data, comes
     /// last.
     /// </summary>
-    /// <param name="state">The latest state.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
     public static PartitionState ElectUnclean(PartitionState state, Func<int, bool> isAlive)
     {
@@ -71,8 +67,7 @@ public static class PartitionMoves
         };
     }
 
-    // A replica that leaves deletes its records, and may come back. What the leader knows of it must not outlive that, so a new epoch
-    // begins.
+    // A replica that leaves deletes its records, and may return. The leader's view of it must not survive that, so a new epoch starts.
     private static PartitionState With(PartitionState state, ImmutableArray<int> replicas)
     {
         int[] gone = [.. state.Replicas.Where(r => !replicas.Contains(r))];

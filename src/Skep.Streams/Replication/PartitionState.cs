@@ -2,19 +2,19 @@ using System.Collections.Immutable;
 
 namespace Skep.Streams.Replication;
 
-/// <summary>What the managers have agreed on for a partition.</summary>
-/// <param name="Replicas">The brokers with a copy, the preferred leader first.</param>
+/// <summary>The replicated state of a partition.</summary>
+/// <param name="Replicas">The brokers with a replica, the preferred leader first.</param>
 /// <param name="InSync">The brokers that have every committed record.</param>
-/// <param name="Leader">The broker that takes writes; <see cref="NoLeader"/> while no in-sync replica is alive.</param>
+/// <param name="Leader">The broker that accepts writes; <see cref="NoLeader"/> while no in-sync replica is alive.</param>
 /// <param name="LeaderEpoch">Rises with each change of the leader.</param>
 /// <param name="Version">Rises with each change of anything here.</param>
 public sealed record PartitionState(
     ImmutableArray<int> Replicas, ImmutableArray<int> InSync, int Leader, int LeaderEpoch, int Version)
 {
-    /// <summary>Stands for a broker where there is none.</summary>
+    /// <summary>The value of a missing leader.</summary>
     public const int NoLeader = -1;
 
-    /// <summary>Where a move leads: the replicas that are wanted, the preferred leader first. Empty if there is none.</summary>
+    /// <summary>The target replicas of a move, the preferred leader first. Empty if there is no move.</summary>
     public ImmutableArray<int> Target { get; init; } = [];
 
     /// <summary>The replicas before the move. They stay until the wanted ones are in sync.</summary>
@@ -24,8 +24,8 @@ public sealed record PartitionState(
     public string Reason { get; init; } = "";
 
     /// <summary>
-    /// The brokers that have left since the cluster was founded or restored. Only of these is it certain that nobody needs what they still
-    /// have of the partition.
+    /// The brokers that have left the partition since the cluster was created or restored. Only their remaining records are certain to be
+    /// unneeded.
     /// </summary>
     public ImmutableArray<int> Left { get; init; } = [];
 
@@ -41,7 +41,9 @@ public sealed record PartitionState(
     /// <summary>Whether a move is under way.</summary>
     public bool IsMoving => !Target.IsEmpty;
 
-    /// <summary>How many replicas count. Those that a move adds count when it ends, so that it takes nothing from clients.</summary>
+    /// <summary>
+    /// The replication factor. Replicas that a move adds count only when it ends, so that a move does not affect clients.
+    /// </summary>
     public int Copies => IsMoving ? Before.Length : Replicas.Length;
 
     /// <summary>Whether enough replicas are in sync for a write to be acknowledged.</summary>

@@ -1,6 +1,6 @@
 namespace Skep.Streams.Replication;
 
-/// <summary>A follower asks its leader for the records behind its own.</summary>
+/// <summary>A follower's fetch request for the records after its log end.</summary>
 /// <param name="Broker">The follower.</param>
 /// <param name="BrokerEpoch">Its broker epoch.</param>
 /// <param name="LeaderEpoch">The epoch of the leader that it follows.</param>
@@ -9,13 +9,13 @@ namespace Skep.Streams.Replication;
 /// <param name="LastEpoch">The epoch of its last record.</param>
 public sealed record ReplicaRequest(int Broker, long BrokerEpoch, int LeaderEpoch, long End, long Synced, int LastEpoch)
 {
-    /// <summary>The start of its log on disk. A follower of Skep 0.2.0 does not say it, and is not waited for.</summary>
+    /// <summary>The start of its log on disk. A follower of Skep 0.2.0 does not send it, and is not waited for.</summary>
     internal long LogStart { get; init; } = long.MaxValue;
 
     /// <summary>The high watermark that it knows; -1 until it has had a response in this epoch.</summary>
     internal long HighWatermark { get; init; } = long.MaxValue;
 
-    /// <summary>Whether the leader must verify checksums. A follower that does so itself asks for that only after a wrong one.</summary>
+    /// <summary>Whether the leader must verify checksums. A follower that does so itself requests this only after a mismatch.</summary>
     internal bool WantsVerification { get; init; } = true;
 
     /// <summary>Whether its disk is full, so that it takes no records.</summary>
@@ -25,16 +25,16 @@ public sealed record ReplicaRequest(int Broker, long BrokerEpoch, int LeaderEpoc
     internal bool IsVersion1 { get; init; }
 }
 
-/// <summary>What a leader answers.</summary>
+/// <summary>The result of a follower's fetch.</summary>
 public enum ReplicaResult
 {
-    /// <summary>The records behind the follower's end, if there are any.</summary>
+    /// <summary>The records after the follower's end, if there are any.</summary>
     Records,
 
-    /// <summary>The follower has records that the leader does not have, and cuts them off.</summary>
+    /// <summary>The follower has records that the leader does not have, and truncates them.</summary>
     Diverges,
 
-    /// <summary>Leader and follower are not of one epoch. The one with the lower epoch waits for news of the managers.</summary>
+    /// <summary>Leader and follower are in different epochs. The one with the lower epoch waits for new metadata.</summary>
     OtherEpoch,
 }
 

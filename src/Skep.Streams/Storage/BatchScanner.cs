@@ -16,7 +16,7 @@ internal readonly record struct StoredBatch(long Position, int Length, long Base
 
 /// <summary>
 /// Walks the sound batches of a segment's file, past corrupt bytes and missing offsets. The checksum of a batch covers neither its offset
-/// nor its leader epoch, so these are checked against its neighbours and the log's epochs.
+/// nor its leader epoch, so these are checked against its neighbors and the log's epochs.
 /// </summary>
 /// <param name="length">The bytes that count.</param>
 /// <param name="position">Where to begin.</param>
@@ -36,7 +36,7 @@ internal sealed class BatchScanner(IDiskFile file, long length, long position, l
     /// <summary>The offset after the segment's last record; null at a start, where it is not known yet.</summary>
     public long? EndOffset { get; init; }
 
-    /// <summary>Whether a batch's epoch is right. It gets the batch, and the epoch of the next one if that is readable.</summary>
+    /// <summary>Whether a batch's epoch is valid. It gets the batch, and the epoch of the next one if that is readable.</summary>
     public required Func<StoredBatch, int?, bool> HasRightEpoch { get; init; }
 
     /// <summary>Whether to verify all checksums. Otherwise a header counts if the next one continues it.</summary>
@@ -151,7 +151,7 @@ internal sealed class BatchScanner(IDiskFile file, long length, long position, l
         return true;
     }
 
-    // The next position that has the format's number where a batch has it.
+    // The next position that has the magic byte at a batch's offset for it.
     private long NextCandidate(long at)
     {
         while (at + RecordBatch.HeaderBytes <= length && Window(at, RecordBatch.HeaderBytes) is { Length: > FormatAt } bytes)

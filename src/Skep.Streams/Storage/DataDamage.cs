@@ -1,8 +1,6 @@
 namespace Skep.Streams.Storage;
 
-/// <summary>
-/// Whether a start has lost records at the end of logs. If it may have, the broker must not lead on the strength of its own data.
-/// </summary>
+/// <summary>Whether recovery lost records at the end of logs. If it may have, the broker must not lead based on its own data.</summary>
 internal enum DataDamage : sbyte
 {
     None,

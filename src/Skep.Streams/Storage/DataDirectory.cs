@@ -57,7 +57,7 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Tells this folder from an empty or exchanged one.</summary>
+    /// <summary>Distinguishes this directory from an empty or replaced one.</summary>
     public Guid Id { get; private set; }
 
     /// <summary>The last epoch in which a broker has served with this folder; 0 for none.</summary>
@@ -66,14 +66,14 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Whether logs have lost records since the managers last registered the broker.</summary>
     public DataDamage Damage { get; private set; }
 
-    /// <summary>What shows the damage.</summary>
+    /// <summary>The evidence of the corruption.</summary>
     public string Finding { get; private set; } = "";
 
     public Journal Journal { get; }
 
     public DiskSpace Space => _context.Space;
 
-    /// <summary>The partitions that other brokers have instead.</summary>
+    /// <summary>The partitions that were reassigned to other brokers.</summary>
     public GivenAway GivenAway { get; }
 
     /// <summary>The partitions of which there is a log.</summary>
@@ -82,9 +82,7 @@ internal sealed class DataDirectory : IDisposable
     private WatchedDisk Disk => _context.Disk;
 
     /// <summary>Opens the directory, and creates what is missing.</summary>
-    /// <param name="disk">The directory.</param>
-    /// <param name="onFailure">Told once when the disk has failed. It must not block.</param>
-    /// <param name="options">The rest.</param>
+    /// <param name="onFailure">Called once when the disk fails. It must not block.</param>
     /// <exception cref="InvalidDataException">The directory was written in a later format.</exception>
     public static DataDirectory Open(IDisk disk, Action<Exception> onFailure, StorageOptions options)
     {
@@ -118,10 +116,10 @@ internal sealed class DataDirectory : IDisposable
     public bool HasRecords(PartitionId partition) => _logs.TryGetValue(partition, out PartitionLog? log) && log.End.Offset > 0;
 
     /// <summary>
-    /// Deletes the records of partitions that other brokers have instead. The logs stay, without a file: a partition may come back before
-    /// the disk has deleted what it was.
+    /// Deletes the records of reassigned partitions. The logs stay, without files, because a partition may return before its old files are
+    /// deleted.
     /// </summary>
-    /// <returns>Whether that could be noted. If not, the disk is full, and nothing is deleted.</returns>
+    /// <returns>Whether that could be recorded. If not, the disk is full, and nothing is deleted.</returns>
     public bool GiveAway(IReadOnlyCollection<PartitionId> partitions)
     {
         if (!GivenAway.Add(partitions))

@@ -3,8 +3,8 @@ using Skep.Kafka;
 namespace Skep.Streams.Storage;
 
 /// <summary>
-/// Brings the logs of a data directory back at a start: from the partition list, and the journal since that was written. If either is
-/// corrupt, it salvages what the segment files hold.
+/// Recovers the logs of a data directory at startup, from the partition list and the journal written since. If either is corrupt, it
+/// salvages what the segment files hold.
 /// </summary>
 internal sealed class DataRecovery
 {
@@ -13,7 +13,6 @@ internal sealed class DataRecovery
     private readonly LogContext _context;
     private readonly HashSet<PartitionId> _gone = [];
 
-    /// <param name="context">The directory.</param>
     /// <param name="hasServed">Whether a broker has served with it, so that there must be a partition list.</param>
     /// <exception cref="InvalidDataException">The directory was written in a later format.</exception>
     public DataRecovery(LogContext context, bool hasServed)

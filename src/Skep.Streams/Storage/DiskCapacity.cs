@@ -1,8 +1,6 @@
 namespace Skep.Streams.Storage;
 
-/// <summary>The room on a broker's disk. Copies that a move brings leave some of it to clients.</summary>
-/// <param name="TotalBytes">The size of the disk.</param>
-/// <param name="FreeBytes">What is free.</param>
+/// <summary>The size and free space of a broker's disk. Partition moves leave some of it free for clients.</summary>
 internal readonly record struct DiskCapacity(long TotalBytes, long FreeBytes)
 {
     /// <summary>
@@ -11,10 +9,10 @@ internal readonly record struct DiskCapacity(long TotalBytes, long FreeBytes)
     /// </summary>
     public long MarginBytes => Math.Min(TotalBytes / 4, Math.Clamp(TotalBytes / 20, 128L << 20, 1L << 30));
 
-    /// <summary>Whether copies that a move brings must stop here.</summary>
+    /// <summary>Whether partition moves to this disk must stop.</summary>
     public bool IsLow => FreeBytes < Math.Max(TotalBytes / 20, MarginBytes + (MarginBytes / 8));
 
-    /// <summary>Whether there is ample room behind a new copy.</summary>
+    /// <summary>Whether ample space is left after adding a replica.</summary>
     public bool HasRoomFor(long bytes) => FreeBytes - bytes >= Math.Max(TotalBytes / 10, MarginBytes + (MarginBytes / 4));
 
     /// <exception cref="IOException">The disk does not answer.</exception>

@@ -4,15 +4,13 @@ using Skep.Linux;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>Files that are written at once. Those with metadata begin with their format's version, and end with a checksum.</summary>
+/// <summary>Files that are written in one piece. Metadata files start with their format version, and end with a checksum.</summary>
 internal static class DiskFiles
 {
     // Later builds add fields at the end of a file, which earlier ones ignore.
     private const short Version = 1;
 
     /// <summary>Reads a file with metadata.</summary>
-    /// <param name="disk">The data directory.</param>
-    /// <param name="name">The file.</param>
     /// <param name="isCorrupt">Whether its checksum is wrong.</param>
     /// <returns>null if it is missing or corrupt.</returns>
     /// <exception cref="InvalidDataException">It was written in a later format.</exception>

@@ -4,7 +4,7 @@ namespace Skep.Streams.Storage;
 
 /// <summary>
 /// Refuses records before the disk is full, so that retention, deletion, a restart and the node's manager still have space. Other programs
-/// may fill the disk all the same: for that case there is a reserve file, which is deleted when the broker's own files need its space.
+/// may still fill the disk: for that case there is a reserve file, which is deleted when the broker's own files need its space.
 /// </summary>
 internal sealed class DiskSpace
 {

@@ -4,8 +4,8 @@ using Skep.Linux;
 namespace Skep.Streams.Storage;
 
 /// <summary>
-/// The partitions that the folder had once, and of which it lacks records since. After a restore from a backup the managers may believe
-/// that the broker still has them.
+/// The partitions that were removed from this directory, and whose records it therefore lacks. After a restore from a backup, the managers
+/// may believe that the broker still has them.
 /// </summary>
 internal sealed class GivenAway
 {
@@ -35,7 +35,6 @@ internal sealed class GivenAway
         }
     }
 
-    /// <summary>The partitions.</summary>
     public PartitionId[] All
     {
         get
@@ -55,12 +54,12 @@ internal sealed class GivenAway
         }
     }
 
-    /// <summary>Notes on the disk that records of partitions are about to go.</summary>
-    /// <returns>Whether it is noted.</returns>
+    /// <summary>Durably records that the partitions' records are about to be deleted.</summary>
+    /// <returns>Whether it was recorded.</returns>
     public bool Add(IEnumerable<PartitionId> partitions) => Change(() => partitions.Count(_partitions.Add));
 
-    /// <summary>Notes on the disk that the managers count on the copies of partitions again, or that nobody needs them.</summary>
-    /// <returns>Whether it is noted. If not, the next change is noted with it.</returns>
+    /// <summary>Durably records that the managers rely on these replicas again, or that they are no longer needed.</summary>
+    /// <returns>Whether it was recorded. If not, it is recorded with the next change.</returns>
     public bool Remove(IEnumerable<PartitionId> partitions) => Change(() => partitions.Count(_partitions.Remove));
 
     private bool Change(Func<int> change)

@@ -4,8 +4,8 @@ using Skep.Streams.Sending;
 namespace Skep.Streams.Storage;
 
 /// <summary>
-/// Brings what is written to all logs to the disk with one write and one sync at a time. The same bytes are in the segments' files, which
-/// the kernel writes later; a start takes from the journal what those lack. A log that gets much at once syncs its own file instead.
+/// Makes the writes to all logs durable with one write and one sync per round. The same bytes are in the segment files, which the kernel
+/// writes back later; recovery takes what they lack from the journal. A log with a large write syncs its own file instead.
 /// </summary>
 internal sealed class Journal : IDisposable
 {
@@ -26,8 +26,7 @@ internal sealed class Journal : IDisposable
     private volatile bool _isEnding;
     private volatile bool _wantsCheckpoint;
 
-    /// <param name="disk">The data directory.</param>
-    /// <param name="hasThread">Whether a thread of its own writes; otherwise <see cref="WriteRound"/> is to be called.</param>
+    /// <param name="hasThread">Whether it has its own writer thread; otherwise the caller runs <see cref="WriteRound"/>.</param>
     public Journal(WatchedDisk disk, JournalFiles files, JournalSizes sizes, bool hasThread)
     {
         (_disk, _files, _sizes) = (disk, files, sizes);
@@ -42,10 +41,10 @@ internal sealed class Journal : IDisposable
     /// <summary>Whether a round waits for a free journal file, because the disk is full.</summary>
     public bool IsStalled { get; private set; }
 
-    /// <summary>Takes data that has been written to a log's file. The log hears when it is on disk.</summary>
-    /// <param name="log">The log, which ends behind the data.</param>
+    /// <summary>Queues data that was written to a log's file. The log is notified when it is on disk.</summary>
+    /// <param name="log">The log, whose end is after the data.</param>
     /// <param name="place">Where the data begins.</param>
-    /// <param name="syncsFile">Whether the file is to be synced, because there is more in it that may not be on disk.</param>
+    /// <param name="syncsFile">Whether the file must be synced, because it has other data that may not be on disk.</param>
     public void Write(PartitionLog log, IDiskFile file, LogPlace place, ReadOnlySpan<byte> data, bool syncsFile)
     {
         lock (_gate)
@@ -130,10 +129,10 @@ internal sealed class Journal : IDisposable
         }
     }
 
-    /// <summary>Has the next <see cref="EndFile"/> lead to a checkpoint.</summary>
+    /// <summary>Makes the next <see cref="EndFile"/> trigger a checkpoint.</summary>
     public void WantCheckpoint() => _wantsCheckpoint = true;
 
-    /// <summary>Has the journal go on in another file, if there are segments to delete or a checkpoint is wanted.</summary>
+    /// <summary>Switches to another journal file, if there are segments to delete or a checkpoint is wanted.</summary>
     public void EndFile()
     {
         lock (_gate)
@@ -157,7 +156,7 @@ internal sealed class Journal : IDisposable
     }
 
     /// <summary>
-    /// The segments of which the disk may have some bytes in the journal only. Sync them, so that the journal can use its files again.
+    /// The segments with bytes that may be durable only in the journal. Sync them, so that the journal can reuse its files.
     /// </summary>
     public IReadOnlySet<string> TakeUnsynced()
     {
@@ -169,7 +168,7 @@ internal sealed class Journal : IDisposable
         }
     }
 
-    /// <summary>Writes what waits. For callers without the journal's own thread.</summary>
+    /// <summary>Writes the pending round. For callers without the journal's own thread.</summary>
     /// <returns>Whether anything was written.</returns>
     public bool WriteRound()
     {
@@ -213,7 +212,7 @@ internal sealed class Journal : IDisposable
         }
     }
 
-    /// <summary>Writes what waits, and ends.</summary>
+    /// <summary>Writes what is pending, and stops.</summary>
     public void Dispose()
     {
         _isEnding = true;

@@ -3,7 +3,7 @@ using Skep.Linux;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>What an entry of the journal says.</summary>
+/// <summary>The type of a journal entry.</summary>
 internal enum JournalKind
 {
     /// <summary>These bytes are at this place of the log, which ends behind them.</summary>
@@ -32,12 +32,12 @@ internal enum JournalKind
 }
 
 /// <summary>An entry of the journal.</summary>
-/// <param name="Kind">What it says.</param>
+/// <param name="Kind">Its type.</param>
 /// <param name="Partition">Of which log.</param>
 /// <param name="Place">Where in that log.</param>
 internal readonly record struct JournalEntry(JournalKind Kind, PartitionId Partition, LogPlace Place)
 {
-    /// <summary>Begins a journal file. Markers look like the deletion of no partition, so that Skep 0.2.0 passes over them.</summary>
+    /// <summary>Begins a journal file. Markers look like the deletion of no partition, so that Skep 0.2.0 skips them.</summary>
     public static readonly JournalEntry Opening = new(JournalKind.Gone, default, default);
 
     /// <summary>Ends a journal file once the next one exists, so that a start notices if that is missing.</summary>
@@ -45,7 +45,7 @@ internal readonly record struct JournalEntry(JournalKind Kind, PartitionId Parti
 }
 
 /// <summary>
-/// The format of the journal (version 1): blocks, each with a checksum, written and synced at once. A block has entries of
+/// The format of the journal (version 1): blocks, each with a checksum, written and synced in one piece. A block has entries of
 /// <see cref="EntryBytes"/> and their data.
 /// </summary>
 internal static class JournalBlock
@@ -68,10 +68,10 @@ internal static class JournalBlock
         BinaryPrimitives.WriteUInt32LittleEndian(block, Crc32C.Compute(block[4..]));
     }
 
-    /// <summary>The length that a header says.</summary>
+    /// <summary>The length in a header.</summary>
     public static int LengthOf(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadInt32LittleEndian(header[4..]);
 
-    /// <summary>The journal's number that a header says.</summary>
+    /// <summary>The journal number in a header.</summary>
     public static long NumberOf(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadInt64LittleEndian(header[16..]);
 
     /// <summary>Where in some bytes the first header may begin; -1 if nowhere.</summary>

@@ -3,9 +3,9 @@ using Skep.Linux;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>The sizes by which a journal decides.</summary>
+/// <summary>The size limits of a journal.</summary>
 /// <param name="FileBytes">The size of its files under load.</param>
-/// <param name="LargeBytes">A log that gets more at once syncs its own file: to write so much twice costs as much as that sync.</param>
+/// <param name="LargeBytes">A log with a larger write syncs its own file: writing this much twice costs as much as that sync.</param>
 internal sealed record JournalSizes(int FileBytes, int LargeBytes = 256 * 1024)
 {
     /// <summary>The size of the first two files.</summary>

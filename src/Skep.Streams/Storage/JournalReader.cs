@@ -3,7 +3,7 @@ using Skep.Linux;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>Reads the journal at a start, and tells its end from corruption.</summary>
+/// <summary>Reads the journal at startup, and distinguishes its end from corruption.</summary>
 internal sealed class JournalReader
 {
     private const int ScanBytes = 256 * 1024;
@@ -16,11 +16,10 @@ internal sealed class JournalReader
     private JournalReader(string name, IDiskFile file) => (_name, _file, _length) = (name, file, file.LengthBytes);
 
     /// <summary>Replays all sound blocks.</summary>
-    /// <param name="disk">The data directory.</param>
     /// <param name="first">The number of the first file that counts.</param>
     /// <param name="mustExist">Whether that file has been written to.</param>
     /// <param name="replay">Gets each entry, in order.</param>
-    /// <param name="onDamage">Told of blocks and files that are corrupt or missing.</param>
+    /// <param name="onDamage">Called for blocks and files that are corrupt or missing.</param>
     /// <returns>The number for the next file.</returns>
     public static long Read(
         IDisk disk, long first, bool mustExist, Action<JournalEntry, ReadOnlyMemory<byte>> replay, Action<DataDamage, string> onDamage)

@@ -2,7 +2,7 @@ using Skep.Linux;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>What the journal writes and syncs at once. It is filled while the one before it is on its way to the disk.</summary>
+/// <summary>One batch of journal writes, synced together. It is filled while the previous one is being written.</summary>
 internal sealed class JournalRound
 {
     private const int FirstBytes = 64 * 1024;
@@ -14,7 +14,7 @@ internal sealed class JournalRound
     /// <summary>The length of the block so far.</summary>
     public int Length { get; private set; } = JournalBlock.HeaderBytes;
 
-    /// <summary>What is on disk when the round is: up to where in which log, and how often that log had been cut.</summary>
+    /// <summary>What the round makes durable: each log, its end, and its truncation count.</summary>
     public List<(PartitionLog Log, LogPlace End, int Truncations)> Written { get; } = [];
 
     /// <summary>Rises with each use of this object.</summary>
@@ -29,10 +29,10 @@ internal sealed class JournalRound
     /// <summary>Whether a file was made, so that the folder is to be synced as well.</summary>
     public bool HasNewFiles { get; set; }
 
-    /// <summary>Whether the journal is to go on in another file.</summary>
+    /// <summary>Whether the journal must switch to another file.</summary>
     public bool EndsFile { get; set; }
 
-    /// <summary>What comes when the round is on disk.</summary>
+    /// <summary>Callbacks to run when the round is on disk.</summary>
     public List<Action> Then { get; } = [];
 
     public bool IsEmpty => Written.Count == 0 && Then.Count == 0 && !EndsFile && Length == JournalBlock.HeaderBytes;

@@ -1,7 +1,6 @@
 namespace Skep.Streams.Storage;
 
-/// <summary>A partition of a topic. A topic that is made again under the same name has another id.</summary>
-/// <param name="Topic">The topic's id.</param>
+/// <summary>A partition of a topic. A topic that is recreated under the same name has another id.</summary>
 /// <param name="Index">The partition's number in the topic.</param>
 public readonly record struct PartitionId(Guid Topic, int Index)
 {
@@ -16,10 +15,10 @@ internal readonly record struct LogPlace(long Offset, long Segment, long Positio
 
 /// <summary>How a partition's log is kept.</summary>
 /// <param name="SegmentBytes">A segment is full at this size.</param>
-/// <param name="SegmentTime">A segment ends when the next batch is so much younger than its first one.</param>
+/// <param name="SegmentTime">A segment is rolled when the next batch is this much newer than its first one.</param>
 /// <param name="IsLazy">Whether records count as stored before they are on disk, as in Kafka.</param>
 internal sealed record LogSettings(long SegmentBytes, TimeSpan SegmentTime, bool IsLazy)
 {
-    /// <summary>What holds until the topic's own settings are known.</summary>
+    /// <summary>The settings until the topic's own are known.</summary>
     public static readonly LogSettings Default = new(1024 * 1024 * 1024, TimeSpan.FromDays(7), IsLazy: false);
 }

@@ -11,12 +11,12 @@ namespace Skep.Streams.Storage;
 internal readonly record struct LogView(IDiskFile File, LogPlace Place, long Length, int Epoch, long EndOffset)
 {
     /// <summary>Reads whole batches, up to the first one that is not as expected.</summary>
-    /// <param name="buffer">Takes them; it has room for a header at least.</param>
+    /// <param name="buffer">Receives them; it must fit at least a header.</param>
     /// <param name="limit">No record at this offset or after it is read.</param>
     /// <param name="verifies">Whether to verify checksums.</param>
     /// <param name="next">The offset after them.</param>
     /// <returns>Their bytes; 0 if the first batch is not sound; minus its length if it does not fit.</returns>
-    /// <exception cref="ObjectDisposedException">The file was closed meanwhile: look again.</exception>
+    /// <exception cref="ObjectDisposedException">The file was closed meanwhile: retry.</exception>
     public int Read(Span<byte> buffer, long limit, bool verifies, out long next)
     {
         ReadOnlySpan<byte> read = buffer[..File.Read(Place.Position, buffer[..(int)Math.Min(buffer.Length, Length)])];

@@ -6,7 +6,7 @@ internal enum MissingState
     /// <summary>A live replica may have them.</summary>
     Repairing,
 
-    /// <summary>No live replica has them, and another one cannot be asked.</summary>
+    /// <summary>No live replica has them, and another one is unreachable.</summary>
     Unavailable,
 
     /// <summary>No replica has them.</summary>
@@ -20,7 +20,7 @@ internal sealed record MissingRange(long From, long To)
 {
     public MissingState State { get; init; }
 
-    /// <summary>When to ask the other replicas next.</summary>
+    /// <summary>When to retry the other replicas.</summary>
     public TimeSpan RetryAt { get; init; }
 
     /// <summary>The corrupt bytes, and the offset that they began with; null if the records were never in the segment's file.</summary>

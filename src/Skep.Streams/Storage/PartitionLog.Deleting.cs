@@ -5,8 +5,7 @@ namespace Skep.Streams.Storage;
 internal sealed partial class PartitionLog
 {
     /// <summary>
-    /// Cuts off the records at an offset and behind it. A batch that holds the offset goes as a whole. The log is busy until that is on
-    /// disk.
+    /// Truncates the log at an offset. A batch that contains the offset is removed completely. The log is busy until that is on disk.
     /// </summary>
     public void Cut(long offset)
     {
@@ -16,7 +15,7 @@ internal sealed partial class PartitionLog
         }
         else if (offset < End.Offset)
         {
-            // Within corrupt bytes, the offsets before the cut stay missing and are repaired.
+            // Within corrupt bytes, the offsets before the truncation point stay missing and are repaired.
             Located found = Locate(offset, verifies: true);
             LogPlace place = found.IsSound || found.Place.Offset == offset
                 ? found.Place
@@ -32,10 +31,10 @@ internal sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Throws all records away, and goes on at an offset. The log is busy until that is on disk.</summary>
+    /// <summary>Discards all records, and continues at an offset. The log is busy until that is on disk.</summary>
     public void Restart(long offset) => NoteCut(JournalKind.Restart, DropAll(offset));
 
-    /// <summary>Deletes the records before an offset. The disk has room again when all records of a segment are deleted.</summary>
+    /// <summary>Deletes the records before an offset. Disk space is freed when all records of a segment are deleted.</summary>
     public void Delete(long before)
     {
         if (Math.Min(before, End.Offset) <= Start)
@@ -64,8 +63,8 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// The offset up to which records are to be deleted by their age or by the log's size; <see cref="Start"/> if none are. Only whole
-    /// segments go.
+    /// The offset up to which records are to be deleted by their age or by the log's size; <see cref="Start"/> if none are. Only complete
+    /// segments are deleted.
     /// </summary>
     /// <param name="oldest">The time before which records are too old, in milliseconds since 1970; null keeps all.</param>
     /// <param name="maxBytes">The size that is wanted; null for any.</param>
@@ -175,7 +174,7 @@ internal sealed partial class PartitionLog
 
         if (_segments is [{ Length: > 0 } only] && Start == End.Offset && _journal is not null)
         {
-            // The newest segment goes, too, and the next record begins another. At a start the journal may go on with it.
+            // The newest segment is deleted too, and the next record starts a new one. During recovery the journal may still continue it.
             gone.Add(LogSegment.FileName(Id, only.BaseOffset));
             Forget(only);
             End = new LogPlace(Start, Start, 0);

@@ -6,7 +6,7 @@ internal sealed partial class PartitionLog
 {
     private const int Places = 8;
 
-    // Where readers were last, and behind that what was appended last: they go on there.
+    // Cached positions: where readers stopped, followed by the last append. Reads continue there.
     private readonly LogPlace[] _places = new LogPlace[2 * Places];
     private int _nextPlace;
     private int _nextAppended;
@@ -177,7 +177,7 @@ internal sealed partial class PartitionLog
             long maxTimestamp = index.MaxTimestampBefore(scanner.Position);
             for (long expected = scanner.NextOffset; scanner.Next(out StoredBatch batch); expected = batch.EndOffset)
             {
-                // Missing records are taken to be as late as the next batch, so that a lookup by time does not begin after them.
+                // Missing records are assumed to be as late as the next batch, so that a lookup by time does not begin after them.
                 maxTimestamp = batch.BaseOffset > expected ? Math.Max(maxTimestamp, batch.MaxTimestamp) : maxTimestamp;
                 index.Add((int)(batch.BaseOffset - segment.BaseOffset), batch.Position, maxTimestamp);
                 maxTimestamp = Math.Max(maxTimestamp, batch.MaxTimestamp);

@@ -5,7 +5,7 @@ namespace Skep.Streams.Storage;
 
 internal sealed partial class PartitionLog
 {
-    // Data of the journal. It is written when all entries are read: later ones may say that the file has something newer there.
+    // Data of the journal. It is written when all entries are read: later ones may show that the file has something newer there.
     private readonly List<(long Segment, long Position, byte[] Data)> _replayed = [];
 
     // Whether the last entry for this log was read from the segment's file, with all that is behind it.
@@ -17,7 +17,7 @@ internal sealed partial class PartitionLog
     // Offsets that were missing before the start, and may have been repaired since.
     private readonly List<(long From, long To)> _toVerify = [];
 
-    // How far the journal says that the log was synced, and the epoch of its last record there if that was in the segment's file only.
+    // The synced offset according to the journal, and the epoch of the last record there if that was only in the segment file.
     private (long Offset, int? Epoch) _expected;
 
     /// <summary>The files that belong to the log.</summary>
@@ -28,8 +28,8 @@ internal sealed partial class PartitionLog
     public void Begin(Journal journal) => _journal = journal;
 
     /// <summary>Writes what a start needs. Only what is on disk counts.</summary>
-    /// <param name="writer">Takes what Skep 0.2.0 reads, too.</param>
-    /// <param name="additions">Takes the rest.</param>
+    /// <param name="writer">Receives the fields that Skep 0.2.0 also reads.</param>
+    /// <param name="additions">Receives the newer fields.</param>
     public void Write(KafkaWriter writer, KafkaWriter additions)
     {
         additions.Int64(Committed);
@@ -120,7 +120,7 @@ internal sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Repeats an entry of the journal, at a start.</summary>
+    /// <summary>Replays a journal entry during recovery.</summary>
     public void Replay(in JournalEntry entry, ReadOnlySpan<byte> data)
     {
         LogPlace place = entry.Place;
@@ -215,7 +215,7 @@ internal sealed partial class PartitionLog
         return isComplete;
     }
 
-    // Takes the records that the files have after the log's end.
+    // Adopts the records that the files have after the log's end.
     private void Salvage(SortedSet<long> onDisk, bool skipsCorruption)
     {
         foreach ((long segment, long position, byte[] data) in _stranded)
@@ -315,7 +315,7 @@ internal sealed partial class PartitionLog
         }
     }
 
-    // Takes the sound batches that the last segment's file has after its length.
+    // Adopts the valid batches in the last segment's file beyond its known length.
     private void ReadOn(LogSegment segment, bool skipsCorruption, long? endOffset = null)
     {
         _isReadOn = true;

@@ -34,7 +34,7 @@ internal sealed partial class PartitionLog
         return null;
     }
 
-    /// <summary>Notes what the other replicas have said about the missing ranges within some offsets.</summary>
+    /// <summary>Records the result of trying to repair the missing ranges within some offsets.</summary>
     public void SetMissing(long from, long to, MissingState state, TimeSpan retryAt)
     {
         for (int i = 0; i < _missing.Count; i++)

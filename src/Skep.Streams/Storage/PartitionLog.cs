@@ -5,8 +5,8 @@ using Skep.Streams.Replication;
 namespace Skep.Streams.Storage;
 
 /// <summary>
-/// The records of one replica of a partition, in segments. A log at rest has no open file and no index in memory. Whoever uses it holds
-/// <see cref="Gate"/>, if nothing else is said.
+/// The records of one replica of a partition, in segments. An idle log has no open file and no index in memory. Callers hold
+/// <see cref="Gate"/> unless stated otherwise.
 /// </summary>
 internal sealed partial class PartitionLog
 {
@@ -20,11 +20,9 @@ internal sealed partial class PartitionLog
     private bool _isLazy;
     private long _storedCommitted;
 
-    /// <param name="context">The data directory.</param>
-    /// <param name="id">The partition.</param>
     public PartitionLog(LogContext context, PartitionId id) => (_context, Id) = (context, id);
 
-    /// <summary>Taken by whoever uses the log.</summary>
+    /// <summary>The lock that guards the log.</summary>
     public Lock Gate { get; } = new();
 
     public PartitionId Id { get; }
@@ -59,7 +57,7 @@ internal sealed partial class PartitionLog
 
     public LogSettings Settings { get; set; } = LogSettings.Default;
 
-    /// <summary>Called when the disk has taken more of the log, with <see cref="Gate"/> taken.</summary>
+    /// <summary>Called under <see cref="Gate"/> when more of the log is on disk.</summary>
     public Action? OnSynced { get; set; }
 
     /// <summary>The bytes of all segments.</summary>
@@ -77,7 +75,7 @@ internal sealed partial class PartitionLog
         }
     }
 
-    /// <summary>How often the log has been cut. What was under way to the disk before that says nothing.</summary>
+    /// <summary>How often the log has been truncated. Syncs that started before a truncation are ignored.</summary>
     public int Truncations { get; private set; }
 
     /// <summary>The journal's round in which this log syncs its own file. For the journal.</summary>
@@ -87,8 +85,8 @@ internal sealed partial class PartitionLog
     public (object? In, long Segment) UnsyncedIn { get; set; }
 
     /// <summary>
-    /// Whether nothing may be appended for the moment, because the disk does not have yet that the log was cut. Otherwise a crash could
-    /// leave old records behind new ones. <see cref="OnSynced"/> is called when that is over.
+    /// Whether appends must wait, because a truncation is not on disk yet. Otherwise a crash could leave old records after new ones.
+    /// <see cref="OnSynced"/> is called when the wait ends.
     /// </summary>
     public bool IsBusy { get; private set; }
 
@@ -179,7 +177,7 @@ internal sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Closes the files and forgets the indexes; the next use brings them back.</summary>
+    /// <summary>Closes the files and drops the indexes; the next use reopens them.</summary>
     public void Rest()
     {
         foreach (LogSegment segment in _indexes.Keys)
@@ -196,7 +194,7 @@ internal sealed partial class PartitionLog
         _files.Clear();
     }
 
-    /// <summary>Whether there is something that <see cref="Rest"/> would give back.</summary>
+    /// <summary>Whether <see cref="Rest"/> would release anything.</summary>
     public bool IsAwake => _files.Count > 0;
 
     private IDiskFile FileOf(LogSegment segment)
@@ -225,7 +223,7 @@ internal sealed partial class PartitionLog
         return _files[segment] = created;
     }
 
-    // A file may be longer than what counts, after a crash or a full disk. What is behind must not look like records of this log.
+    // A file may be longer than what counts, after a crash or a full disk. The excess must not look like records of this log.
     private static void TrimOnce(LogSegment segment, IDiskFile file)
     {
         if (!segment.IsTrimmed)
@@ -248,7 +246,7 @@ internal sealed partial class PartitionLog
         }
         else
         {
-            // A start has written to it what the journal had.
+            // Recovery has written the journal's data to it.
             file.Sync();
             file.Dispose();
         }
@@ -320,7 +318,7 @@ internal sealed partial class PartitionLog
         }
     }
 
-    // A start reads on behind what the journal knows, because the kernel may have written more.
+    // Recovery reads past what the journal knows, because the kernel may have written more.
     private void NoteLazy(LogPlace place)
     {
         if (!_isLazy)

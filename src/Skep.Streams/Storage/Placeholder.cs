@@ -5,7 +5,7 @@ using Skep.Linux;
 namespace Skep.Streams.Storage;
 
 /// <summary>
-/// A batch without records that stands for offsets which a replica lacks. With it, replication continues past them, and offsets stay
+/// A batch without records that represents offsets which a replica lacks. With it, replication continues past them, and offsets stay
 /// contiguous. Kafka's compaction leaves such batches, so clients skip them.
 /// </summary>
 internal static class Placeholder

@@ -2,7 +2,7 @@ using Skep.Kafka;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>What a leader answers to a batch of a producer that numbers its batches.</summary>
+/// <summary>The result of the sequence check for an idempotent producer's batch.</summary>
 internal enum SequenceResult
 {
     /// <summary>It is the next one.</summary>
@@ -14,17 +14,17 @@ internal enum SequenceResult
     /// <summary>Batches before it are missing.</summary>
     OutOfOrder,
 
-    /// <summary>The producer has begun a new life since.</summary>
+    /// <summary>The producer has a newer epoch.</summary>
     OldEpoch,
 }
 
 /// <summary>
-/// The last batches of each producer that numbers them, so that a batch which is sent twice is stored once. It follows from the log: all
-/// replicas have the same.
+/// The last batches of each idempotent producer, so that a batch that is sent twice is stored once. It is derived from the log, so it is
+/// the same on all replicas.
 /// </summary>
 internal sealed class ProducerTable
 {
-    /// <summary>Clients have at most five requests under way. One more shows what comes next when all five are cut off.</summary>
+    /// <summary>Clients have at most five requests in flight. One more gives the next sequence if all five are truncated.</summary>
     private const int MaxBatches = 6;
 
     private Dictionary<long, Producer>? _producers;
@@ -140,7 +140,7 @@ internal sealed class ProducerTable
         }
     }
 
-    // Sequences begin again at 0 behind the largest number.
+    // Sequence numbers wrap around to 0.
     private static int Last(int first, int count) => (int)((first + (long)count - 1) & int.MaxValue);
 
     private readonly record struct Sent(int First, int Last, long Offset, long Timestamp);

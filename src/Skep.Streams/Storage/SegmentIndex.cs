@@ -5,8 +5,8 @@ using Skep.Linux;
 namespace Skep.Streams.Storage;
 
 /// <summary>
-/// Says near which byte of a segment an offset or a time is: there is an entry for each <see cref="SpacingBytes"/>. It can always be made
-/// again from the segment, so its file is never synced.
+/// A sparse index from offsets and timestamps to positions in a segment, with an entry every <see cref="SpacingBytes"/>. It can be rebuilt
+/// from the segment, so its file is never synced.
 /// </summary>
 internal sealed class SegmentIndex
 {
@@ -64,7 +64,7 @@ internal sealed class SegmentIndex
     public long MaxTimestampBefore(long position) =>
         _entries.FindLastIndex(e => e.Position <= position) is >= 0 and var at ? _entries[at].MaxTimestamp : long.MinValue;
 
-    /// <summary>Forgets what lies at a byte or behind it.</summary>
+    /// <summary>Removes the entries at or after a position.</summary>
     public void Cut(long position) => _entries.RemoveAll(e => e.Position >= position);
 
     /// <summary>Writes the index to its file.</summary>
@@ -99,7 +99,7 @@ internal sealed class SegmentIndex
         return index;
     }
 
-    // Times need not rise, but what is latest before a place does.
+    // Timestamps need not increase, but the maximum before a position does.
     private (int Offset, long Position) Last(Func<Entry, bool> isBefore)
     {
         int from = 0;

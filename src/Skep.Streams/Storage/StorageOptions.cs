@@ -13,6 +13,5 @@ internal sealed record StorageOptions(Func<DiskCapacity> Measure, TimeProvider T
 }
 
 /// <summary>What all logs of a data directory share.</summary>
-/// <param name="Disk">The directory.</param>
 /// <param name="Space">Its free space.</param>
 internal sealed record LogContext(WatchedDisk Disk, DiskSpace Space, TimeProvider Time);

@@ -6,7 +6,6 @@ namespace Skep.Streams.Storage;
 /// Notices every I/O error in the data directory, whichever code hits it. After the first failure all calls fail: the kernel may have
 /// dropped what it could not write, so a later sync that succeeds would prove nothing.
 /// </summary>
-/// <param name="disk">The directory.</param>
 /// <param name="onFull">Called when a write finds no space.</param>
 /// <param name="onFailure">Called once, with the first other error. It must not block.</param>
 internal sealed class WatchedDisk(IDisk disk, Action onFull, Action<Exception> onFailure) : IDisk

@@ -3,14 +3,14 @@ using System.Buffers.Binary;
 namespace Skep.Raft.Log;
 
 /// <summary>
-/// Commands of one group and term that follow each other share a frame: most of what a short one costs is its frame's head and the
-/// beginning and end of its encryption. A frame is short enough that reading one command of it is not felt.
+/// Consecutive commands of one group and term share a frame, because the frame header and the encryption setup dominate the cost of a short
+/// one. Frames are small enough that reading a single command stays cheap.
 /// </summary>
 internal static class CommandFrame
 {
     private const int MaxSizeBytes = 32 * 1024;
 
-    /// <summary>How many records from one on go into one frame, and the size of what is in it.</summary>
+    /// <summary>How many records, starting at one, fit into a frame, and their payload size.</summary>
     public static int Gather(IReadOnlyList<LogRecord> records, int from, out int payloadSizeBytes)
     {
         LogRecord first = records[from];
@@ -52,7 +52,7 @@ internal static class CommandFrame
         return size;
     }
 
-    /// <summary>Writes what is in a frame of several commands.</summary>
+    /// <summary>Writes the payload of a frame with several commands.</summary>
     public static void Write(IReadOnlyList<LogRecord> records, int from, int count, Span<byte> payload)
     {
         for (int i = from; i < from + count; i++)
@@ -64,12 +64,12 @@ internal static class CommandFrame
         }
     }
 
-    /// <summary>Takes a frame apart.</summary>
+    /// <summary>Splits a frame into its commands.</summary>
     /// <param name="frame">What the frame holds.</param>
-    /// <param name="count">How many commands, as its head says.</param>
-    /// <param name="skip">How many of them are not wanted.</param>
-    /// <param name="commands">Where those behind go, as many as there is room for.</param>
-    /// <returns>null, or in a few words why they are not there.</returns>
+    /// <param name="count">The number of commands, from its header.</param>
+    /// <param name="skip">How many to skip.</param>
+    /// <param name="commands">Receives the remaining ones, as many as fit.</param>
+    /// <returns>null, or a short error message.</returns>
     public static string? Read(in LogRecord frame, int count, int skip, Span<LogRecord> commands)
     {
         ReadOnlyMemory<byte> rest = frame.Payload;

@@ -10,7 +10,7 @@ internal sealed class DataKeys
 {
     private static readonly byte[] KeyIdInfo = "skep raft data key id"u8.ToArray();
 
-    // The current one first; exchanged whole, since snapshots are begun beside the log's own thread.
+    // The current key first. Replaced as a whole, because snapshots start on other threads than the log's.
     private volatile (byte[] Id, byte[] Key)[] _keys;
 
     public DataKeys(ReadOnlyMemory<byte> current, IEnumerable<ReadOnlyMemory<byte>> older) =>
@@ -28,7 +28,7 @@ internal sealed class DataKeys
     /// <summary>Forgets all but the current key.</summary>
     public void ForgetOlder() => _keys = [_keys[0]];
 
-    /// <summary>The key with this id, or null when it was not handed in.</summary>
+    /// <summary>The key with this id, or null when it was not provided.</summary>
     public byte[]? Find(ReadOnlySpan<byte> id)
     {
         foreach ((byte[] knownId, byte[] key) in _keys)

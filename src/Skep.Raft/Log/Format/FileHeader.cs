@@ -15,11 +15,11 @@ internal enum FileKind : uint
 /// </summary>
 /// <param name="Kind">Segment of the log or snapshot.</param>
 /// <param name="Sequence">Number of the segment, counted from 1; for a snapshot its index.</param>
-/// <param name="PreviousEndBytes">Segment: where the previous one ends. What lies behind that is not part of the log.</param>
+/// <param name="PreviousEndBytes">Segment: where the previous one ends. Anything after that is not part of the log.</param>
 /// <param name="InitialEndBytes">Segment: everything up to here was durable before the file got its name.</param>
 /// <param name="KeyId">Which data key.</param>
 /// <param name="Salt">Random, from which with the data key the file's own key is derived.</param>
-/// <param name="Version">The format's version in which the file was begun, and is written to its end.</param>
+/// <param name="Version">The format version with which the file was created, and is written throughout.</param>
 internal sealed record FileHeader(
     FileKind Kind, ulong Sequence, long PreviousEndBytes, long InitialEndBytes, byte[] KeyId, byte[] Salt, uint Version = LogFormat.Version)
 {

@@ -4,8 +4,8 @@ using System.Security.Cryptography;
 namespace Skep.Raft.Log;
 
 /// <summary>
-/// Turns records into the frames of one file and back: AES-256-GCM under a key that only this file has
-/// (HKDF-SHA256 of data key and salt), with the frame's number as nonce. Not for several threads at once.
+/// Turns records into the frames of one file and back: AES-256-GCM under a key that only this file has (HKDF-SHA256 of data key and salt),
+/// with the frame's number as nonce. Not thread-safe.
 /// </summary>
 internal sealed class FrameCipher : IDisposable
 {
@@ -39,7 +39,7 @@ internal sealed class FrameCipher : IDisposable
         return Seal(destination, header);
     }
 
-    /// <summary>Writes the frame whose payload stands in its place already, and zeros behind it up to the next frame.</summary>
+    /// <summary>Writes the frame whose payload is already in place, and zeros behind it up to the next frame.</summary>
     /// <returns>Bytes used, padding included.</returns>
     public int Seal(Span<byte> destination, in FrameHeader header)
     {
@@ -55,14 +55,14 @@ internal sealed class FrameCipher : IDisposable
         return header.PaddedLengthBytes;
     }
 
-    /// <summary>Decrypts a frame whose header and checksum were found right.</summary>
+    /// <summary>Decrypts a frame whose header and checksum were verified.</summary>
     /// <param name="frame">The frame, without padding.</param>
-    /// <returns>null, or in a few words why it is none.</returns>
+    /// <returns>null, or a short error message.</returns>
     public string? Read(ReadOnlySpan<byte> frame, in FrameHeader header, out LogRecord record) =>
         Read(frame, header, GC.AllocateUninitializedArray<byte>(header.PayloadLengthBytes), out record);
 
     /// <inheritdoc cref="Read(ReadOnlySpan{byte}, in FrameHeader, out LogRecord)"/>
-    /// <param name="payload">Takes what was encrypted, and is as long.</param>
+    /// <param name="payload">Receives the plaintext, and has its length.</param>
     public string? Read(ReadOnlySpan<byte> frame, in FrameHeader header, Memory<byte> payload, out LogRecord record)
     {
         record = header.ToRecord(payload);

@@ -4,12 +4,12 @@ using Skep.Linux;
 namespace Skep.Raft.Log;
 
 /// <summary>
-/// The clear 56 bytes before each ciphertext. The frame names its own place, so a frame is recognised by it when
-/// the way to it is lost, and never taken for one written elsewhere. What kind of record it is, of which group, index
-/// and term, stands in the clear (and is authenticated), so that opening a log need not decrypt it.
+/// The 56 plaintext bytes before each ciphertext. The frame contains its own offset, so it can be recognized after corrupt bytes, and is
+/// never mistaken for one written elsewhere. The record's type, group, index and term are plaintext (and authenticated), so that opening a
+/// log needs no decryption.
 /// </summary>
-/// <param name="OffsetBytes">Where the frame lies in its file.</param>
-/// <param name="LengthBytes">Frame header, ciphertext and tag, without the padding behind.</param>
+/// <param name="OffsetBytes">The frame's offset in its file.</param>
+/// <param name="LengthBytes">Frame header, ciphertext and tag, without the padding.</param>
 /// <param name="BatchStartBytes">Where the batch of this frame begins: everything before was durable when it was written.</param>
 /// <param name="Counter">Number of the frame in its file, from 0; the nonce.</param>
 /// <param name="Count">How many commands it holds, for <see cref="RecordType.Commands"/>; else 0.</param>
@@ -39,14 +39,14 @@ internal readonly record struct FrameHeader(
 
     public const int ChecksumOffset = 8;
 
-    /// <summary>The part of the header behind the checksum, and with that before it what the tag authenticates.</summary>
+    /// <summary>The part of the header after the checksum. With the part before it, this is what the tag authenticates.</summary>
     public const int BehindChecksum = 12;
 
     public int PaddedLengthBytes => LogFormat.Align(LengthBytes);
 
     public int PayloadLengthBytes => LengthBytes - LogFormat.FrameOverheadBytes;
 
-    /// <summary>How many records it stands for.</summary>
+    /// <summary>How many records it contains.</summary>
     public int RecordCount => Type == RecordType.Commands ? Count : 1;
 
     /// <summary>The record with the payload that was decrypted.</summary>
@@ -72,10 +72,10 @@ internal readonly record struct FrameHeader(
         BinaryPrimitives.WriteUInt64LittleEndian(destination[48..], Term);
     }
 
-    /// <summary>Reads and checks the frame that lies at an offset of a file.</summary>
+    /// <summary>Reads and checks the frame at an offset of a file.</summary>
     /// <param name="frame">The file's bytes from that offset on, as many as there are.</param>
     /// <param name="header">The header, when there is a sound frame.</param>
-    /// <returns>null when the header and the checksum are right; else what is wrong, in a few words.</returns>
+    /// <returns>null if the header and the checksum are valid; otherwise a short error message.</returns>
     public static string? Read(ReadOnlySpan<byte> frame, long offset, out FrameHeader header)
     {
         header = default;

@@ -4,8 +4,8 @@ using System.Security.Cryptography;
 namespace Skep.Raft.Log;
 
 /// <summary>
-/// AES-256-GCM with one key, many small pieces. .NET's own class asks the same library three times as much for each piece, which is
-/// more than all else that a record costs; it serves where the library has another name. Not for several threads at once.
+/// AES-256-GCM with one key, for many small messages. .NET's own class makes three times as many calls into the same library per message,
+/// which dominates the cost of a record; it is the fallback if the library has another name. Not thread-safe.
 /// </summary>
 internal sealed partial class Gcm : IDisposable
 {
@@ -58,7 +58,7 @@ internal sealed partial class Gcm : IDisposable
         GC.KeepAlive(this);
     }
 
-    /// <exception cref="AuthenticationTagMismatchException">It is not what was encrypted.</exception>
+    /// <exception cref="AuthenticationTagMismatchException">The authentication tag does not match.</exception>
     public unsafe void Decrypt(
         ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> secret, ReadOnlySpan<byte> tag, Span<byte> text, ReadOnlySpan<byte> associated)
     {

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Skep.Raft.Log;
 
-/// <summary>What a member must never forget: its term and whom it voted for in it; and how far it knew the log committed.</summary>
+/// <summary>A member's persistent state: its term, its vote in that term, and the last commit index that it knew.</summary>
 internal readonly record struct HardState(ulong Term, ulong Vote, ulong Commit)
 {
     private const int PayloadSizeBytes = 8;

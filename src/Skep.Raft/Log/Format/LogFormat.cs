@@ -18,7 +18,7 @@ internal static class LogFormat
     public const int KeyIdSizeBytes = 16;
     public const int SaltSizeBytes = 32;
 
-    /// <summary>A proposal is at most 1.5 MiB; the rest is room for those who frame it once more.</summary>
+    /// <summary>A proposal is at most 1.5 MiB; the rest is headroom for wrapping it.</summary>
     public const int MaxPayloadSizeBytes = 4 * 1024 * 1024;
 
     public const int FrameOverheadBytes = FrameHeaderSizeBytes + TagSizeBytes;

@@ -1,6 +1,6 @@
 namespace Skep.Raft.Log;
 
-/// <summary>What a record says. The numbers are on disk and never change their meaning.</summary>
+/// <summary>The type of a record. The numbers are on disk and never change their meaning.</summary>
 internal enum RecordType : byte
 {
     /// <summary>An entry of the replicated log: a command for the state machine.</summary>
@@ -21,7 +21,7 @@ internal enum RecordType : byte
     /// <summary>Entries of the group from this index on are void.</summary>
     Truncate = 6,
 
-    /// <summary>The process closed the log in order; everything before it was durable.</summary>
+    /// <summary>The process closed the log cleanly; everything before it was durable.</summary>
     Close = 7,
 
     /// <summary>
@@ -30,12 +30,12 @@ internal enum RecordType : byte
     /// </summary>
     Commands = 8,
 
-    /// <summary>In a snapshot file: what the snapshot is of.</summary>
+    /// <summary>In a snapshot file: its metadata.</summary>
     SnapshotHead = 16,
 
-    /// <summary>In a snapshot file: a piece of the state machine's bytes; the index is the piece's number.</summary>
+    /// <summary>In a snapshot file: a chunk of the state machine's bytes; the index is the chunk's number.</summary>
     SnapshotChunk = 17,
 
-    /// <summary>In a snapshot file: the end; the index is the number of pieces, the term their total size.</summary>
+    /// <summary>In a snapshot file: the end; the index is the number of chunks, the term their total size.</summary>
     SnapshotEnd = 18,
 }

@@ -2,23 +2,22 @@ using Skep.Linux;
 
 namespace Skep.Raft.Log;
 
-/// <summary>A bad record where all was durable once.</summary>
+/// <summary>A corrupt record in data that was durable.</summary>
 internal sealed record SegmentDamage(long OffsetBytes, string Reason);
 
 /// <summary>What a segment holds, and whether it may be trusted.</summary>
 /// <param name="Frames">The sound frames from the start on; their tags have not been verified.</param>
-/// <param name="DurableEndBytes">Everything before this was durable for certain; behind it lies the last batch, if there is one.</param>
-/// <param name="IsTorn">Whether something lies behind the last sound frame.</param>
+/// <param name="DurableEndBytes">Everything before this was durable for certain; the last batch follows, if there is one.</param>
+/// <param name="IsTorn">Whether there are bytes after the last valid frame.</param>
 /// <param name="Damage">Set when the segment must be refused.</param>
 internal sealed record SegmentScan(
     IReadOnlyList<FrameHeader> Frames, long DurableEndBytes, bool IsTorn, SegmentDamage? Damage)
 {
     /// <summary>
-    /// Reads a segment and decides, at the first bad record, between a torn tail and corruption. Writers sync
-    /// batch by batch, and each frame names the start of its batch. A frame anywhere behind the bad one whose
-    /// batch begins behind it as well was written after the bad one had been durable: corruption. Otherwise
-    /// the bad one is of the last batch, whose sectors may have reached the disk in any order or not at all:
-    /// a tear, cut here.
+    /// Reads a segment and decides, at the first bad record, between a torn tail and corruption. Writers sync batch by batch, and each
+    /// frame contains the start of its batch. If a later frame's batch also starts after the bad record, it was written after that record
+    /// was durable: this is corruption. Otherwise the bad record belongs to the last batch, whose sectors may have reached the disk in any
+    /// order or not at all: the tail is torn, and is truncated here.
     /// </summary>
     /// <param name="file">The file; reads it.</param>
     /// <param name="knownEnd">The end as the next segment's header states it; null for the last segment.</param>
@@ -60,7 +59,7 @@ internal sealed record SegmentScan(
         return new SegmentScan(frames, knownEnd is null ? durable : offset, isTorn, damage);
     }
 
-    /// <summary>Is there, behind the bad record, a sound one whose batch begins behind it?</summary>
+    /// <summary>Whether a valid record follows whose batch starts after the bad record.</summary>
     private static bool LaterBatch(SegmentWindow window, long bad)
     {
         for (long offset = window.NextNonZero(bad + LogFormat.AlignmentBytes); offset < window.EndBytes; offset =

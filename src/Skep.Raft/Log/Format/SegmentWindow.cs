@@ -3,8 +3,8 @@ using Skep.Linux;
 
 namespace Skep.Raft.Log;
 
-/// <summary>A file read from front to back, a part at a time: a log is opened without memory of its files' size.</summary>
-/// <param name="endBytes">Where it ends, or is taken to.</param>
+/// <summary>Reads a file sequentially, one window at a time, so that opening a log does not need memory for whole files.</summary>
+/// <param name="endBytes">The real or assumed end of the file.</param>
 internal sealed class SegmentWindow(IDiskFile file, long endBytes)
 {
     private const int SizeBytes = 1 << 20;
@@ -13,7 +13,7 @@ internal sealed class SegmentWindow(IDiskFile file, long endBytes)
     private long _start;
     private int _count;
 
-    /// <summary>Where the file ends, or is taken to.</summary>
+    /// <summary>The real or assumed end of the file.</summary>
     public long EndBytes => endBytes;
 
     /// <summary>
@@ -32,7 +32,7 @@ internal sealed class SegmentWindow(IDiskFile file, long endBytes)
         return length > LogFormat.FrameOverheadBytes + LogFormat.MaxPayloadSizeBytes ? head : From(offset, (int)length);
     }
 
-    /// <summary>Where the next byte that is not zero lies, from an offset on; the end if there is none.</summary>
+    /// <summary>The position of the next non-zero byte, from an offset on; the end if there is none.</summary>
     public long NextNonZero(long offset)
     {
         while (offset < endBytes)
@@ -44,7 +44,7 @@ internal sealed class SegmentWindow(IDiskFile file, long endBytes)
                 return offset + zeros;
             }
 
-            // None at all are there only where the file has become shorter.
+            // There are none only if the file has shrunk.
             offset = bytes.IsEmpty ? endBytes : offset + bytes.Length;
         }
 

@@ -4,8 +4,8 @@ using Skep.Linux;
 namespace Skep.Raft.Log;
 
 /// <summary>
-/// Reads a snapshot file as a stream of the state machine's bytes; each piece is checked before it is given out,
-/// and a file without its end is refused.
+/// Reads a snapshot file as a stream of the state machine's bytes; each chunk is verified before it is returned, and a file without its end
+/// is refused.
 /// </summary>
 internal sealed class SnapshotReader : Stream
 {
@@ -57,7 +57,7 @@ internal sealed class SnapshotReader : Stream
 
     /// <summary>Opens a snapshot and reads its head.</summary>
     /// <exception cref="LogCorruptException">Header or head are not as written.</exception>
-    /// <exception cref="WrongDataKeyException">Encrypted with a key that was not handed in.</exception>
+    /// <exception cref="WrongDataKeyException">Encrypted with a key that was not provided.</exception>
     public static SnapshotReader Open(IDisk disk, DataKeys keys, ulong group, ulong index)
     {
         string name = FileNames.Snapshot(group, index);
@@ -163,7 +163,7 @@ internal sealed class SnapshotReader : Stream
         }
     }
 
-    // Its payload is good until the next one is read.
+    // Its payload is valid until the next one is read.
     private LogRecord NextRecord()
     {
         long at = _offset;

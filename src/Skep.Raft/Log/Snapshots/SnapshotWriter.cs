@@ -6,8 +6,7 @@ using Skep.Linux;
 namespace Skep.Raft.Log;
 
 /// <summary>
-/// Writes a snapshot piece by piece to a temporary file, which becomes the group's snapshot by
-/// <see cref="Commit"/> or vanishes.
+/// Writes a snapshot chunk by chunk to a temporary file, which becomes the group's snapshot by <see cref="Commit"/> or is deleted.
 /// </summary>
 internal sealed class SnapshotWriter : Stream
 {
@@ -40,7 +39,7 @@ internal sealed class SnapshotWriter : Stream
         _index = index;
     }
 
-    /// <summary>Bytes of the state that were written so far, but for the chunk that is being filled.</summary>
+    /// <summary>Bytes of the state that were written so far, except for the chunk that is being filled.</summary>
     public long SizeBytes => (long)_sizeBytes;
 
     public override bool CanRead => false;

@@ -38,12 +38,12 @@ internal static unsafe class SupervisorHost
                     i++;
                     break;
                 default:
-                    return Say($"unknown argument '{args[i]}'", ExitUsage);
+                    return Fail($"unknown argument '{args[i]}'", ExitUsage);
             }
         }
         if (string.IsNullOrEmpty(stateDir))
         {
-            return Say("--state-dir is missing", ExitUsage);
+            return Fail("--state-dir is missing", ExitUsage);
         }
         try
         {
@@ -96,7 +96,7 @@ internal static unsafe class SupervisorHost
 
     private static void Detach(string stateDir)
     {
-        LetGoOfInherited();
+        CloseInherited();
         // Fails for the leader of a process group. Then the supervisor was started from a shell, and stays in its session.
         _ = Libc.SetSid();
         _ = Libc.UMask(0x3F);
@@ -119,7 +119,7 @@ internal static unsafe class SupervisorHost
     /// Closes descriptors that were inherited from the parent process, because a lock or pipe of the parent would otherwise stay open for
     /// as long as the supervisor runs. This program opens its own descriptors with close-on-exec; inherited ones do not have that flag.
     /// </summary>
-    private static void LetGoOfInherited()
+    private static void CloseInherited()
     {
         const int GetFlags = 1;
         if (!Child.IsCompiledAhead)
@@ -139,7 +139,7 @@ internal static unsafe class SupervisorHost
     private static void WatchIdle(EventLoop loop, TaskTable tasks, ControlServer server, long idleMs)
     {
         long sinceMs = EventLoop.NowMs;
-        void Look()
+        void CheckIdle()
         {
             if (tasks.Live > 0 || server.Count > 0)
             {
@@ -150,12 +150,12 @@ internal static unsafe class SupervisorHost
                 loop.Stop();
                 return;
             }
-            loop.After(Math.Clamp(idleMs / 4, 50, 5_000), Look);
+            loop.After(Math.Clamp(idleMs / 4, 50, 5_000), CheckIdle);
         }
-        Look();
+        CheckIdle();
     }
 
-    private static int Say(string what, int exitCode)
+    private static int Fail(string what, int exitCode)
     {
         SupervisorLog.Write($"swarmd-supervisor: {what}. It is started by swarmd: swarmd-supervisor --state-dir /DIR [--idle-ms N]");
         return exitCode;

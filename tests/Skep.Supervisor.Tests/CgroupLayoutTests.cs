@@ -57,7 +57,7 @@ public sealed class CgroupLayoutTests
         var all = Enumerable.Range(0, 4096).Select(_ => pool.Take()!.Value).ToList();
         Assert.Equal(4096, all.Distinct().Count());
         Assert.Null(pool.Take());
-        pool.GiveBack(all[5]);
+        pool.Release(all[5]);
         Assert.Equal(all[5], pool.Take());
     }
 }

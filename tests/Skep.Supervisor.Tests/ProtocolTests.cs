@@ -71,7 +71,7 @@ public sealed class ProtocolTests
 
         // It takes nothing more, and has not hung up.
         peer.Shutdown(SocketShutdown.Receive);
-        await Assert.ThrowsAsync<SupervisorGoneException>(() => session.AskAsync(FrameKind.Remove, static w => w.Text("t"), default));
+        await Assert.ThrowsAsync<SupervisorGoneException>(() => session.RequestAsync(FrameKind.Remove, static w => w.Text("t"), default));
 
         Assert.True(session.IsClosed);
         directory.Delete(recursive: true);

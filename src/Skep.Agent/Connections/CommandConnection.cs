@@ -15,7 +15,7 @@ internal static class CommandConnection
         IController controller,
         ExecRequest request,
         ClientFrames client,
-        IClientStreamWriter<TaskFrame> answers)
+        IClientStreamWriter<TaskFrame> responses)
     {
         if (controller is not IExecController able)
         {
@@ -38,7 +38,7 @@ internal static class CommandConnection
                 async (isError, data) =>
                 {
                     var bytes = ByteString.CopyFrom(data.Span);
-                    await answers.WriteAsync(isError ? new TaskFrame { Errors = bytes } : new TaskFrame { Output = bytes }, client.Gone);
+                    await responses.WriteAsync(isError ? new TaskFrame { Errors = bytes } : new TaskFrame { Output = bytes }, client.Gone);
                 },
                 client.Gone);
             return new ConnectionEnd { ExitCode = exitCode };

@@ -93,7 +93,7 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Time
         catch (Exception e) when (e is RpcException or OperationCanceledException or IOException or InvalidOperationException)
         {
             // The person or the manager has gone, or this node stops.
-            ConnectionLog.BrokeOff(logger, request.TaskId, e.Message);
+            ConnectionLog.ConnectionLost(logger, request.TaskId, e.Message);
         }
         finally
         {
@@ -114,7 +114,7 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Time
         }
     }
 
-    private async Task<ConnectionEnd> CarryAsync(ConnectionRequest request, ClientFrames client, IClientStreamWriter<TaskFrame> answers)
+    private async Task<ConnectionEnd> CarryAsync(ConnectionRequest request, ClientFrames client, IClientStreamWriter<TaskFrame> responses)
     {
         if (request.KindCase == ConnectionRequest.KindOneofCase.RemoveVolume)
         {
@@ -131,14 +131,14 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Time
         {
             return request.KindCase switch
             {
-                ConnectionRequest.KindOneofCase.Exec => await CommandConnection.CarryAsync(controller, request.Exec, client, answers),
+                ConnectionRequest.KindOneofCase.Exec => await CommandConnection.CarryAsync(controller, request.Exec, client, responses),
                 ConnectionRequest.KindOneofCase.Port =>
-                    await PortConnection.CarryAsync(controller, (int)request.Port.Port, request.Compress, client, answers),
+                    await PortConnection.CarryAsync(controller, (int)request.Port.Port, request.Compress, client, responses),
                 ConnectionRequest.KindOneofCase.Copy =>
-                    await CopyConnection.CarryAsync(controller, request.Copy, request.Compress, client, answers),
+                    await CopyConnection.CarryAsync(controller, request.Copy, request.Compress, client, responses),
                 ConnectionRequest.KindOneofCase.Display =>
                     await DisplayConnection.CarryAsync(
-                        worker.Displays.Find(request.TaskId), request.Display, request.Compress, client, answers),
+                        worker.Displays.Find(request.TaskId), request.Display, request.Compress, client, responses),
                 _ => new ConnectionEnd { Error = "this node's version does not support this kind of connection; upgrade the node" },
             };
         }

@@ -11,5 +11,5 @@ internal static partial class ConnectionLog
     public static partial void TooMany(ILogger logger, string taskId, int max);
 
     [LoggerMessage(5302, LogLevel.Debug, "lost a connection to task {TaskId}: {Reason}")]
-    public static partial void BrokeOff(ILogger logger, string taskId, string reason);
+    public static partial void ConnectionLost(ILogger logger, string taskId, string reason);
 }

@@ -9,7 +9,7 @@ namespace Skep.Agent.Connections;
 internal static class CopyConnection
 {
     public static async Task<ConnectionEnd> CarryAsync(
-        IController controller, CopyRequest request, bool compress, ClientFrames client, IClientStreamWriter<TaskFrame> answers)
+        IController controller, CopyRequest request, bool compress, ClientFrames client, IClientStreamWriter<TaskFrame> responses)
     {
         if (controller is not IFileController files)
         {
@@ -18,13 +18,13 @@ internal static class CopyConnection
 
         if (!request.IntoTask)
         {
-            using var output = new TaskOutput(answers, compress);
-            await files.PackAsync(request.Path, async piece => await output.WriteAsync(piece, client.Gone), client.Gone);
+            using var output = new TaskOutput(responses, compress);
+            await files.ArchiveAsync(request.Path, async piece => await output.WriteAsync(piece, client.Gone), client.Gone);
             return new ConnectionEnd();
         }
 
-        PathKind kind = await files.LookAtAsync(request.Path, client.Gone);
-        await answers.WriteAsync(
+        PathKind kind = await files.StatAsync(request.Path, client.Gone);
+        await responses.WriteAsync(
             new TaskFrame { File = new() { Exists = kind != PathKind.Nothing, IsFolder = kind == PathKind.Directory } }, client.Gone);
         var archive = new Pipe();
         _ = client.ReadAsync(async frame =>
@@ -43,7 +43,7 @@ internal static class CopyConnection
             : Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(request.Path)) ?? "/";
         try
         {
-            await files.UnpackAsync(directory, archive.Reader.AsStream(), client.Gone);
+            await files.ExtractAsync(directory, archive.Reader.AsStream(), client.Gone);
         }
         finally
         {

@@ -10,7 +10,7 @@ namespace Skep.Agent.Connections;
 internal static class DisplayConnection
 {
     public static async Task<ConnectionEnd> CarryAsync(
-        TaskDisplay? display, DisplayRequest request, bool compress, ClientFrames client, IClientStreamWriter<TaskFrame> answers)
+        TaskDisplay? display, DisplayRequest request, bool compress, ClientFrames client, IClientStreamWriter<TaskFrame> responses)
     {
         if (display is null)
         {
@@ -25,7 +25,7 @@ internal static class DisplayConnection
         DisplayClient? program = null;
         try
         {
-            await SocketConnection.CarryAsync(OpenAsync(), compress, client, answers);
+            await SocketConnection.CarryAsync(OpenAsync(), compress, client, responses);
             return new ConnectionEnd();
         }
         catch (DisplayException e)
@@ -51,7 +51,7 @@ internal static class DisplayConnection
             if (program.Hello.Length > 0)
             {
                 // The first message goes uncompressed and alone: it says that there is a connection.
-                await answers.WriteAsync(new TaskFrame { Output = Google.Protobuf.ByteString.CopyFrom(program.Hello) }, client.Gone);
+                await responses.WriteAsync(new TaskFrame { Output = Google.Protobuf.ByteString.CopyFrom(program.Hello) }, client.Gone);
             }
 
             return program.Stream;

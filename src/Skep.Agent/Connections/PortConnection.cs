@@ -16,7 +16,7 @@ internal static class PortConnection
         int port,
         bool compress,
         ClientFrames client,
-        IClientStreamWriter<TaskFrame> answers)
+        IClientStreamWriter<TaskFrame> responses)
     {
         if (controller is not IReachableController reachable || await reachable.GetAddressAsync(client.Gone) is not { } address)
         {
@@ -40,7 +40,7 @@ internal static class PortConnection
 
         try
         {
-            await SocketConnection.CarryAsync(Task.FromResult(tcp.GetStream()), compress, client, answers);
+            await SocketConnection.CarryAsync(Task.FromResult(tcp.GetStream()), compress, client, responses);
             return new ConnectionEnd();
         }
         catch (IOException e)

@@ -13,10 +13,10 @@ internal static class SocketConnection
     /// <param name="opening">The socket's stream, once there is a connection. Nobody waits for it when the person has gone.</param>
     /// <param name="compress">Whether to compress what the task sends.</param>
     /// <param name="client">What the person sends.</param>
-    /// <param name="answers">The way to the person.</param>
+    /// <param name="responses">The way to the person.</param>
     /// <exception cref="IOException">The task's side broke off.</exception>
     public static async Task CarryAsync(
-        Task<NetworkStream> opening, bool compress, ClientFrames client, IClientStreamWriter<TaskFrame> answers)
+        Task<NetworkStream> opening, bool compress, ClientFrames client, IClientStreamWriter<TaskFrame> responses)
     {
         _ = client.ReadAsync(async frame =>
         {
@@ -32,7 +32,7 @@ internal static class SocketConnection
         });
         NetworkStream socket = await opening;
         PromptSocket.TryMake(socket.Socket);
-        using var output = new TaskOutput(answers, compress);
+        using var output = new TaskOutput(responses, compress);
         byte[] piece = new byte[PieceBytes];
         int read;
         while ((read = await socket.ReadAsync(piece, client.Gone)) > 0)

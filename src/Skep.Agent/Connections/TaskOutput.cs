@@ -8,13 +8,13 @@ namespace Skep.Agent.Connections;
 /// <summary>Sends what a task writes to the person at the other end, compressed if that person wants it.</summary>
 internal sealed class TaskOutput : IDisposable
 {
-    private readonly IClientStreamWriter<TaskFrame> _answers;
+    private readonly IClientStreamWriter<TaskFrame> _responses;
     private readonly MemoryStream? _compressed;
     private readonly DeflateStream? _deflate;
 
-    public TaskOutput(IClientStreamWriter<TaskFrame> answers, bool compress)
+    public TaskOutput(IClientStreamWriter<TaskFrame> responses, bool compress)
     {
-        _answers = answers;
+        _responses = responses;
         if (compress)
         {
             _compressed = new MemoryStream();
@@ -33,7 +33,7 @@ internal sealed class TaskOutput : IDisposable
             piece = _compressed.GetBuffer().AsMemory(0, (int)_compressed.Length);
         }
 
-        await _answers.WriteAsync(new TaskFrame { Output = UnsafeByteOperations.UnsafeWrap(piece) }, ct);
+        await _responses.WriteAsync(new TaskFrame { Output = UnsafeByteOperations.UnsafeWrap(piece) }, ct);
     }
 
     public void Dispose()

@@ -14,9 +14,9 @@ public abstract class TaskDisplay : IDisposable
     internal const string CookieFile = "cookie";
     private const int CookieBytes = 16;
 
-    private const UnixFileMode ReadByEverybody = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead
+    private const UnixFileMode WorldReadable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead
         | UnixFileMode.OtherRead;
-    private const UnixFileMode DirectoryForEverybody = ReadByEverybody | UnixFileMode.UserExecute | UnixFileMode.GroupExecute
+    private const UnixFileMode WorldReadableDirectory = WorldReadable | UnixFileMode.UserExecute | UnixFileMode.GroupExecute
         | UnixFileMode.OtherExecute;
 
     private protected TaskDisplay(string directory, int number)
@@ -53,13 +53,13 @@ public abstract class TaskDisplay : IDisposable
     {
         WholeFile.MakeOwnerOnlyDirectory(Path.GetDirectoryName(directory)!);
         System.IO.Directory.CreateDirectory(directory);
-        File.SetUnixFileMode(directory, DirectoryForEverybody);
+        File.SetUnixFileMode(directory, WorldReadableDirectory);
         string file = Path.Combine(directory, CookieFile);
         byte[] cookie = File.Exists(file)
             ? AuthorityFile.CookieFor(File.ReadAllBytes(file), "", 0) ?? []
             : RandomNumberGenerator.GetBytes(CookieBytes);
         File.WriteAllBytes(file, AuthorityFile.ForAnyDisplay(cookie));
-        File.SetUnixFileMode(file, ReadByEverybody);
+        File.SetUnixFileMode(file, WorldReadable);
         return cookie;
     }
 }

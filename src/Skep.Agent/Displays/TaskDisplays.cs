@@ -17,7 +17,7 @@ internal sealed class TaskDisplays(string directory, TimeProvider time, ILogger 
         var labels = new Dictionary<string, string> { [DisplayLabel.OfNode] = DisplayLabel.Window };
         foreach ((string program, string label) in ((string, string)[])
         [
-            (BrowserDisplay.Program, DisplayLabel.OfBrowserNode), (FarServer.Program, DisplayLabel.OfFarNode),
+            (BrowserDisplay.Program, DisplayLabel.OfBrowserNode), (NxAgentServer.Program, DisplayLabel.OfFarNode),
         ])
         {
             if (OwnServer.Has(program) && Environment.IsPrivilegedProcess)

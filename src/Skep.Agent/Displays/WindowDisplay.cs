@@ -33,7 +33,7 @@ internal sealed class WindowDisplay : TaskDisplay
     private readonly SemaphoreSlim _unread = new(MaxWaiting);
 
     private readonly Lock _gate = new();
-    private FarServer? _far;
+    private NxAgentServer? _far;
     private bool _isClosed;
 
     private WindowDisplay(string directory, int number, Socket[] listeners, byte[] cookie, bool waits, TimeProvider time, ILogger logger)
@@ -81,7 +81,7 @@ internal sealed class WindowDisplay : TaskDisplay
     }
 
     internal override Task<DisplayClient> NextAsync(bool isFar, CancellationToken ct) =>
-        isFar && OwnServer.Has(FarServer.Program) ? Far().NextAsync(ct) : NextProgramAsync(ct);
+        isFar && OwnServer.Has(NxAgentServer.Program) ? Far().NextAsync(ct) : NextClientAsync(ct);
 
     internal override void End() => Dispose();
 
@@ -114,7 +114,7 @@ internal sealed class WindowDisplay : TaskDisplay
         _closing.Dispose();
     }
 
-    private async Task<DisplayClient> NextProgramAsync(CancellationToken ct)
+    private async Task<DisplayClient> NextClientAsync(CancellationToken ct)
     {
         while (true)
         {
@@ -133,7 +133,7 @@ internal sealed class WindowDisplay : TaskDisplay
         }
     }
 
-    private FarServer Far()
+    private NxAgentServer Far()
     {
         lock (_gate)
         {
@@ -145,7 +145,7 @@ internal sealed class WindowDisplay : TaskDisplay
 
             if (_far is null)
             {
-                _far = FarServer.Start(Directory + ".far", _time, _logger);
+                _far = NxAgentServer.Start(Directory + ".far", _time, _logger);
                 _ = FeedAsync(_far);
             }
 
@@ -154,7 +154,7 @@ internal sealed class WindowDisplay : TaskDisplay
     }
 
     // While a viewer is far away, the task's programs are connected to the server beside them.
-    private async Task FeedAsync(FarServer far)
+    private async Task FeedAsync(NxAgentServer far)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(_closed);
         _ = far.Ended.ContinueWith(_ => ending.Cancel(), TaskScheduler.Default);
@@ -162,7 +162,7 @@ internal sealed class WindowDisplay : TaskDisplay
         {
             while (true)
             {
-                _ = far.ServeAsync(await NextProgramAsync(ending.Token));
+                _ = far.ServeAsync(await NextClientAsync(ending.Token));
             }
         }
         catch (Exception e) when (e is OperationCanceledException or DisplayException)

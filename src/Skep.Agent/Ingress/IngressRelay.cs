@@ -33,7 +33,7 @@ internal sealed class IngressRelay(Action<string, string> problem, RelayLimits l
                 if (!_ports.TryGetValue(key, out open))
                 {
                     open = new PublishedPort(
-                        (int)port.PublishedPort, port.Protocol, limits, text => Say(key, text), time, logger, _connections.Token);
+                        (int)port.PublishedPort, port.Protocol, limits, text => Report(key, text), time, logger, _connections.Token);
                     _ports.Add(key, open);
                 }
 
@@ -87,7 +87,7 @@ internal sealed class IngressRelay(Action<string, string> problem, RelayLimits l
         _connections.Dispose();
     }
 
-    private void Say((PortConfig.Types.Protocol, uint) key, string text)
+    private void Report((PortConfig.Types.Protocol, uint) key, string text)
     {
         List<string> tasks;
         lock (_gate)

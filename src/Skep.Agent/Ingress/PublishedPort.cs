@@ -70,7 +70,7 @@ internal sealed class PublishedPort : IAsyncDisposable
                 {
                     using Socket socket = Open();
                     IngressLog.Opened(_logger, _port, Protocol);
-                    Say("");
+                    Report("");
                     await (_protocol == PortConfig.Types.Protocol.Udp
                         ? new UdpRelay(socket, _port, Backends, _limits, _time, _logger).RunAsync(_stopping.Token)
                         : new TcpRelay(socket, _port, Backends, _limits, _logger, _connections).RunAsync(_stopping.Token));
@@ -80,7 +80,7 @@ internal sealed class PublishedPort : IAsyncDisposable
                     string reason = e.SocketErrorCode == SocketError.AddressAlreadyInUse
                         ? "it is in use by another process"
                         : e.Message;
-                    Say($"published port {_port}/{Protocol} is not open on this node: {reason}");
+                    Report($"published port {_port}/{Protocol} is not open on this node: {reason}");
                     IngressLog.NotOpened(_logger, _port, Protocol, reason, delay.TotalMilliseconds);
                     await Task.Delay(delay, _time, _stopping.Token);
                     delay = Backoff.Next(delay, _limits.BindRetry);
@@ -93,7 +93,7 @@ internal sealed class PublishedPort : IAsyncDisposable
         }
     }
 
-    private void Say(string problem)
+    private void Report(string problem)
     {
         Problem = problem;
         _problem(problem);

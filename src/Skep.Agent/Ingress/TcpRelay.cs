@@ -25,17 +25,17 @@ internal sealed class TcpRelay(
     // If the process has too few file descriptors, an immediate attempt would fail, too.
     private static readonly TimeSpan AcceptRetry = TimeSpan.FromMilliseconds(50);
 
-    private readonly SemaphoreSlim _room = new(limits.MaxConnections);
+    private readonly SemaphoreSlim _slots = new(limits.MaxConnections);
 
     /// <summary>Accepts connections until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken ct)
     {
         while (true)
         {
-            if (!await _room.WaitAsync(0, ct))
+            if (!await _slots.WaitAsync(0, ct))
             {
                 IngressLog.Full(logger, port, "tcp", limits.MaxConnections);
-                await _room.WaitAsync(ct);
+                await _slots.WaitAsync(ct);
             }
 
             Socket client;
@@ -46,7 +46,7 @@ internal sealed class TcpRelay(
             catch (SocketException) when (!ct.IsCancellationRequested)
             {
                 // Either the client has gone already, or there are too few file descriptors. In both cases the port stays open.
-                _room.Release();
+                _slots.Release();
                 await Task.Delay(AcceptRetry, ct);
                 continue;
             }
@@ -80,7 +80,7 @@ internal sealed class TcpRelay(
         }
         finally
         {
-            _room.Release();
+            _slots.Release();
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
 {
     private const int MaxDatagramSizeBytes = 65535;
     private readonly ConcurrentDictionary<SocketAddress, Session> _sessions = new();
-    private bool _saidFull;
+    private bool _loggedFull;
 
     /// <summary>The number of open sessions.</summary>
     public int Count => _sessions.Count;
@@ -63,16 +63,16 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
 
         if (_sessions.Count >= limits.MaxSessions)
         {
-            if (!_saidFull)
+            if (!_loggedFull)
             {
-                _saidFull = true;
+                _loggedFull = true;
                 IngressLog.Full(logger, port, "udp", limits.MaxSessions);
             }
 
             return null;
         }
 
-        _saidFull = false;
+        _loggedFull = false;
         if (backends.InTurn() is not [var backend, ..])
         {
             return null;
@@ -94,11 +94,11 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
 
         var session = new Session(socket, time);
         _sessions[key] = session;
-        _ = AnswerAsync(key, session, ct);
+        _ = RelayResponsesAsync(key, session, ct);
         return session;
     }
 
-    private async Task AnswerAsync(SocketAddress client, Session session, CancellationToken ct)
+    private async Task RelayResponsesAsync(SocketAddress client, Session session, CancellationToken ct)
     {
         byte[] look = new byte[1];
         try

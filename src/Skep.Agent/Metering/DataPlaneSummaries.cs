@@ -20,7 +20,7 @@ internal static class DataPlaneSummaries
     {
         DataPlaneStats kept = stats.Clone();
         kept.FirstSeen?.Last.Clear();
-        Cut(kept);
+        Truncate(kept);
         var summary = new DataPlaneSummary
         {
             Stats = kept,
@@ -38,7 +38,7 @@ internal static class DataPlaneSummaries
         return summary;
     }
 
-    private static void Cut(DataPlaneStats stats)
+    private static void Truncate(DataPlaneStats stats)
     {
         int room = UsageLimits.MaxDataPlaneBytes - ReservedBytes;
         if (stats.CalculateSize() <= room)

@@ -16,7 +16,7 @@ internal sealed class LogSubscriptions(LogBroker.LogBrokerClient client, string 
     private const int MaxBatch = 128;
     private const int MaxBatchSizeBytes = 512 * 1024;
 
-    private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, CancellationTokenSource> _open = [];
@@ -106,7 +106,7 @@ internal sealed class LogSubscriptions(LogBroker.LogBrokerClient client, string 
         // The stream is ended with a message and not cancelled, so that the manager knows that this node has sent everything. To cancel a
         // write would cancel the call. Only a manager that does not read any more is given up.
         using var timeout = new CancellationTokenSource();
-        await using CancellationTokenRegistration ending = ct.Register(() => timeout.CancelAfter(FarewellTimeout));
+        await using CancellationTokenRegistration ending = ct.Register(() => timeout.CancelAfter(CloseTimeout));
         using AsyncClientStreamingCall<PublishLogsMessage, PublishLogsResponse> call = client.PublishLogs(
             cancellationToken: timeout.Token);
         var queue = Channel.CreateBounded<LogMessage>(QueueLength);
@@ -123,7 +123,7 @@ internal sealed class LogSubscriptions(LogBroker.LogBrokerClient client, string 
             await call.RequestStream.CompleteAsync();
 
             // Disposing the call immediately would discard messages that are still being sent.
-            await call.ResponseAsync.WaitAsync(FarewellTimeout, CancellationToken.None);
+            await call.ResponseAsync.WaitAsync(CloseTimeout, CancellationToken.None);
         }
     }
 

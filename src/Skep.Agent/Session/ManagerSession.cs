@@ -130,8 +130,8 @@ internal sealed class ManagerSession(
     {
         while (true)
         {
-            HeartbeatResponse answer = await heartbeats.SendAsync(Id, ct);
-            TimeSpan period = answer.Period?.ToTimeSpan() ?? TimeSpan.Zero;
+            HeartbeatResponse response = await heartbeats.SendAsync(Id, ct);
+            TimeSpan period = response.Period?.ToTimeSpan() ?? TimeSpan.Zero;
             await Task.Delay(period > ShortestPeriod ? period : ShortestPeriod, time, ct);
         }
     }

@@ -6,7 +6,7 @@ namespace Skep.Agent.Tasks;
 internal static partial class TaskLog
 {
     [LoggerMessage(5101, LogLevel.Warning, "{Path} ended with an incomplete record; truncated {SizeBytes} bytes")]
-    public static partial void TornTailCut(ILogger logger, string path, int sizeBytes);
+    public static partial void TornTailTruncated(ILogger logger, string path, int sizeBytes);
 
     [LoggerMessage(5102, LogLevel.Error, "writing the node's tasks to {Path} failed: {Reason}; the next change writes a new file")]
     public static partial void StoreFailed(ILogger logger, string path, string reason);

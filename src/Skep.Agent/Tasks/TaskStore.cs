@@ -60,7 +60,7 @@ internal sealed partial class TaskStore : IAsyncDisposable
             int whole = TaskRecords.Read(content, path, tasks);
             if (whole < content.Length)
             {
-                TaskLog.TornTailCut(logger, path, content.Length - whole);
+                TaskLog.TornTailTruncated(logger, path, content.Length - whole);
             }
         }
 

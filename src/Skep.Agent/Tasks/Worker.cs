@@ -327,7 +327,7 @@ internal sealed class Worker : IAsyncDisposable
 
     private async Task RemoveOrphansAsync(HashSet<string> known)
     {
-        string said = "";
+        string reported = "";
         while (true)
         {
             try
@@ -338,10 +338,10 @@ internal sealed class Worker : IAsyncDisposable
             catch (Exception e) when (!_stopping.IsCancellationRequested)
             {
                 // Log the same error only once, for example on a node without an engine.
-                if (e.Message != said)
+                if (e.Message != reported)
                 {
-                    said = e.Message;
-                    TaskLog.OrphansKept(_logger, said, OrphanRetry.TotalMilliseconds);
+                    reported = e.Message;
+                    TaskLog.OrphansKept(_logger, reported, OrphanRetry.TotalMilliseconds);
                 }
 
                 await Task.Delay(OrphanRetry, _time, _stopping.Token);

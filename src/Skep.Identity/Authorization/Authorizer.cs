@@ -35,7 +35,7 @@ public static class Authorizer
             // A caller with an invalid certificate is treated like one without, because a join token may still be valid.
             return Decide(certificate, headers, roles, cluster, remoteAddress, out CallerIdentity? known) is null
                 ? known!
-                : CallerIdentity.Anonymous with { RemoteAddress = OriginOfStranger(certificate, headers, cluster, remoteAddress) };
+                : CallerIdentity.Anonymous with { RemoteAddress = ForeignOrigin(certificate, headers, cluster, remoteAddress) };
         }
 
         return Decide(certificate, headers, roles, cluster, remoteAddress, out CallerIdentity? caller) is { } refusal
@@ -132,7 +132,7 @@ public static class Authorizer
     }
 
     // Only a manager is trusted to name the original address of a caller without a certificate.
-    private static string? OriginOfStranger(
+    private static string? ForeignOrigin(
         CertificateFacts? certificate, Metadata headers, ClusterMembership cluster, string? remoteAddress) =>
         ForwardedCertificate.From(headers) is { } forwarded && Check(certificate, [RoleNames.Manager], cluster) is null
             ? forwarded.RemoteAddress

@@ -17,7 +17,7 @@ public static class CertificateProfile
     public static readonly TimeSpan Backdate = TimeSpan.FromHours(1);
 
     private static readonly TimeSpan RootBackdate = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan RootLife = TimeSpan.FromSeconds(630_720_000);
+    private static readonly TimeSpan RootLifetime = TimeSpan.FromSeconds(630_720_000);
     private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");
     private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
 
@@ -27,7 +27,7 @@ public static class CertificateProfile
         var request = new CertificateRequest(name, key, HashAlgorithmName.SHA256);
         AddAuthorityExtensions(request);
         DateTimeOffset notBefore = ToMinute(now) - RootBackdate;
-        return request.Create(name, X509SignatureGenerator.CreateForECDsa(key), notBefore, notBefore + RootLife, NewSerial());
+        return request.Create(name, X509SignatureGenerator.CreateForECDsa(key), notBefore, notBefore + RootLifetime, NewSerial());
     }
 
     internal static X509Certificate2 CrossSign(
@@ -59,9 +59,9 @@ public static class CertificateProfile
         AddAuthorityKey(request, issuer);
         request.CertificateExtensions.Add(Names(subject, hosts));
 
-        TimeSpan life = expiry < MinExpiry ? DefaultExpiry : expiry;
+        TimeSpan lifetime = expiry < MinExpiry ? DefaultExpiry : expiry;
         DateTimeOffset start = ToMinute(now);
-        return request.Create(issuer.SubjectName, Generator(issuerKey), start - Backdate, start + life, NewSerial());
+        return request.Create(issuer.SubjectName, Generator(issuerKey), start - Backdate, start + lifetime, NewSerial());
     }
 
     private static X509Extension Names(NodeSubject subject, IEnumerable<string> hosts)

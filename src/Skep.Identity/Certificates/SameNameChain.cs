@@ -34,7 +34,7 @@ internal static class SameNameChain
         DateTimeOffset? now)
     {
         // Checking a large number of certificates would only waste time.
-        if (between.Count > MaxDepth || !IsSound(certificate, now) || !IsFor(certificate, usage))
+        if (between.Count > MaxDepth || !IsValid(certificate, now) || !IsFor(certificate, usage))
         {
             return null;
         }
@@ -70,11 +70,11 @@ internal static class SameNameChain
             && constraints is { CertificateAuthority: true }
             && (!constraints.HasPathLengthConstraint || constraints.PathLengthConstraint >= below)
             && (usage is null || usage.KeyUsages.HasFlag(X509KeyUsageFlags.KeyCertSign))
-            && IsSound(issuer, now)
+            && IsValid(issuer, now)
             && IsSignedBy(certificate, issuer.PublicKey);
     }
 
-    private static bool IsSound(X509Certificate2 certificate, DateTimeOffset? now) =>
+    private static bool IsValid(X509Certificate2 certificate, DateTimeOffset? now) =>
         (now is not { } time || (certificate.NotBefore.ToUniversalTime() <= time && time <= certificate.NotAfter.ToUniversalTime()))
         && certificate.Extensions.All(e => !e.Critical || Understood.Contains(e.Oid?.Value));
 

@@ -28,7 +28,7 @@ public static class KnownManagers
 
         if (file.Length > MaxSizeBytes)
         {
-            throw Damaged(state, $"it has {file.Length} bytes, more than {MaxSizeBytes}", null);
+            throw Corrupt(state, $"it has {file.Length} bytes, more than {MaxSizeBytes}", null);
         }
 
         try
@@ -39,7 +39,7 @@ public static class KnownManagers
         }
         catch (JsonException e)
         {
-            throw Damaged(state, e.Message, e);
+            throw Corrupt(state, e.Message, e);
         }
     }
 
@@ -50,7 +50,7 @@ public static class KnownManagers
         WholeFile.Write(state.KnownManagers, json);
     }
 
-    private static InvalidDataException Damaged(StateDirectory state, string why, Exception? cause) => new(
+    private static InvalidDataException Corrupt(StateDirectory state, string why, Exception? cause) => new(
         $"{state.KnownManagers} is not a valid list of managers ({why}); remove it and specify a manager with --join-addr", cause);
 }
 

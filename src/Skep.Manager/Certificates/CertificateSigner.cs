@@ -148,9 +148,9 @@ public sealed class CertificateSigner : ManagerLoop
     }
 
     // A node that has asked again meanwhile is not answered with what it asked before.
-    private static void Apply(WriteTransaction tx, Node asked, Certificate result)
+    private static void Apply(WriteTransaction tx, Node requested, Certificate result)
     {
-        if (tx.Get<Node>(asked.Id) is { } node && asked.Certificate.Equals(node.Certificate))
+        if (tx.Get<Node>(requested.Id) is { } node && requested.Certificate.Equals(node.Certificate))
         {
             Node updated = node.Clone();
             updated.Certificate = result;

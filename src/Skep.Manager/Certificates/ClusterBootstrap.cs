@@ -53,7 +53,7 @@ public static class ClusterBootstrap
     /// <param name="ct">Stops before the write.</param>
     /// <exception cref="CertificateException">There is no cluster object, and the root CA's key is gone.</exception>
     public static async Task CompleteAsync(
-        ClusterStore store, StateDirectory state, NodeIdentity founder, BootstrapSettings settings, CancellationToken ct)
+        ClusterStore store, StateDirectory state, NodeIdentity firstManager, BootstrapSettings settings, CancellationToken ct)
     {
         if (store.Read(ClusterObject.Find) is null)
         {
@@ -65,12 +65,12 @@ public static class ClusterBootstrap
                 {
                     if (ClusterObject.Find(tx) is null)
                     {
-                        tx.Create(FirstCluster.Create(founder.ClusterId, root, settings));
+                        tx.Create(FirstCluster.Create(firstManager.ClusterId, root, settings));
                     }
 
-                    if (tx.Get<Node>(founder.NodeId) is null)
+                    if (tx.Get<Node>(firstManager.NodeId) is null)
                     {
-                        tx.Create(FirstCluster.CreateManager(founder.NodeId, settings));
+                        tx.Create(FirstCluster.CreateManager(firstManager.NodeId, settings));
                     }
 
                     PredefinedNetworks.Add(tx);

@@ -44,30 +44,30 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
     internal TaskConnection Open(ConnectionRequest request, PipeWriter toClient)
     {
         (SwarmTask task, Node? node) = Find(request.TaskId);
-        ConnectionRequest asked = request.Clone();
-        (asked.Id, asked.TaskId) = (Ids.New(), task.Id);
-        var connection = new TaskConnection(asked, task.NodeId, toClient, Time.GetUtcNow());
+        ConnectionRequest requested = request.Clone();
+        (requested.Id, requested.TaskId) = (Ids.New(), task.Id);
+        var connection = new TaskConnection(requested, task.NodeId, toClient, Time.GetUtcNow());
         lock (_gate)
         {
-            MakeWay(asked);
+            EvictOtherViewer(requested);
             if (_open.Count >= MaxConnections)
             {
                 throw Refused(
                     StatusCode.ResourceExhausted, $"{MaxConnections} connections to tasks are already open; close some and try again");
             }
 
-            if (!_agents.TryGetValue(task.NodeId, out Channel<ConnectionRequest>? agent) || !agent.Writer.TryWrite(asked))
+            if (!_agents.TryGetValue(task.NodeId, out Channel<ConnectionRequest>? agent) || !agent.Writer.TryWrite(requested))
             {
                 throw Refused(StatusCode.FailedPrecondition, WhyNoAgent(task, node));
             }
 
-            _open[asked.Id] = connection;
+            _open[requested.Id] = connection;
         }
 
         // A viewer asks for many connections; only the first is worth a line.
-        if (asked.Display is not { } display || ConnectionsOf(display.ViewerId) == 1)
+        if (requested.Display is not { } display || ConnectionsOf(display.ViewerId) == 1)
         {
-            (string what, string name, string where) = (What(asked), ObjectNames.Of(task), NameOf(node, task.NodeId));
+            (string what, string name, string where) = (What(requested), ObjectNames.Of(task), NameOf(node, task.NodeId));
             LogOpened(Logger, what, name, where);
         }
 
@@ -178,16 +178,16 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
     }
 
     // A window can only be on one screen.
-    private void MakeWay(ConnectionRequest asked)
+    private void EvictOtherViewer(ConnectionRequest requested)
     {
-        if (asked.Display is not { Shared: false } display)
+        if (requested.Display is not { Shared: false } display)
         {
             return;
         }
 
         TaskConnection[] others =
         [
-            .. _open.Values.Where(c => c.Request.TaskId == asked.TaskId
+            .. _open.Values.Where(c => c.Request.TaskId == requested.TaskId
                 && c.Request.Display is { } other && other.ViewerId != display.ViewerId),
         ];
         if (others is [var first, ..] && !display.TakeOver)

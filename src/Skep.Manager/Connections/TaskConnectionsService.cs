@@ -81,9 +81,9 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         ChannelReader<ConnectionRequest> requests = broker.Listen(nodeId);
         try
         {
-            await foreach (ConnectionRequest asked in requests.ReadAllAsync(ending.Token))
+            await foreach (ConnectionRequest requested in requests.ReadAllAsync(ending.Token))
             {
-                await responseStream.WriteAsync(asked, ending.Token);
+                await responseStream.WriteAsync(requested, ending.Token);
             }
         }
         catch (OperationCanceledException)
@@ -125,7 +125,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         try
         {
             bool came = await client.MoveNext(ct).WaitAsync(Timeout, time, ct);
-            return came && client.Current.Request is { } request && request.KindCase == kind && IsWhole(request)
+            return came && client.Current.Request is { } request && request.KindCase == kind && IsComplete(request)
                 ? request
                 : throw ConnectionBroker.Refused(
                     StatusCode.InvalidArgument,
@@ -137,7 +137,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         }
     }
 
-    private static bool IsWhole(ConnectionRequest request) => request.TaskId.Length > 0 && request.KindCase switch
+    private static bool IsComplete(ConnectionRequest request) => request.TaskId.Length > 0 && request.KindCase switch
     {
         ConnectionRequest.KindOneofCase.Exec => request.Exec.Command.Count > 0 && request.Exec.Command[0].Length > 0,
         ConnectionRequest.KindOneofCase.Port => request.Port.Port is > 0 and <= ushort.MaxValue,

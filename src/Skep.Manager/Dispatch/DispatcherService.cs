@@ -98,8 +98,8 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         {
             throw Invalid($"{(int)status.State} is not a task state");
         }
-        status.Message = Cut(status.Message);
-        status.Err = Cut(status.Err);
+        status.Message = Truncate(status.Message);
+        status.Err = Truncate(status.Err);
         if (status.CalculateSize() > MaxStatusBytes)
         {
             throw Invalid($"a task status of {status.CalculateSize()} bytes exceeds the maximum of {MaxStatusBytes}");
@@ -107,7 +107,7 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
     }
 
     // Engines may put a complete build log into an error. The text is cut, because refusing it would lose the task's state.
-    private static string Cut(string text) => text.Length <= MaxTextChars ? text : string.Concat(text.AsSpan(0, MaxTextChars), "…");
+    private static string Truncate(string text) => text.Length <= MaxTextChars ? text : string.Concat(text.AsSpan(0, MaxTextChars), "…");
 
     private async Task<NodeSession> OpenSessionAsync(SessionRequest request, CallerIdentity caller, CancellationToken ct)
     {

@@ -80,7 +80,7 @@ public sealed partial class NodeDispatcher
             SilenceCheck check = Sessions.Tick(Now, hasBacklog, _facts.ManagerIds);
             NotePause(check);
             NoteHeld(check);
-            StoreStandings(check, ct);
+            StoreLiveness(check, ct);
             foreach (string nodeId in Sessions.TakeLost(Now))
             {
                 LogLost(Logger, nodeId);
@@ -126,7 +126,7 @@ public sealed partial class NodeDispatcher
         _isHolding = held.Count > 0;
     }
 
-    private void StoreStandings(SilenceCheck check, CancellationToken ct)
+    private void StoreLiveness(SilenceCheck check, CancellationToken ct)
     {
         foreach ((string nodeId, string message) in check.Down)
         {
@@ -174,12 +174,12 @@ public sealed partial class NodeDispatcher
     // The node's standing may have changed again while this was waiting.
     private void MarkHeldOrReady(WriteTransaction tx, string nodeId)
     {
-        NodeStanding standing = Sessions.StandingOf(nodeId);
-        if (standing == NodeStanding.Held)
+        LivenessState standing = Sessions.StandingOf(nodeId);
+        if (standing == LivenessState.Held)
         {
             StatusChanges.Mark(tx, nodeId, NodeStatus.Types.State.Unknown, NodeMessages.Held);
         }
-        else if (standing == NodeStanding.Registered)
+        else if (standing == LivenessState.Registered)
         {
             StatusChanges.Mark(tx, nodeId, NodeStatus.Types.State.Ready, "");
         }
@@ -206,7 +206,7 @@ public sealed partial class NodeDispatcher
     private void MarkDown(WriteTransaction tx, string nodeId, string message)
     {
         // The node may have registered again while this was waiting.
-        if (Sessions.StandingOf(nodeId) == NodeStanding.Down)
+        if (Sessions.StandingOf(nodeId) == LivenessState.Down)
         {
             StatusChanges.Mark(tx, nodeId, NodeStatus.Types.State.Down, message);
             Sessions.SetDown(nodeId, Now);

@@ -29,9 +29,9 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
         var kept = new NodeHealthReport();
         kept.Findings.AddRange(request.Findings.Take(MaxFindings).Select(static f => new CheckFinding
         {
-            Name = Cut(f.Name, MaxNameChars),
+            Name = Truncate(f.Name, MaxNameChars),
             Level = f.Level,
-            Text = Cut(f.Text, MaxTextChars),
+            Text = Truncate(f.Text, MaxTextChars),
         }));
         string nodeId = context.Caller().NodeId;
         _reports[nodeId] = kept;
@@ -51,26 +51,26 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
 
     public override Task<ShowNodeHealthResponse> Show(ShowNodeHealthRequest request, ServerCallContext context)
     {
-        var answer = new ShowNodeHealthResponse();
+        var response = new ShowNodeHealthResponse();
         (Node? found, CheckFinding? taken) = store.Read<(Node?, CheckFinding?)>(view =>
             view.Get<Node>(request.NodeId) is { } node ? (node, SameName(node, view.List<Node>())) : (null, null));
         if (found is not null && ExpiredNodes.FindingOf(found, time.GetUtcNow()) is { } expired)
         {
-            answer.Findings.Add(expired);
+            response.Findings.Add(expired);
         }
 
         if (found is not null && _reports.TryGetValue(request.NodeId, out NodeHealthReport? report))
         {
-            answer.Reported = true;
-            answer.Findings.AddRange(report.Findings);
+            response.Reported = true;
+            response.Findings.AddRange(report.Findings);
         }
 
         if (taken is not null)
         {
-            answer.Findings.Add(taken);
+            response.Findings.Add(taken);
         }
 
-        return Task.FromResult(answer);
+        return Task.FromResult(response);
     }
 
     public override Task<FullDisks> ListFullDisks(ListFullDisksRequest request, ServerCallContext context)
@@ -125,5 +125,5 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
             : null;
     }
 
-    private static string Cut(string text, int max) => text.Length <= max ? text : string.Concat(text.AsSpan(0, max), "…");
+    private static string Truncate(string text, int max) => text.Length <= max ? text : string.Concat(text.AsSpan(0, max), "…");
 }

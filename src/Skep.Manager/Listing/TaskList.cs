@@ -16,7 +16,7 @@ internal static class TaskList
         var scope = new LabelScope(request.AnyLabel);
         SwarmTask[] found = Array.FindAll(
             store.Read(view => Candidates(request, view)),
-            t => IsAskedFor(request, t)
+            t => IsRequested(request, t)
                 && (scope.AllowsAll
                     || scope.Allows(t.ServiceId.Length > 0 ? cluster.Service(t.ServiceId)?.Spec.Annotations : t.ServiceAnnotations))
                 && (paging.MatchesAll || Matches(t, paging, cluster)));
@@ -40,7 +40,7 @@ internal static class TaskList
         _ => throw Refusal.Invalid("service_id, node_id or task_id must be provided"),
     };
 
-    private static bool IsAskedFor(TaskRowsRequest request, SwarmTask task) =>
+    private static bool IsRequested(TaskRowsRequest request, SwarmTask task) =>
         (request.ServiceId.Length == 0 || task.ServiceId == request.ServiceId)
         && (request.NodeId.Length == 0 || task.NodeId == request.NodeId)
         && !(request.WithoutEnded && task.HasEnded());

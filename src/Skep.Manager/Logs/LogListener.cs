@@ -10,7 +10,7 @@ namespace Skep.Manager.Logs;
 internal sealed class LogListener(string nodeId)
 {
     private readonly Signal _changed = new();
-    private readonly Dictionary<string, LogSubscription> _told = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LogSubscription> _notified = new(StringComparer.Ordinal);
 
     public string NodeId => nodeId;
 
@@ -24,14 +24,14 @@ internal sealed class LogListener(string nodeId)
         var messages = new List<SubscriptionMessage>();
         foreach (LogSubscription subscription in open)
         {
-            if (subscription.Awaits(nodeId) && _told.TryAdd(subscription.Id, subscription))
+            if (subscription.Awaits(nodeId) && _notified.TryAdd(subscription.Id, subscription))
             {
                 messages.Add(subscription.Message);
             }
         }
-        foreach (LogSubscription closed in _told.Values.Except(open).ToList())
+        foreach (LogSubscription closed in _notified.Values.Except(open).ToList())
         {
-            _told.Remove(closed.Id);
+            _notified.Remove(closed.Id);
             SubscriptionMessage message = closed.Message.Clone();
             message.Close = true;
             messages.Add(message);

@@ -12,19 +12,19 @@ public sealed class AwaitedManagers(TimeProvider time)
     private static readonly TimeSpan HoldsFor = TimeSpan.FromMinutes(2);
     private const int MaxReasonLength = 1000;
 
-    private readonly ConcurrentDictionary<string, (string Why, long At)> _told = [];
+    private readonly ConcurrentDictionary<string, (string Why, long At)> _notified = [];
 
     /// <summary>Keeps what was said last of a node; what is out of date goes.</summary>
     public void Note(string nodeId, string why)
     {
-        foreach ((string id, (string _, long at)) in _told)
+        foreach ((string id, (string _, long at)) in _notified)
         {
             if (time.GetElapsedTime(at) >= HoldsFor)
             {
-                _told.TryRemove(id, out _);
+                _notified.TryRemove(id, out _);
             }
         }
-        _told[nodeId] = (why.Length <= MaxReasonLength ? why : why[..MaxReasonLength] + "…", time.GetTimestamp());
+        _notified[nodeId] = (why.Length <= MaxReasonLength ? why : why[..MaxReasonLength] + "…", time.GetTimestamp());
     }
 
     /// <summary>Why a node that is no member of the managers' group is none; null where it is not to be one.</summary>
@@ -37,7 +37,7 @@ public sealed class AwaitedManagers(TimeProvider time)
         NodeHealth state = node.Status?.State ?? NodeHealth.Unknown;
         return state != NodeHealth.Ready
             ? $"its node is {state.ToString().ToUpperInvariant()}: it joins once its swarmd runs and reaches a manager"
-            : _told.TryGetValue(node.Id, out (string Why, long At) last) && time.GetElapsedTime(last.At) < HoldsFor ? last.Why
+            : _notified.TryGetValue(node.Id, out (string Why, long At) last) && time.GetElapsedTime(last.At) < HoldsFor ? last.Why
             : "it has not requested to join yet; if this takes more than a few seconds, check its swarmd log";
     }
 }

@@ -53,11 +53,11 @@ internal static class ManagersReport
     /// wait for REACHABLE, and must not take down the next one while the majority depends on it.
     /// </summary>
     /// <param name="id">The manager.</param>
-    /// <param name="answers">Whether it answers.</param>
+    /// <param name="responses">Whether it answers.</param>
     /// <param name="groups">The groups in which it has a vote once it takes part fully.</param>
-    public static RaftMemberStatus.Types.Reachability ReachabilityOf(ulong id, bool answers, params ReadOnlySpan<MembersView> groups)
+    public static RaftMemberStatus.Types.Reachability ReachabilityOf(ulong id, bool responses, params ReadOnlySpan<MembersView> groups)
     {
-        if (!answers)
+        if (!responses)
         {
             return RaftMemberStatus.Types.Reachability.Unreachable;
         }

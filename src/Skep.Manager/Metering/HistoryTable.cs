@@ -69,7 +69,7 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
         bool isDay = range == UsageSeriesRequest.Types.Range.Day;
         lock (_gate)
         {
-            List<FigureRing> rings =
+            List<SampleRing> rings =
                 [.. ids.Select(id => _histories.GetValueOrDefault(id)).OfType<History>().Select(h => isDay ? h.LastDay : h.LastHour)];
             if (rings.Count == 0)
             {
@@ -78,7 +78,7 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
             int step = rings.Min(static ring => ring.StepSeconds);
             Figures[] points = [.. Enumerable.Repeat(Figures.None, (isDay ? Day : Hour) / step)];
             long start = ((now / step) - points.Length + 1) * step;
-            foreach (FigureRing ring in rings)
+            foreach (SampleRing ring in rings)
             {
                 for (int i = 0; i < points.Length; i++)
                 {
@@ -96,11 +96,11 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
         var s = new UsageSeries { StepSeconds = (uint)step, Times = { measured.Select((_, i) => (double)(start + ((first + i) * step))) } };
         RepeatedField<double>[] columns =
             [s.CpuCores, s.MemoryBytes, s.DiskReadRate, s.DiskWriteRate, s.NetworkReceiveRate, s.NetworkTransmitRate];
-        foreach ((int figure, RepeatedField<double> column) in columns.Index())
+        foreach ((int metric, RepeatedField<double> column) in columns.Index())
         {
-            if (measured.Any(point => !double.IsNaN(point[figure])))
+            if (measured.Any(point => !double.IsNaN(point[metric])))
             {
-                column.AddRange(measured.Select(point => point[figure]));
+                column.AddRange(measured.Select(point => point[metric]));
             }
         }
         return s;
@@ -110,9 +110,9 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
     {
         public bool IsDetailed { get; } = isDetailed;
 
-        public FigureRing LastHour { get; } = new(isDetailed ? UsageLimits.PeriodSeconds : 5 * Minute, Hour);
+        public SampleRing LastHour { get; } = new(isDetailed ? UsageLimits.PeriodSeconds : 5 * Minute, Hour);
 
-        public FigureRing LastDay { get; } = new(isDetailed ? 10 * Minute : Hour, Day);
+        public SampleRing LastDay { get; } = new(isDetailed ? 10 * Minute : Hour, Day);
 
         public long AddedAt { get; set; }
     }

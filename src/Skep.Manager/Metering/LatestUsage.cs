@@ -58,13 +58,13 @@ internal sealed class LatestUsage(ClusterStore store, TimeProvider time)
             _dataPlanes.Remove(node.Id);
             return;
         }
-        bool hasRoom = _dataPlanes.Count < MaxDataPlanes || DataPlaneOf(node)?.Summary.Stats is not null;
+        bool hasCapacity = _dataPlanes.Count < MaxDataPlanes || DataPlaneOf(node)?.Summary.Stats is not null;
         _dataPlanes.Set(node.Id, new NodeDataPlane
         {
             NodeId = node.Id,
             NodeName = ObjectNames.Of(node),
             ReportedAt = time.GetUtcNow().ToTimestamp(),
-            Summary = hasRoom ? summary : new()
+            Summary = hasCapacity ? summary : new()
             {
                 Error = $"the leader keeps metrics of at most {MaxDataPlanes} data planes; run `swarmctl dataplane stats` locally",
             },

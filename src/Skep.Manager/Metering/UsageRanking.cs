@@ -18,18 +18,18 @@ internal sealed class UsageRanking(ClusterStore store, LatestUsage latest)
     {
         Check(request);
         var paging = new Paging(request.Search, request.Offset, request.Limit);
-        var ranked = new List<(IStoreObject Object, double Figure)>();
+        var ranked = new List<(IStoreObject Object, double Metric)>();
         UsageTotal sum = UsageTotal.Empty;
         foreach (IStoreObject found in Find(request).Where(o => paging.MatchesAll || paging.Matches(NameOf(o), o.Id)))
         {
             UsageTotal total = TotalOf(found);
             sum = sum.Plus(total);
-            ranked.Add((found, FigureOf(total.Used, request.Sort)));
+            ranked.Add((found, MetricOf(total.Used, request.Sort)));
         }
 
         // NaN sorts below every number.
-        IEnumerable<(IStoreObject Object, double Figure)> page = paging.Page(
-            ranked.OrderByDescending(static r => r.Figure).ThenBy(static r => r.Object, Comparer<IStoreObject>.Create(CompareNames)));
+        IEnumerable<(IStoreObject Object, double Metric)> page = paging.Page(
+            ranked.OrderByDescending(static r => r.Metric).ThenBy(static r => r.Object, Comparer<IStoreObject>.Create(CompareNames)));
         return new UsageTopResponse { Rows = { page.Select(r => RowOf(r.Object)) }, Total = (uint)ranked.Count, Sum = sum.ToRow() };
     }
 
@@ -49,7 +49,7 @@ internal sealed class UsageRanking(ClusterStore store, LatestUsage latest)
         }
     }
 
-    private static double FigureOf(in Figures used, Sort sort) => sort switch
+    private static double MetricOf(in Figures used, Sort sort) => sort switch
     {
         Sort.Cpu => used.Cpu,
         Sort.Memory => used.Memory,

@@ -25,7 +25,7 @@ internal static class RebalancePlanner
         {
             return moves;
         }
-        var asked = TaskRequirements.Of(running.MaxBy(TaskFacts.CreatedAt)!);
+        var requested = TaskRequirements.Of(running.MaxBy(TaskFacts.CreatedAt)!);
         ILookup<string, SwarmTask> byNode = running.ToLookup(static t => t.NodeId, StringComparer.Ordinal);
         Group root = GroupOf(
             [.. nodes.Where(static n => !TaskFacts.IsLost(n.Node)).OrderBy(static n => n.Node.Id, StringComparer.Ordinal)], 0);
@@ -35,10 +35,10 @@ internal static class RebalancePlanner
         }
         return moves;
 
-        Group GroupOf(List<NodeState> members, int level) => new(level < asked.SpreadKeys.Count
-            ? [.. members.GroupBy(n => ConstraintMatching.ValueOf(asked.SpreadKeys[level], n.Node) ?? "")
+        Group GroupOf(List<NodeState> members, int level) => new(level < requested.SpreadKeys.Count
+            ? [.. members.GroupBy(n => ConstraintMatching.ValueOf(requested.SpreadKeys[level], n.Node) ?? "")
                 .Select(g => GroupOf([.. g], level + 1))]
-            : [.. members.Select(n => new Group(n.Node.Id, [.. byNode[n.Node.Id]], spec, Room.On(n, asked)))]);
+            : [.. members.Select(n => new Group(n.Node.Id, [.. byNode[n.Node.Id]], spec, Room.On(n, requested)))]);
     }
 
     // The first of several replicas on one volume name has the data that the service keeps when it is scaled down.

@@ -26,11 +26,11 @@ public sealed partial class ManagerRoles(
     private static readonly TimeSpan TimeoutWithoutLeader = TimeSpan.FromSeconds(30);
 
     /// <summary>After so many looks without anything to do the loop looks less often.</summary>
-    internal const int QuietLooks = 20;
+    internal const int IdlePolls = 20;
 
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RestPace = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LonePace = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SingleNodePace = TimeSpan.FromSeconds(2);
 
     // Commands wait during a transfer, and the other manager may transfer back, because its disk is full.
     private static readonly TimeSpan FirstTransferPause = TimeSpan.FromSeconds(1);
@@ -41,7 +41,7 @@ public sealed partial class ManagerRoles(
     private TimeSpan _transferPause = FirstTransferPause;
     private long _transferredAt;
     private string _lastRefusal = "";
-    private int _quietLooks;
+    private int _idlePolls;
 
     protected override async Task RunAsync(CancellationToken ct)
     {
@@ -57,7 +57,7 @@ public sealed partial class ManagerRoles(
             using var pace = CancellationTokenSource.CreateLinkedTokenSource(ct);
             await Task.WhenAny(
                 commits,
-                Task.Delay(isAlone ? LonePace : _quietLooks < QuietLooks ? Pace : RestPace, Time, pace.Token),
+                Task.Delay(isAlone ? SingleNodePace : _idlePolls < IdlePolls ? Pace : RestPace, Time, pace.Token),
                 isAlone ? members.WaitForAsync(static v => v.Members.Count != 1, pace.Token) : Task.Delay(Timeout.Infinite, pace.Token));
             await pace.CancelAsync();
             ct.ThrowIfCancellationRequested();
@@ -74,7 +74,7 @@ public sealed partial class ManagerRoles(
     {
         await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(ct))
         {
-            _quietLooks = 0;
+            _idlePolls = 0;
             if (commit.Changes.Any(static c => (c.Object is Node node && IsConcerned(node)) || (c.Old is Node old && IsConcerned(old))))
             {
                 return;
@@ -86,19 +86,19 @@ public sealed partial class ManagerRoles(
     {
         await roster.RefreshAsync(ct);
         List<Node> nodes = store.Read(static view => view.List<Node>().Where(IsConcerned).ToList());
-        List<ServiceGroupView> groups = [.. services.Open.Select(Look)];
+        List<ServiceGroupView> groups = [.. services.Open.Select(ViewOf)];
         if (RoleStep.Next(members.View, roster.Progress, nodes, roster.IsReachable, groups, members.IsDiskFull) is not { } step)
         {
-            _quietLooks++;
+            _idlePolls++;
         }
         else
         {
-            _quietLooks = 0;
+            _idlePolls = 0;
             await DoAsync(step, groups, ct);
         }
     }
 
-    private ServiceGroupView Look(ServiceGroup service)
+    private ServiceGroupView ViewOf(ServiceGroup service)
     {
         MembersView view = service.Members.View;
         if (view.LeaderId != 0)

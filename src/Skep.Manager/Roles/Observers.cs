@@ -22,6 +22,6 @@ internal static class Observers
             && managers.Voters.Any(v => RoleStep.IsWanted(v, nodes) && !IsLabelled(v.Id, nodes));
 
     private static bool IsLabelled(ulong memberId, IReadOnlyCollection<Node> nodes) => nodes.Any(n =>
-        n.Spec?.Annotations?.Labels is { } labels && labels.TryGetValue(Label, out string? said)
-            && said == Observer && MemberIds.IsOf(memberId, n.Id));
+        n.Spec?.Annotations?.Labels is { } labels && labels.TryGetValue(Label, out string? reported)
+            && reported == Observer && MemberIds.IsOf(memberId, n.Id));
 }

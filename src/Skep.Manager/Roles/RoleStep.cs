@@ -41,7 +41,7 @@ internal abstract record RoleStep
                 ? new Transfer(next.Id, $"This manager's disk is full: transferring leadership to {next.Id:x} at {next.Address}")
                 : null;
         }
-        RoleStep? departure = Departure(view, progress, nodes, isReachable, services);
+        RoleStep? departure = Removal(view, progress, nodes, isReachable, services);
         return (RoleStep?)Promotion(nodes)
             ?? NewVoter(view, progress, nodes)
             ?? (departure is Wait ? null : departure)
@@ -69,7 +69,7 @@ internal abstract record RoleStep
             }], $"Manager {learner.Id:x} at {learner.Address} has caught up and becomes a voter")
             : null;
 
-    private static RoleStep? Departure(
+    private static RoleStep? Removal(
         MembersView view,
         IReadOnlyDictionary<ulong, MemberProgress> progress,
         IReadOnlyCollection<Node> nodes,
@@ -89,7 +89,7 @@ internal abstract record RoleStep
         }
         if (leaver.Id != view.SelfId)
         {
-            return services.Where(static s => s.IsWaitedFor).Select(s => Hindrance(s, leaver)).FirstOrDefault(static w => w is not null)
+            return services.Where(static s => s.IsWaitedFor).Select(s => Blocker(s, leaver)).FirstOrDefault(static w => w is not null)
                 ?? (RoleStep)new ChangeMembers(rest, $"Removing manager {leaver.Id:x} at {leaver.Address}");
         }
         ClusterMember next = Furthest(view, progress, isReachable, services)!;
@@ -98,7 +98,7 @@ internal abstract record RoleStep
 
     // A member that leaves the managers stops, and its vote in the service's group is lost. Only that group's leader knows for sure who is
     // in it. But a learner of the managers was never taken in there.
-    private static Wait? Hindrance(ServiceGroupView service, ClusterMember leaver)
+    private static Wait? Blocker(ServiceGroupView service, ClusterMember leaver)
     {
         (string name, MembersView view, _) = service;
         return view.Find(leaver.Id) is null && (view.IsLeading || leaver.Kind == MemberKind.Learner) ? null

@@ -80,7 +80,7 @@ public sealed partial class ServiceGroupMembers(
 
     private static bool IsAlone(MembersView view) => view is { IsLeading: true, Members: [{ Kind: MemberKind.Voter }] };
 
-    private bool IsBusy(ServiceGroup service) => service.Members.View.IsLeading && Of(service).QuietLooks < ManagerRoles.QuietLooks;
+    private bool IsBusy(ServiceGroup service) => service.Members.View.IsLeading && Of(service).IdlePolls < ManagerRoles.IdlePolls;
 
     private Progress Of(ServiceGroup service)
     {
@@ -103,13 +103,13 @@ public sealed partial class ServiceGroupMembers(
         if (its.LastLeads != (of.LeaderId, view.Term))
         {
             (its.LastLeads, its.SettlesSince, its.TransferPause) = ((of.LeaderId, view.Term), Time.GetTimestamp(), SettlingTime);
-            its.MayTransferAtOnce = IsElecting && its.FormerLeader != of.LeaderId;
+            its.MayTransferImmediately = IsElecting && its.FormerLeader != of.LeaderId;
         }
         var progress = (await service.Members.ReadProgressAsync(ct)).ToDictionary(static s => s.Id);
         List<Node> nodes = store.Read(static v => v.List<Node>().Where(static n => n.Spec?.DesiredRole == NodeRole.Manager).ToList());
         var step = ServiceGroupStep.Next(service.Name, of, view, progress, nodes);
-        its.QuietLooks = step is null ? its.QuietLooks + 1 : 0;
-        bool isUrgent = step is ServiceGroupStep.Transfer && its.MayTransferAtOnce;
+        its.IdlePolls = step is null ? its.IdlePolls + 1 : 0;
+        bool isUrgent = step is ServiceGroupStep.Transfer && its.MayTransferImmediately;
         if (step is not null && (of.IsLeading || isUrgent || Time.GetElapsedTime(its.SettlesSince) >= its.TransferPause))
         {
             await DoAsync(service, its, step, ct);
@@ -127,7 +127,7 @@ public sealed partial class ServiceGroupMembers(
                     LogStep(Logger, change.Why);
                     break;
                 case ServiceGroupStep.Transfer transfer:
-                    its.MayTransferAtOnce = false;
+                    its.MayTransferImmediately = false;
                     (its.SettlesSince, its.TransferPause) = (Time.GetTimestamp(), its.TransferPause * 2 < MaxTransferPause
                         ? its.TransferPause * 2
                         : MaxTransferPause);
@@ -165,7 +165,7 @@ public sealed partial class ServiceGroupMembers(
         /// <summary>The last other member that led the group.</summary>
         public ulong FormerLeader { get; set; }
 
-        public bool MayTransferAtOnce { get; set; }
+        public bool MayTransferImmediately { get; set; }
 
         public long SettlesSince { get; set; }
 
@@ -173,6 +173,6 @@ public sealed partial class ServiceGroupMembers(
 
         public string LastRefusal { get; set; } = "";
 
-        public int QuietLooks { get; set; }
+        public int IdlePolls { get; set; }
     }
 }

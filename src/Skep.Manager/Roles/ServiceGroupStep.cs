@@ -33,7 +33,7 @@ internal abstract record ServiceGroupStep
         }
         if (managers.IsLeading)
         {
-            return (ServiceGroupStep?)Departure(name, managers, view, progress, nodes)
+            return (ServiceGroupStep?)Removal(name, managers, view, progress, nodes)
                 ?? NewVoter(name, view, progress, m => IsDue(name, managers, m.Id, nodes))
                 ?? NewObserver(name, managers, view, progress, nodes)
                 ?? Joining(name, view, managers.Voters.Where(v => RoleStep.IsWanted(v, nodes)))
@@ -47,14 +47,14 @@ internal abstract record ServiceGroupStep
     }
 
     // A member that is gone for good leaves first: the rest then has a majority more easily.
-    private static ChangeMembers? Departure(
+    private static ChangeMembers? Removal(
         string name,
         MembersView managers,
         MembersView view,
         IReadOnlyDictionary<ulong, MemberProgress> progress,
         IReadOnlyCollection<Node> nodes) =>
         view.Members.Where(m => m.Id != view.SelfId && (managers.Find(m.Id) is null || !RoleStep.IsWanted(m, nodes)))
-            .OrderBy(m => IsHeard(view, progress, m.Id))
+            .OrderBy(m => IsResponsive(view, progress, m.Id))
             .FirstOrDefault(m => CanLeave(view, progress, m)) is { } leaver
             ? new([.. view.Members.Where(m => m != leaver)], $"Removing manager {leaver.Id:x} at {leaver.Address} from the {name} group")
             : null;
@@ -62,10 +62,10 @@ internal abstract record ServiceGroupStep
     private static bool CanLeave(MembersView view, IReadOnlyDictionary<ulong, MemberProgress> progress, ClusterMember leaver)
     {
         List<ClusterMember> rest = [.. view.Voters.Where(v => v != leaver)];
-        return leaver.Kind != MemberKind.Voter || rest.Count(v => IsHeard(view, progress, v.Id)) > rest.Count / 2;
+        return leaver.Kind != MemberKind.Voter || rest.Count(v => IsResponsive(view, progress, v.Id)) > rest.Count / 2;
     }
 
-    private static bool IsHeard(MembersView view, IReadOnlyDictionary<ulong, MemberProgress> progress, ulong id) =>
+    private static bool IsResponsive(MembersView view, IReadOnlyDictionary<ulong, MemberProgress> progress, ulong id) =>
         id == view.SelfId || (progress.GetValueOrDefault(id) is { } known && known.Silence < ManagerRoster.MaxSilence);
 
     private static bool IsDue(string name, MembersView managers, ulong id, IReadOnlyCollection<Node> nodes) =>

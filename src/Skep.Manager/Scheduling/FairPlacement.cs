@@ -51,30 +51,30 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
         int waiting = group.Tasks.Count - group.Done;
         int wanted = isAlone ? waiting : (int)Math.Clamp(SharePerTurn / each.ShareOf(fleet.Roles.Total), 1, waiting);
         int allowed = Math.Min(wanted, fleet.Roles.RoomFor(group.Role).Holds(each));
-        TaskRequirements asked = group.Asked.With(volumes.TiesOf(group.Tasks[0]));
-        int placed = Place(asked, group.Tasks.GetRange(group.Done, allowed));
+        TaskRequirements requested = group.Asked.With(volumes.TiesOf(group.Tasks[0]));
+        int placed = Place(requested, group.Tasks.GetRange(group.Done, allowed));
         group.Done += placed;
         if (placed < wanted)
         {
-            Left.Add((asked, group.Tasks[group.Done..], placed == allowed ? fleet.Roles.Shortage(group.Role, each) : null));
+            Left.Add((requested, group.Tasks[group.Done..], placed == allowed ? fleet.Roles.Shortage(group.Role, each) : null));
         }
         return placed == wanted && placed < waiting;
     }
 
     // A task that volumes concern is alone in its group.
-    private int Place(TaskRequirements asked, List<SwarmTask> tasks)
+    private int Place(TaskRequirements requested, List<SwarmTask> tasks)
     {
         if (tasks is not [var task] || !volumes.Concerns(task))
         {
-            return asked.MaxReplicas > 0 && tasks.Exists(t => successors.PredecessorOf(t) is not null)
-                ? successors.PlaceEach(asked, tasks, now, Placed)
-                : placer.Place(asked, tasks, now, Placed);
+            return requested.MaxReplicas > 0 && tasks.Exists(t => successors.PredecessorOf(t) is not null)
+                ? successors.PlaceEach(requested, tasks, now, Placed)
+                : placer.Place(requested, tasks, now, Placed);
         }
-        VolumeTies preferred = asked.Volumes.Held.Count == 0 ? volumes.PreferenceOf(task, fleet) : VolumeTies.None;
-        if ((preferred.IsEmpty || successors.PlaceEach(asked.With(preferred), tasks, now, Placed) == 0)
-            && (_fitNowhere.Contains(SpecKey.Of(task)) || placer.Place(asked, tasks, now, Placed) == 0))
+        VolumeTies preferred = requested.Volumes.Held.Count == 0 ? volumes.PreferenceOf(task, fleet) : VolumeTies.None;
+        if ((preferred.IsEmpty || successors.PlaceEach(requested.With(preferred), tasks, now, Placed) == 0)
+            && (_fitNowhere.Contains(SpecKey.Of(task)) || placer.Place(requested, tasks, now, Placed) == 0))
         {
-            if (asked.Volumes.IsEmpty)
+            if (requested.Volumes.IsEmpty)
             {
                 _fitNowhere.Add(SpecKey.Of(task));
             }

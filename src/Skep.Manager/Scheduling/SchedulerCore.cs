@@ -93,11 +93,11 @@ internal sealed class SchedulerCore
         }
         int forVolumes = 0;
         var reasons = new Dictionary<SpecKey, string>();
-        foreach ((TaskRequirements asked, List<SwarmTask> tasks, RoleShortage? shortage) in placement.Left)
+        foreach ((TaskRequirements requested, List<SwarmTask> tasks, RoleShortage? shortage) in placement.Left)
         {
-            VolumeWait? volume = shortage is null ? VolumeWait.Of(asked, StateOf) : null;
+            VolumeWait? volume = shortage is null ? VolumeWait.Of(requested, StateOf) : null;
             forVolumes += volume is null ? 0 : tasks.Count;
-            Explain(tasks, shortage?.Status ?? volume?.Status ?? WhyNoNode(asked, tasks[0], reasons), decisions, volume);
+            Explain(tasks, shortage?.Status ?? volume?.Status ?? WhyNoNode(requested, tasks[0], reasons), decisions, volume);
         }
         WaitingForVolumes = forVolumes;
         Fleet.Unplaced =
@@ -190,10 +190,10 @@ internal sealed class SchedulerCore
     }
 
     // Tasks with volumes are alone in their groups, and those whose volumes are nowhere yet have the same reason.
-    private string WhyNoNode(TaskRequirements asked, SwarmTask task, Dictionary<SpecKey, string> known) =>
-        !asked.Volumes.IsEmpty || task.SpecVersion is null ? NoSuitableNode.Of(asked, Fleet.Nodes).ToString()
+    private string WhyNoNode(TaskRequirements requested, SwarmTask task, Dictionary<SpecKey, string> known) =>
+        !requested.Volumes.IsEmpty || task.SpecVersion is null ? NoSuitableNode.Of(requested, Fleet.Nodes).ToString()
         : known.TryGetValue(SpecKey.Of(task), out string? reason) ? reason
-        : known[SpecKey.Of(task)] = NoSuitableNode.Of(asked, Fleet.Nodes).ToString();
+        : known[SpecKey.Of(task)] = NoSuitableNode.Of(requested, Fleet.Nodes).ToString();
 
     private NodeState? StateOf(string nodeId) => Fleet.NumberOf(nodeId) is >= 0 and var number ? Fleet[number] : null;
 
@@ -224,20 +224,20 @@ internal sealed class SchedulerCore
             // The node is gone; the orchestrator will see to the task.
             return;
         }
-        var asked = TaskRequirements.Of(task);
+        var requested = TaskRequirements.Of(task);
         NodeState node = Fleet[number];
-        FeasibilityFilters failure = Feasibility.FirstFailure(asked, node);
-        RoleShortage? shortage = Fleet.Roles.Shortage(Fleet.Roles.RoleOf(task.ServiceId), asked.Quantities);
+        FeasibilityFilters failure = Feasibility.FirstFailure(requested, node);
+        RoleShortage? shortage = Fleet.Roles.Shortage(Fleet.Roles.RoleOf(task.ServiceId), requested.Quantities);
         if (failure == FeasibilityFilters.None && shortage is null)
         {
             _preassigned.Remove(task.Id);
-            decisions.Add(Decision.Confirm(task, node.Node, Fleet.Place(task.Id, asked, number)));
+            decisions.Add(Decision.Confirm(task, node.Node, Fleet.Place(task.Id, requested, number)));
             return;
         }
         Explain([task], shortage?.Status ?? NoSuitableNode.Of(failure), decisions);
         if (shortage is not { IsKeptForOthers: false })
         {
-            unplaced.Add(new(asked, 1, shortage is not null, [task.NodeId]));
+            unplaced.Add(new(requested, 1, shortage is not null, [task.NodeId]));
         }
     }
 

@@ -46,8 +46,8 @@ internal sealed class Successors(Fleet fleet, Placer placer)
 
     /// <summary>Places tasks one by one, each as if its own predecessor had stopped, until one does not fit.</summary>
     /// <returns>How many were placed.</returns>
-    public int PlaceEach(TaskRequirements asked, List<SwarmTask> tasks, DateTimeOffset now, List<Placed> placed) =>
-        tasks.TakeWhile(task => fleet.Without(PredecessorOf(task) ?? "", _ => placer.Place(asked, [task], now, placed) == 1)).Count();
+    public int PlaceEach(TaskRequirements requested, List<SwarmTask> tasks, DateTimeOffset now, List<Placed> placed) =>
+        tasks.TakeWhile(task => fleet.Without(PredecessorOf(task) ?? "", _ => placer.Place(requested, [task], now, placed) == 1)).Count();
 
     /// <summary>Decides about a task as if its predecessor had stopped.</summary>
     public void WithoutPredecessor(SwarmTask task, Action decide) => fleet.Without(PredecessorOf(task) ?? "", _ =>
@@ -63,22 +63,22 @@ internal sealed class Successors(Fleet fleet, Placer placer)
         {
             return;
         }
-        foreach ((TaskRequirements asked, List<SwarmTask> tasks, RoleShortage? shortage) in placement.Left)
+        foreach ((TaskRequirements requested, List<SwarmTask> tasks, RoleShortage? shortage) in placement.Left)
         {
             // Unless only its role's limit held a task back, its predecessor's node is the only one that can have changed.
             bool mayFitElsewhere = shortage is not null;
             tasks.RemoveAll(task => PredecessorOf(task) is { } predecessor && fleet.Without(predecessor, number =>
             {
-                if (number < 0 || fleet.Roles.Shortage(fleet.Roles.RoleOf(task.ServiceId), asked.Quantities) is not null)
+                if (number < 0 || fleet.Roles.Shortage(fleet.Roles.RoleOf(task.ServiceId), requested.Quantities) is not null)
                 {
                     return false;
                 }
-                if (Feasibility.Fits(asked, fleet[number]))
+                if (Feasibility.Fits(requested, fleet[number]))
                 {
-                    placement.Placed.Add(new(task, number, fleet.Place(task.Id, asked, number)));
+                    placement.Placed.Add(new(task, number, fleet.Place(task.Id, requested, number)));
                     return true;
                 }
-                return mayFitElsewhere = mayFitElsewhere && placer.Place(asked, [task], now, placement.Placed) == 1;
+                return mayFitElsewhere = mayFitElsewhere && placer.Place(requested, [task], now, placement.Placed) == 1;
             }));
         }
         placement.Left.RemoveAll(static left => left.Tasks.Count == 0);

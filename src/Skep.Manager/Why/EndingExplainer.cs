@@ -13,7 +13,7 @@ internal static class EndingExplainer
     private const long GiB = 1 << 30;
 
     // Texts in errors of engines and registries about images that cannot be pulled.
-    private static readonly string[] ImageWords =
+    private static readonly string[] ImageErrors =
     [
         "no such image",
         "pull access denied",
@@ -31,33 +31,33 @@ internal static class EndingExplainer
     {
         string where = node is null ? "its node" : ObjectNames.Of(node);
         Docker.Swarmkit.V1.TaskStatus status = task.Status ?? new();
-        string words = status.Err.Length > 0 ? status.Err : status.Message;
+        string text = status.Err.Length > 0 ? status.Err : status.Message;
         Reason? reason = status.State switch
         {
-            TaskState.Rejected when IsAboutImage(words) => new()
+            TaskState.Rejected when IsAboutImage(text) => new()
             {
                 Kind = Reason.Types.Kind.Image,
-                Summary = $"{where} cannot pull image {task.Spec?.Container?.Image}: {words}",
+                Summary = $"{where} cannot pull image {task.Spec?.Container?.Image}: {text}",
                 Mend = $"Check the image's name and tag, and that {where} can reach the registry, or load the image on that node.",
             },
             TaskState.Rejected => new()
             {
                 Kind = Reason.Types.Kind.Rejected,
-                Summary = $"{where} rejected it: {words}",
+                Summary = $"{where} rejected it: {text}",
                 Mend = "Correct the service spec with swarmctl service update.",
             },
             TaskState.Failed when NeverStarted(status) => new()
             {
                 Kind = Reason.Types.Kind.NotStarted,
-                Summary = $"{where} could not start it: {words}",
-                Mend = StartRemedy(words, where),
+                Summary = $"{where} could not start it: {text}",
+                Mend = StartRemedy(text, where),
             },
             TaskState.Failed => new()
             {
                 Kind = Reason.Types.Kind.Failed,
-                Summary = $"it failed on {where}{ExitOf(status)}: {words}",
-                Mend = IsOutOfMemory(words) ? MemoryRemedy(task, where, serviceName)
-                    : IsUnhealthy(words)
+                Summary = $"it failed on {where}{ExitOf(status)}: {text}",
+                Mend = IsOutOfMemory(text) ? MemoryRemedy(task, where, serviceName)
+                    : IsUnhealthy(text)
                     ? "Fix what its health check reports, or allow more time with --health-start-period or --health-retries. "
                         + $"See its output: swarmctl service logs {serviceName}"
                     : $"See its output: swarmctl service logs {serviceName}",
@@ -76,10 +76,10 @@ internal static class EndingExplainer
             if (FrameworkTasks.FrameworkOf(task) is not null && reason.Kind is not (Reason.Types.Kind.Image or Reason.Types.Kind.NodeDown))
             {
                 reason.Mend = reason.Kind != Reason.Types.Kind.Failed ? "Correct the task definition in its framework."
-                    : IsOutOfMemory(words) ? "Give the task more memory in its framework."
+                    : IsOutOfMemory(text) ? "Give the task more memory in its framework."
                     : $"See its output: swarmctl task logs {task.Id}";
             }
-            reason.EngineMessage = words;
+            reason.EngineMessage = text;
             reason.NodeId = task.NodeId;
             reason.TaskId = task.Id;
             reason.Since = Timestamp.FromDateTimeOffset(task.ReportedAt());
@@ -112,14 +112,14 @@ internal static class EndingExplainer
         && !status.Err.StartsWith("task: non-zero exit", StringComparison.Ordinal)
         && !IsUnhealthy(status.Err);
 
-    private static string StartRemedy(string words, string where)
+    private static string StartRemedy(string text, string where)
     {
-        bool Says(params string[] causes) => causes.Any(c => words.Contains(c, StringComparison.OrdinalIgnoreCase));
-        return Says("address already in use", "port is already allocated")
+        bool Mentions(params string[] causes) => causes.Any(c => text.Contains(c, StringComparison.OrdinalIgnoreCase));
+        return Mentions("address already in use", "port is already allocated")
             ? $"Choose another port with --ports, or stop the process on {where} that uses it."
-            : Says("hostname") ? "Choose a --hostname of at most 64 letters, digits, dots and dashes."
-            : Says("permission denied") ? "Make the file executable for the task's user, or choose another --command or --user."
-            : Says("executable file not found", "no such file or directory", "is in no folder")
+            : Mentions("hostname") ? "Choose a --hostname of at most 64 letters, digits, dots and dashes."
+            : Mentions("permission denied") ? "Make the file executable for the task's user, or choose another --command or --user."
+            : Mentions("executable file not found", "no such file or directory", "is in no folder")
             ? "Set --command, or the first word of --args, to an executable that the task can find."
             : "Correct the service spec with swarmctl service update.";
     }
@@ -136,5 +136,5 @@ internal static class EndingExplainer
         return code == 0 ? "" : $" with exit code {code}{meaning}";
     }
 
-    private static bool IsAboutImage(string words) => ImageWords.Any(w => words.Contains(w, StringComparison.OrdinalIgnoreCase));
+    private static bool IsAboutImage(string text) => ImageErrors.Any(w => text.Contains(w, StringComparison.OrdinalIgnoreCase));
 }

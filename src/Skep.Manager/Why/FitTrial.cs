@@ -67,28 +67,28 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
         {
             return new() { Reason = ShortageExplainer.Explain(task, fleet.Read(CopyAll)) };
         }
-        (WillFitResponse answer, Func<IReadOnlyCollection<NodeState>> full) = On(nodes);
-        answer.Reason = answer.FittingTasks < answer.WantedTasks ? ShortageExplainer.Explain(task, full()) : null;
-        fleet.Read(f => KeepWithinRole(answer, f.Roles));
-        return answer;
+        (WillFitResponse response, Func<IReadOnlyCollection<NodeState>> full) = On(nodes);
+        response.Reason = response.FittingTasks < response.WantedTasks ? ShortageExplainer.Explain(task, full()) : null;
+        fleet.Read(f => KeepWithinRole(response, f.Roles));
+        return response;
     }
 
     /// <summary>Tries the spec on copies of these nodes, and gives no reason.</summary>
     public WillFitResponse Count(IEnumerable<NodeState> nodes) => On(IsGlobal ? CopyEligible(nodes) : [.. nodes.Select(Copy)]).Counts;
 
     // The new tasks take the place of those that the service has.
-    private WillFitResponse KeepWithinRole(WillFitResponse answer, RoleLedger ledger)
+    private WillFitResponse KeepWithinRole(WillFitResponse response, RoleLedger ledger)
     {
         RoleLedger roles = ledger.Copy();
         string role = RolePaths.Of(service.Spec.Annotations);
         roles.Take(ledger.RoleOf(service.Id), ledger.UsedByService(service.Id).Times(-1));
         int allowed = roles.RoomFor(role).Holds(task.Quantities);
-        if ((ulong)allowed < answer.FittingTasks)
+        if ((ulong)allowed < response.FittingTasks)
         {
             roles.Take(role, task.Quantities.Times(allowed));
-            (answer.FittingTasks, answer.Reason) = ((ulong)allowed, PlacementExplainer.Explain(roles.Shortage(role, task.Quantities)!));
+            (response.FittingTasks, response.Reason) = ((ulong)allowed, PlacementExplainer.Explain(roles.Shortage(role, task.Quantities)!));
         }
-        return answer;
+        return response;
     }
 
     private Outcome On(List<NodeState> nodes) => IsGlobal ? OnEachNode(nodes)
@@ -104,7 +104,7 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
             trial.Remove(old);
         }
         long wanted = (long)(job.MaxConcurrent == 0 ? job.TotalCompletions : Math.Min(job.MaxConcurrent, job.TotalCompletions));
-        return Answer(wanted, wanted - trial.Place(wanted), 0, trial.Fill);
+        return ResponseOf(wanted, wanted - trial.Place(wanted), 0, trial.Fill);
     }
 
     private Outcome Replicas(long replicas, List<NodeState> nodes)
@@ -140,7 +140,7 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
             }
         }
         (long without, long held) = new UpdateTrial(trial, _update, t => HasPlace(t, plan)).Run(added, replaced);
-        return Answer(replicas, without, held, trial.Fill);
+        return ResponseOf(replicas, without, held, trial.Fill);
     }
 
     private Outcome OnEachNode(List<NodeState> nodes)
@@ -163,10 +163,10 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
                 full.Add(node);
             }
         }
-        return Answer(nodes.Count, full.Count, 0, () => full);
+        return ResponseOf(nodes.Count, full.Count, 0, () => full);
     }
 
-    private static Outcome Answer(long wanted, long without, long held, Func<IReadOnlyCollection<NodeState>> full) =>
+    private static Outcome ResponseOf(long wanted, long without, long held, Func<IReadOnlyCollection<NodeState>> full) =>
         new(new() { WantedTasks = (ulong)wanted, FittingTasks = (ulong)(wanted - without), HeldTasks = (ulong)held }, full);
 
     // Tasks of one version have the same spec. Their nodes matter only if the placement changes.

@@ -44,7 +44,7 @@ internal sealed record JobProgress(ulong Wanted, IReadOnlyList<SwarmTask> Comple
         ulong run = NewTask.JobIterationOf(service);
         List<SwarmTask> complete = [];
         List<SwarmTask> givenUp = [];
-        ulong underWay = 0;
+        ulong inProgress = 0;
         foreach (Slot slot in Slot.Group(cluster.TasksOf(service.Id).Where(t => JobTasks.IterationOf(t) == run), cluster.KeyOf).Values)
         {
             if (slot.Tasks.Find(static t => t.Observed == TaskState.Complete) is { } done)
@@ -54,14 +54,14 @@ internal sealed record JobProgress(ulong Wanted, IReadOnlyList<SwarmTask> Comple
             else if (slot.Wanted.Any())
             {
                 // Only a global job uses this count, and it does not wait for a node that is down.
-                underWay += slot.Wanted.All(t => cluster.IsLost(t.Task)) ? 0u : 1u;
+                inProgress += slot.Wanted.All(t => cluster.IsLost(t.Task)) ? 0u : 1u;
             }
             else if (slot.Newest is { Observed: TaskState.Failed or TaskState.Rejected } last)
             {
                 givenUp.Add(last.Task);
             }
         }
-        ulong wanted = service.Spec.ReplicatedJob?.TotalCompletions ?? underWay + (ulong)(complete.Count + givenUp.Count);
+        ulong wanted = service.Spec.ReplicatedJob?.TotalCompletions ?? inProgress + (ulong)(complete.Count + givenUp.Count);
         return new(wanted, complete, givenUp);
     }
 

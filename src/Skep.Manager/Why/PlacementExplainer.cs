@@ -66,15 +66,15 @@ internal static class PlacementExplainer
         }
         FilterExplanation? lack = wait.Node is null ? null : Explain(wait.Failure, task, [wait.Node]);
         string summary = lack is null ? wait.Summary : $"{wait.Summary}: {lack.Summary}";
-        string mend = lack is null ? wait.Mend : $"{lack.Mend} {wait.Mend}";
+        string advice = lack is null ? wait.Mend : $"{lack.Mend} {wait.Mend}";
         var filter = new FilterExplanation
         {
             Filter = NameOf(FeasibilityFilters.Volume),
             Nodes = (uint)nodes.Count,
             Summary = summary,
-            Mend = mend,
+            Mend = advice,
         };
-        return new() { Kind = Reason.Types.Kind.NoNode, Summary = summary, Mend = mend, Filters = { filter } };
+        return new() { Kind = Reason.Types.Kind.NoNode, Summary = summary, Mend = advice, Filters = { filter } };
     }
 
     /// <summary>Explains why a task's role may not have it.</summary>
@@ -93,7 +93,7 @@ internal static class PlacementExplainer
     {
         FilterExplanation explanation = filter switch
         {
-            FeasibilityFilters.Ready => Away(nodes),
+            FeasibilityFilters.Ready => Unavailable(nodes),
             FeasibilityFilters.Resources => ResourceExplainer.Explain(task, nodes),
             FeasibilityFilters.Constraints => Constraints(task, nodes),
             _ => Other(filter, task, nodes),
@@ -103,25 +103,25 @@ internal static class PlacementExplainer
         return explanation;
     }
 
-    private static FilterExplanation Away(List<NodeState> nodes)
+    private static FilterExplanation Unavailable(List<NodeState> nodes)
     {
-        var words = new List<string>();
-        string mend = "";
-        foreach (IGrouping<string, NodeState> group in nodes.GroupBy(n => StandingOf(n.Node)).OrderByDescending(g => g.Count()))
+        var text = new List<string>();
+        string advice = "";
+        foreach (IGrouping<string, NodeState> group in nodes.GroupBy(n => StateOf(n.Node)).OrderByDescending(g => g.Count()))
         {
-            words.Add($"{Count(group.Count())} {group.Key} ({Names(group)})");
+            text.Add($"{Count(group.Count())} {group.Key} ({Names(group)})");
             string name = ObjectNames.Of(group.First().Node);
-            if (mend.Length == 0)
+            if (advice.Length == 0)
             {
-                mend = group.Key is "drained" or "paused"
+                advice = group.Key is "drained" or "paused"
                     ? $"swarmctl node activate {name}"
                     : $"Start swarmd on {name}, or join another node.";
             }
         }
-        return new() { NearestNode = ObjectNames.Of(nodes[0].Node), Summary = string.Join(", ", words), Mend = mend };
+        return new() { NearestNode = ObjectNames.Of(nodes[0].Node), Summary = string.Join(", ", text), Mend = advice };
     }
 
-    private static string StandingOf(Node node) => (node.Status?.State, node.Spec?.Availability) switch
+    private static string StateOf(Node node) => (node.Status?.State, node.Spec?.Availability) switch
     {
         (NodeStatus.Types.State.Ready, NodeSpec.Types.Availability.Drain) => "drained",
         (NodeStatus.Types.State.Ready, NodeSpec.Types.Availability.Pause) => "paused",
@@ -140,18 +140,18 @@ internal static class PlacementExplainer
         NodeState nearest = nodes.MinBy(n => task.Constraints.Count(c => !c.IsMetBy(n.Node)))!;
         string name = ObjectNames.Of(nearest.Node);
         List<Constraint> unmet = [.. task.Constraints.Where(c => !c.IsMetBy(nearest.Node))];
-        IEnumerable<string> words = unmet.Select(c =>
+        IEnumerable<string> text = unmet.Select(c =>
             $"requires {c}; {name} has {(ConstraintMatching.ValueOf(c.Key, nearest.Node) is { Length: > 0 } value ? value : "none")}");
         Constraint first = unmet[0];
-        string mend = first.Equal && first.Key.StartsWith(ConstraintMatching.NodeLabelPrefix, StringComparison.OrdinalIgnoreCase)
+        string advice = first.Equal && first.Key.StartsWith(ConstraintMatching.NodeLabelPrefix, StringComparison.OrdinalIgnoreCase)
             ? $"swarmctl node update {name} --label-add {first.Key[ConstraintMatching.NodeLabelPrefix.Length..]}={first.Value}, "
             + "or change --constraint."
             : "Change --constraint, or join a node that meets it.";
         return new()
         {
             NearestNode = name,
-            Summary = $"{Count(nodes.Count)} not meeting constraints: {string.Join(", ", words)}",
-            Mend = mend,
+            Summary = $"{Count(nodes.Count)} not meeting constraints: {string.Join(", ", text)}",
+            Mend = advice,
         };
     }
 

@@ -25,7 +25,7 @@ internal sealed class PlacementFixes
     private readonly WhySnapshot _cluster;
     private readonly ClusterStore _store;
     private readonly ServiceSnapshot _present;
-    private readonly TaskRequirements _asked;
+    private readonly TaskRequirements _requested;
     private readonly WillFitResponse _unchanged;
     private readonly List<(Fix Fix, ulong Placed)> _found = [];
 
@@ -33,7 +33,7 @@ internal sealed class PlacementFixes
     public PlacementFixes(Service service, WhySnapshot cluster, ClusterStore store)
     {
         (_service, _cluster, _store) = (service, cluster, store);
-        _asked = TaskRequirements.Of(service).With(store.Read(view => StoredVolumes.TiesOf(view, service)));
+        _requested = TaskRequirements.Of(service).With(store.Read(view => StoredVolumes.TiesOf(view, service)));
         _present = new(service.Id, service, cluster.TasksOf(service.Id), cluster.Nodes);
         _unchanged = Try(service.Spec);
     }
@@ -52,11 +52,11 @@ internal sealed class PlacementFixes
 
     private void ActivateNodes()
     {
-        IEnumerable<NodeState> resting = _cluster.States
+        IEnumerable<NodeState> inactive = _cluster.States
             .Where(n => n.Node.Status?.State == NodeStatus.Types.State.Ready && !NodeEligibility.TakesNew(n.Node)
-                && Feasibility.Fits(_asked, n, FeasibilityFilters.All & ~FeasibilityFilters.Ready))
+                && Feasibility.Fits(_requested, n, FeasibilityFilters.All & ~FeasibilityFilters.Ready))
             .OrderByDescending(static n => n.FreeMemoryBytes);
-        foreach (NodeState node in resting.Take(MaxNodesTried))
+        foreach (NodeState node in inactive.Take(MaxNodesTried))
         {
             Node active = node.Node.Clone();
             active.Spec.Availability = NodeSpec.Types.Availability.Active;
@@ -71,14 +71,14 @@ internal sealed class PlacementFixes
     {
         bool stopsFirst = CanStartFirstStall();
         ServiceSpec Reserving(long bytes, long nanoCpus) => WithReservations(stopsFirst ? StoppingFirst(spec) : spec, bytes, nanoCpus);
-        if (_asked is { MemoryBytes: 0, NanoCpus: 0 } || (Try(Reserving(0, 0)) is var best && !Helps(best)))
+        if (_requested is { MemoryBytes: 0, NanoCpus: 0 } || (Try(Reserving(0, 0)) is var best && !Helps(best)))
         {
             return;
         }
         bool IsEnough(long bytes, long nanoCpus) => Placed(Try(Reserving(bytes, nanoCpus))) >= Placed(best);
-        long leastCpus = _asked.NanoCpus > 0 && IsEnough(0, _asked.NanoCpus) ? _asked.NanoCpus : 0;
-        long memory = Highest(MemorySteps, _asked.MemoryBytes, m => IsEnough(m, leastCpus));
-        long cpus = leastCpus > 0 ? leastCpus : Highest(CpuSteps, _asked.NanoCpus, c => IsEnough(memory, c));
+        long minCpus = _requested.NanoCpus > 0 && IsEnough(0, _requested.NanoCpus) ? _requested.NanoCpus : 0;
+        long memory = Highest(MemorySteps, _requested.MemoryBytes, m => IsEnough(m, minCpus));
+        long cpus = minCpus > 0 ? minCpus : Highest(CpuSteps, _requested.NanoCpus, c => IsEnough(memory, c));
         OfferReservations(Reserving(memory, cpus), title, flags, stopsFirst);
     }
 
@@ -86,12 +86,12 @@ internal sealed class PlacementFixes
     {
         (long memory, long cpus) = (spec.Task.Resources.Reservations.MemoryBytes, spec.Task.Resources.Reservations.NanoCpus);
         List<string> amounts = [];
-        if (memory < _asked.MemoryBytes)
+        if (memory < _requested.MemoryBytes)
         {
             amounts.Add(memory == 0 ? "no memory" : $"{ResourceExplainer.Size(memory)} of memory");
             flags.AddRange("--memory-reservation", ResourceExplainer.Size(memory).Replace(" ", "", StringComparison.Ordinal));
         }
-        if (cpus < _asked.NanoCpus)
+        if (cpus < _requested.NanoCpus)
         {
             amounts.Add(cpus == 0 ? "no CPUs" : ResourceExplainer.Cpus(cpus));
             flags.AddRange("--cpu-reservation", (cpus / 1e9).ToString(CultureInfo.InvariantCulture));
@@ -148,11 +148,11 @@ internal sealed class PlacementFixes
     private void RaiseReplicasPerNode()
     {
         ServiceSpec Allowing(long max) => Changed(s => s.Task.Placement.MaxReplicas = (ulong)max);
-        if (_asked.MaxReplicas == 0 || (Try(Allowing(0)) is var best && !Helps(best)))
+        if (_requested.MaxReplicas == 0 || (Try(Allowing(0)) is var best && !Helps(best)))
         {
             return;
         }
-        long min = FirstWhere((long)_asked.MaxReplicas + 1, (long)best.WantedTasks, m => Placed(Try(Allowing(m))) >= Placed(best));
+        long min = FirstWhere((long)_requested.MaxReplicas + 1, (long)best.WantedTasks, m => Placed(Try(Allowing(m))) >= Placed(best));
         Offer(Allowing(min), $"Allow {min} replicas per node", "--replicas-max-per-node", $"{min}");
     }
 
@@ -231,9 +231,9 @@ internal sealed class PlacementFixes
     private static ulong Missing(WillFitResponse outcome) => outcome.WantedTasks - Placed(outcome);
 
     // The highest amount that is enough: the asked one, a step below it, or 0.
-    private static long Highest(long[] steps, long asked, Func<long, bool> isEnough)
+    private static long Highest(long[] steps, long requested, Func<long, bool> isEnough)
     {
-        long[] falling = [.. steps.Where(s => s < asked).Append(asked).Append(0).Distinct().OrderDescending()];
+        long[] falling = [.. steps.Where(s => s < requested).Append(requested).Append(0).Distinct().OrderDescending()];
         return falling[FirstWhere(0, falling.Length - 1, i => isEnough(falling[i]))];
     }
 

@@ -12,20 +12,20 @@ internal static class ResourceExplainer
     /// <summary>Explains why none of the nodes has enough resources.</summary>
     public static FilterExplanation Explain(TaskRequirements task, List<NodeState> nodes)
     {
-        (NodeState nearest, List<Asked> lacking) = Nearest(task, nodes);
+        (NodeState nearest, List<Demand> lacking) = Nearest(task, nodes);
         return new()
         {
             NearestNode = ObjectNames.Of(nearest.Node),
             Summary = string.Join(", and ", lacking.Select(a => SummaryOf(a, nearest, nodes))),
-            Mend = string.Join(" ", lacking.Select(a => MendOf(a, nearest, nodes))),
+            Mend = string.Join(" ", lacking.Select(a => AdviceFor(a, nearest, nodes))),
         };
     }
 
     /// <summary>What each of several tasks wants, and what the closest node has of it.</summary>
     public static string InShort(TaskRequirements task, List<NodeState> nodes)
     {
-        (NodeState nearest, List<Asked> lacking) = Nearest(task, nodes);
-        foreach (Asked a in lacking)
+        (NodeState nearest, List<Demand> lacking) = Nearest(task, nodes);
+        foreach (Demand a in lacking)
         {
             NodeState largest = nodes.MaxBy(a.Total)!;
             if (a.Total(largest) < a.Amount)
@@ -39,21 +39,21 @@ internal static class ResourceExplainer
     }
 
     // Rounded amounts can look the same.
-    private static string Less(Asked asked, long amount) =>
-        asked.Text(Math.Max(0, amount)) is var text && text == asked.Text(asked.Amount) ? "slightly less" : text;
+    private static string Less(Demand demand, long amount) =>
+        demand.Text(Math.Max(0, amount)) is var text && text == demand.Text(demand.Amount) ? "slightly less" : text;
 
     // The closest node lacks the fewest kinds of resources, and has the largest part of the missing one.
-    private static (NodeState Node, List<Asked> Lacking) Nearest(TaskRequirements task, List<NodeState> nodes)
+    private static (NodeState Node, List<Demand> Lacking) Nearest(TaskRequirements task, List<NodeState> nodes)
     {
-        List<Asked> asked = AskedOf(task);
-        NodeState nearest = nodes.MinBy(n => Distance(asked, n))!;
-        return (nearest, [.. asked.Where(a => a.Amount > a.Free(nearest))]);
+        List<Demand> demand = DemandsOf(task);
+        NodeState nearest = nodes.MinBy(n => Distance(demand, n))!;
+        return (nearest, [.. demand.Where(a => a.Amount > a.Free(nearest))]);
     }
 
-    private static (int Kinds, double MissingPart) Distance(List<Asked> asked, NodeState node)
+    private static (int Kinds, double MissingPart) Distance(List<Demand> demand, NodeState node)
     {
         (int kinds, double missingPart) = (0, 0);
-        foreach (Asked a in asked)
+        foreach (Demand a in demand)
         {
             long free = a.Free(node);
             if (free < a.Amount)
@@ -64,41 +64,42 @@ internal static class ResourceExplainer
         return (kinds, missingPart);
     }
 
-    private static string SummaryOf(Asked asked, NodeState nearest, List<NodeState> nodes)
+    private static string SummaryOf(Demand demand, NodeState nearest, List<NodeState> nodes)
     {
-        NodeState largest = nodes.MaxBy(asked.Total)!;
-        return asked.Total(largest) < asked.Amount
-            ? $"requires {asked.Text(asked.Amount)}{asked.Of}; the largest node has {asked.Text(asked.Total(largest))} "
+        NodeState largest = nodes.MaxBy(demand.Total)!;
+        return demand.Total(largest) < demand.Amount
+            ? $"requires {demand.Text(demand.Amount)}{demand.Of}; the largest node has {demand.Text(demand.Total(largest))} "
             + $"({ObjectNames.Of(largest.Node)})"
-            : $"requires {asked.Text(asked.Amount)}{asked.Of}; the most available on any node is "
-            + $"{asked.Text(Math.Max(0, asked.Free(nearest)))} of {asked.Text(asked.Total(nearest))} ({ObjectNames.Of(nearest.Node)})";
+            : $"requires {demand.Text(demand.Amount)}{demand.Of}; the most available on any node is "
+            + $"{demand.Text(Math.Max(0, demand.Free(nearest)))} of {demand.Text(demand.Total(nearest))} ({ObjectNames.Of(nearest.Node)})";
     }
 
-    private static string MendOf(Asked asked, NodeState nearest, List<NodeState> nodes) =>
-        asked.Total(nodes.MaxBy(asked.Total)!) < asked.Amount
-            ? $"Lower {asked.Flag}, or add a node with at least {asked.Text(asked.Amount)}{asked.Of}."
-            : $"Lower {asked.Flag}, free {asked.Text(asked.Amount - asked.Free(nearest))}{asked.Of} on "
+    private static string AdviceFor(Demand demand, NodeState nearest, List<NodeState> nodes) =>
+        demand.Total(nodes.MaxBy(demand.Total)!) < demand.Amount
+            ? $"Lower {demand.Flag}, or add a node with at least {demand.Text(demand.Amount)}{demand.Of}."
+            : $"Lower {demand.Flag}, free {demand.Text(demand.Amount - demand.Free(nearest))}{demand.Of} on "
             + $"{ObjectNames.Of(nearest.Node)}, or add a node.";
 
-    private static List<Asked> AskedOf(TaskRequirements task)
+    private static List<Demand> DemandsOf(TaskRequirements task)
     {
-        var asked = new List<Asked>();
+        var demand = new List<Demand>();
         if (task.MemoryBytes > 0)
         {
-            asked.Add(
+            demand.Add(
                 new(task.MemoryBytes, " of memory", "--memory-reservation", Size, n =>
                     n.FreeMemoryBytes, n => n.Node.Description?.Resources?.MemoryBytes ?? 0));
         }
         if (task.NanoCpus > 0)
         {
-            asked.Add(
+            demand.Add(
                 new(task.NanoCpus, "", "--cpu-reservation", Cpus, n => n.FreeNanoCpus, n => n.Node.Description?.Resources?.NanoCpus ?? 0));
         }
         foreach ((string kind, long count) in task.Generic)
         {
-            asked.Add(new(count, "", "--generic-resources", v => $"{v} {kind}", n => n.FreeGeneric(kind), n => TotalGeneric(n.Node, kind)));
+            demand.Add(
+                new(count, "", "--generic-resources", v => $"{v} {kind}", n => n.FreeGeneric(kind), n => TotalGeneric(n.Node, kind)));
         }
-        return asked;
+        return demand;
     }
 
     private static long TotalGeneric(Node node, string kind) =>
@@ -115,6 +116,6 @@ internal static class ResourceExplainer
     /// <summary>An amount of memory in words.</summary>
     public static string Size(long sizeBytes) => ByteSizes.Format(sizeBytes).Replace(".0 ", " ", StringComparison.Ordinal);
 
-    private sealed record Asked(
+    private sealed record Demand(
         long Amount, string Of, string Flag, Func<long, string> Text, Func<NodeState, long> Free, Func<NodeState, long> Total);
 }

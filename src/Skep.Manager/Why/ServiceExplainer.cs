@@ -54,7 +54,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             Tasks = { shown },
             MoreTasks = (uint)(troubled.Count - shown.Count),
         };
-        explanation.Reasons.Add(OfTheWhole(service, count));
+        explanation.Reasons.Add(ServiceWideReasons(service, count));
         explanation.Reasons.Add(Summed(shown).Take(MaxReasons));
         explanation.Reasons.Add(LeftBehind(service).Take(MaxReasons));
         return explanation;
@@ -75,7 +75,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     }
 
     /// <summary>The first reason of a service; null if it has none.</summary>
-    public Reason? FirstReason(Service service) => OfTheWhole(service, cluster.CountOf(service)).FirstOrDefault()
+    public Reason? FirstReason(Service service) => ServiceWideReasons(service, cluster.CountOf(service)).FirstOrDefault()
         ?? Troubled(service).Select(t => _tasks.Explain(t).Reasons.FirstOrDefault()).FirstOrDefault(r => r is not null);
 
     /// <summary>The reason for the state of a service; null if it has none.</summary>
@@ -125,7 +125,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     [
         .. cluster.TasksOf(service.Id)
             .Where(t => cluster.IsLost(t) ? IsMissed(t, service) : t.DesiredState < TaskState.Remove && !TaskExplainer.IsAsDesired(t))
-            .Concat(GivenUpSlots(service))
+            .Concat(AbandonedSlots(service))
             .OrderBy(t => t.IsWanted() ? 0 : 1)
             .ThenBy(t => t.Slot)
             .ThenBy(t => t.Id, StringComparer.Ordinal),
@@ -136,7 +136,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         .Where(t => cluster.IsLost(t) && !IsMissed(t, service))
         .GroupBy(static t => t.NodeId)
         .OrderBy(static g => g.Key, StringComparer.Ordinal)
-        .Select(g => TaskExplainer.Away(g.First(), cluster.NodeOf(g.First()), $"has {UserText.Count(g.Count(), "lost task")}"));
+        .Select(g => TaskExplainer.Unavailable(g.First(), cluster.NodeOf(g.First()), $"has {UserText.Count(g.Count(), "lost task")}"));
 
     // A lost task holds nothing up once another task has taken its slot, or if its slot is the node that is down.
     private static bool IsMissed(SwarmTask lost, Service service) => lost.IsWanted() && !IsGlobal(service);
@@ -145,7 +145,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         service.Spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob;
 
     // The newest task of each slot that should have a running task and has none.
-    private IEnumerable<SwarmTask> GivenUpSlots(Service service)
+    private IEnumerable<SwarmTask> AbandonedSlots(Service service)
     {
         if (JobProgress.IsJob(service))
         {
@@ -164,7 +164,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             .Take((int)Math.Max(0, Math.Min((long)replicated.Replicas - filled.Count, int.MaxValue)));
     }
 
-    private IEnumerable<Reason> OfTheWhole(Service service, ListServiceStatusesResponse.Types.ServiceStatus count)
+    private IEnumerable<Reason> ServiceWideReasons(Service service, ListServiceStatusesResponse.Types.ServiceStatus count)
     {
         if (service.UpdateStatus is { } update && OfUpdate(service, update) is { } reason)
         {

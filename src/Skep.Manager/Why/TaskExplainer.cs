@@ -32,7 +32,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             Since = Timestamp.FromDateTimeOffset(task.ReportedAt()),
             Message = task.Status?.Message ?? "",
             Err = task.Status?.Err ?? "",
-            AsDesired = IsAsDesired(task) && !IsCutOff(task, node),
+            AsDesired = IsAsDesired(task) && !IsDisconnected(task, node),
             Lost = LostTasks.IsLost(task, node),
         };
         explanation.Reasons.Add(Reasons(task, node, service));
@@ -57,7 +57,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     /// <summary>The name of a task's service.</summary>
     public static string NameOf(SwarmTask task) => task.ServiceAnnotations?.Name ?? "";
 
-    private static bool IsCutOff(SwarmTask task, Node? node) =>
+    private static bool IsDisconnected(SwarmTask task, Node? node) =>
         task.NodeId.Length > 0 && !task.HasEnded() && TaskFacts.IsUnreachable(node);
 
     private IEnumerable<Reason> Reasons(SwarmTask task, Node? node, Service? service)
@@ -72,7 +72,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         }
         if (IsAsDesired(task))
         {
-            return IsCutOff(task, node) ? [Away(task, node, "is not reporting the task's status")] : [];
+            return IsDisconnected(task, node) ? [Unavailable(task, node, "is not reporting the task's status")] : [];
         }
         if (IsImpaired(task) && !TaskFacts.IsUnreachable(node))
         {
@@ -84,7 +84,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         }
         if (task.DesiredState < TaskState.Running && Predecessor(task) is { } old)
         {
-            return cluster.IsLost(old) ? [Coming(task, node)] : [Coming(task, node), Overlap(old)];
+            return cluster.IsLost(old) ? [Starting(task, node)] : [Starting(task, node), Overlap(old)];
         }
         var reasons = new List<Reason>();
         if (task.DesiredState < TaskState.Running)
@@ -93,7 +93,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         }
         if (reasons.Count == 0 || task.Observed() != TaskState.Ready || TaskFacts.IsUnreachable(node))
         {
-            reasons.Add(Coming(task, node));
+            reasons.Add(Starting(task, node));
         }
         return reasons;
     }
@@ -182,7 +182,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     }
 
     private static Reason Stopping(SwarmTask task, Node? node) => TaskFacts.IsUnreachable(node) && task.NodeId.Length > 0
-        ? Away(task, node, "cannot be reached to stop the task")
+        ? Unavailable(task, node, "cannot be reached to stop the task")
         : new()
         {
             Kind = Kind.Stopping,
@@ -193,7 +193,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         };
 
     /// <summary>Says that a task's node is down or was removed, and what follows from that.</summary>
-    public static Reason Away(SwarmTask task, Node? node, string consequence)
+    public static Reason Unavailable(SwarmTask task, Node? node, string consequence)
     {
         string name = node is null ? task.NodeId : ObjectNames.Of(node);
         string message = node?.Status?.Message is { Length: > 0 } m ? $" ({m})" : "";
@@ -255,12 +255,12 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     }
 
     // The task is starting.
-    private Reason Coming(SwarmTask task, Node? node)
+    private Reason Starting(SwarmTask task, Node? node)
     {
         TaskState state = task.Observed();
         if (state > TaskState.Pending && TaskFacts.IsUnreachable(node))
         {
-            return Away(task, node, "is not reporting the task's status");
+            return Unavailable(task, node, "is not reporting the task's status");
         }
         string name = node is null ? "its node" : ObjectNames.Of(node);
         string err = task.Status?.Err ?? "";
@@ -320,12 +320,12 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
 
     private Reason Unplaced(SwarmTask task, IReadOnlyList<NodeState> nodes)
     {
-        TaskRequirements asked = TaskRequirements.Of(task).With(cluster.VolumesOf(task));
-        if (cluster.ShortageOf(asked) is { } shortage)
+        TaskRequirements requested = TaskRequirements.Of(task).With(cluster.VolumesOf(task));
+        if (cluster.ShortageOf(requested) is { } shortage)
         {
             return PlacementExplainer.Explain(shortage);
         }
-        Reason reason = PlacementExplainer.Explain(asked, nodes);
+        Reason reason = PlacementExplainer.Explain(requested, nodes);
         if (reason.Filters.Any(static f => f.Filter == "resources") && cluster.Reservations.Count > 0)
         {
             IEnumerable<string> roles = cluster.Reservations.Select(static r => r.Role).Distinct().Order(StringComparer.Ordinal).Take(3);

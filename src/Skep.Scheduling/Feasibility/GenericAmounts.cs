@@ -44,16 +44,16 @@ public sealed class GenericAmounts
     /// <summary>What is asked, by kind. Only counts can be asked for.</summary>
     public static IReadOnlyList<KeyValuePair<string, long>> Asked(IEnumerable<GenericResource> reservations)
     {
-        Dictionary<string, long>? asked = null;
+        Dictionary<string, long>? requested = null;
         foreach (GenericResource r in reservations)
         {
             if (r.DiscreteResourceSpec is { } d)
             {
-                asked ??= new(StringComparer.Ordinal);
-                asked[d.Kind] = asked.GetValueOrDefault(d.Kind) + d.Value;
+                requested ??= new(StringComparer.Ordinal);
+                requested[d.Kind] = requested.GetValueOrDefault(d.Kind) + d.Value;
             }
         }
-        return asked is null ? [] : [.. asked];
+        return requested is null ? [] : [.. requested];
     }
 
     /// <summary>A copy that changes on its own.</summary>
@@ -65,10 +65,10 @@ public sealed class GenericAmounts
 
     /// <summary>Takes pieces for a task; the caller has checked that they are free.</summary>
     /// <returns>What the task got, to be recorded in it.</returns>
-    public List<GenericResource> Claim(IReadOnlyList<KeyValuePair<string, long>> asked)
+    public List<GenericResource> Claim(IReadOnlyList<KeyValuePair<string, long>> requested)
     {
         var got = new List<GenericResource>();
-        foreach ((string kind, long count) in asked)
+        foreach ((string kind, long count) in requested)
         {
             if (count <= 0)
             {

@@ -105,13 +105,13 @@ public sealed class NodeState
     public bool IsUsed(HostPort port) => _hostPorts?.ContainsKey(port) == true;
 
     /// <summary>Picks the pieces of generic resources a task gets. They count as taken once the task is put.</summary>
-    public IReadOnlyList<GenericResource> ChooseGeneric(TaskRequirements asked)
+    public IReadOnlyList<GenericResource> ChooseGeneric(TaskRequirements requested)
     {
-        if (asked.Generic.Count == 0 || _generic is null)
+        if (requested.Generic.Count == 0 || _generic is null)
         {
             return [];
         }
-        List<GenericResource> chosen = _generic.Claim(asked.Generic);
+        List<GenericResource> chosen = _generic.Claim(requested.Generic);
         _generic.Return(chosen);
         return chosen;
     }
@@ -137,24 +137,24 @@ public sealed class NodeState
     public void Put(SwarmTask task) => Put(task.Id, TaskUse.Of(task));
 
     /// <summary>Counts a task that is just being placed here.</summary>
-    public void Put(string taskId, TaskRequirements asked, IReadOnlyList<GenericResource> given) =>
-        Put(taskId, new(asked.ServiceId, true, asked.NanoCpus, asked.MemoryBytes, given, asked.HostPorts));
+    public void Put(string taskId, TaskRequirements requested, IReadOnlyList<GenericResource> given) =>
+        Put(taskId, new(requested.ServiceId, true, requested.NanoCpus, requested.MemoryBytes, given, requested.HostPorts));
 
     /// <summary>Counts several tasks that ask the same, for which the caller has found room. They are not known one by one.</summary>
-    public void Fill(TaskRequirements asked, int tasks)
+    public void Fill(TaskRequirements requested, int tasks)
     {
         if (tasks == 0)
         {
             return;
         }
-        FreeNanoCpus -= asked.NanoCpus * tasks;
-        FreeMemoryBytes -= asked.MemoryBytes * tasks;
-        for (int i = 0; i < tasks && asked.Generic.Count > 0; i++)
+        FreeNanoCpus -= requested.NanoCpus * tasks;
+        FreeMemoryBytes -= requested.MemoryBytes * tasks;
+        for (int i = 0; i < tasks && requested.Generic.Count > 0; i++)
         {
-            _generic?.Claim(asked.Generic);
+            _generic?.Claim(requested.Generic);
         }
-        CountPorts(asked.HostPorts);
-        CountActive(asked.ServiceId, tasks);
+        CountPorts(requested.HostPorts);
+        CountActive(requested.ServiceId, tasks);
     }
 
     /// <summary>A task is gone or has ended.</summary>

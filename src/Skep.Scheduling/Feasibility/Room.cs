@@ -10,26 +10,26 @@ public static class Room
         {
             return 0;
         }
-        long room = task.HostPorts.Count > 0 ? 1 : int.MaxValue;
+        long capacity = task.HostPorts.Count > 0 ? 1 : int.MaxValue;
         if (task.NanoCpus > 0)
         {
-            room = Math.Min(room, node.FreeNanoCpus / task.NanoCpus);
+            capacity = Math.Min(capacity, node.FreeNanoCpus / task.NanoCpus);
         }
         if (task.MemoryBytes > 0)
         {
-            room = Math.Min(room, node.FreeMemoryBytes / task.MemoryBytes);
+            capacity = Math.Min(capacity, node.FreeMemoryBytes / task.MemoryBytes);
         }
         foreach ((string kind, long count) in task.Generic)
         {
             if (count > 0)
             {
-                room = Math.Min(room, node.FreeGeneric(kind) / count);
+                capacity = Math.Min(capacity, node.FreeGeneric(kind) / count);
             }
         }
         if (task.MaxReplicas > 0)
         {
-            room = Math.Min(room, (long)Math.Min(task.MaxReplicas, int.MaxValue) - node.ActiveTasksOf(task.ServiceId));
+            capacity = Math.Min(capacity, (long)Math.Min(task.MaxReplicas, int.MaxValue) - node.ActiveTasksOf(task.ServiceId));
         }
-        return (int)room;
+        return (int)capacity;
     }
 }

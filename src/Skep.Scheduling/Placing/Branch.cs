@@ -11,8 +11,8 @@ internal abstract class Branch
 
     /// <summary>Gives back the node just taken, which got a task.</summary>
     /// <param name="score">Its new score.</param>
-    /// <param name="hasRoom">Whether another such task would fit.</param>
-    public abstract void Return(ulong score, bool hasRoom);
+    /// <param name="hasCapacity">Whether another such task would fit.</param>
+    public abstract void Return(ulong score, bool hasCapacity);
 
     /// <summary>Called once when everything was added.</summary>
     public abstract void Seal();
@@ -32,10 +32,10 @@ internal sealed class NodeBranch(int capacity) : Branch
 
     public override int Take() => _taken = _heap.TryDequeue(out int number, out _) ? number : -1;
 
-    public override void Return(ulong score, bool hasRoom)
+    public override void Return(ulong score, bool hasCapacity)
     {
         Tasks++;
-        if (hasRoom)
+        if (hasCapacity)
         {
             _heap.Enqueue(_taken, score);
         }
@@ -85,9 +85,9 @@ internal sealed class SpreadBranch : Branch
         return -1;
     }
 
-    public override void Return(ulong score, bool hasRoom)
+    public override void Return(ulong score, bool hasCapacity)
     {
-        _taken!.Return(score, hasRoom);
+        _taken!.Return(score, hasCapacity);
         Tasks++;
         _heap.Enqueue(_taken, (_taken.Tasks, _order[_taken]));
     }

@@ -15,7 +15,7 @@ public sealed class Fleet
     private readonly Stack<int> _freeNumbers = new();
     private readonly Dictionary<string, Home> _homes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HashSet<int>> _nodesOfService = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, bool[]> _nodeOnlyAnswers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, bool[]> _nodeOnlyResults = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Dictionary<string, SwarmTask>> _early = new(StringComparer.Ordinal);
     private NodeState?[] _nodes = new NodeState?[16];
     private int[] _activeTasks = new int[16];
@@ -59,7 +59,7 @@ public sealed class Fleet
     /// <summary>A node is new or changed.</summary>
     public void PutNode(Node node)
     {
-        _nodeOnlyAnswers.Clear();
+        _nodeOnlyResults.Clear();
         if (_numbers.TryGetValue(node.Id, out int known))
         {
             Refresh(_nodes[known]!, node);
@@ -94,7 +94,7 @@ public sealed class Fleet
         {
             return;
         }
-        _nodeOnlyAnswers.Clear();
+        _nodeOnlyResults.Clear();
         foreach (string taskId in _nodes[number]!.TaskIds.ToList())
         {
             Remove(taskId);
@@ -125,13 +125,13 @@ public sealed class Fleet
 
     /// <summary>Places a task and gives it the generic resources it asks for.</summary>
     /// <returns>The resources it was given.</returns>
-    public IReadOnlyList<GenericResource> Place(string taskId, TaskRequirements asked, int number)
+    public IReadOnlyList<GenericResource> Place(string taskId, TaskRequirements requested, int number)
     {
         NodeState node = _nodes[number]!;
-        IReadOnlyList<GenericResource> given = node.ChooseGeneric(asked);
+        IReadOnlyList<GenericResource> given = node.ChooseGeneric(requested);
         Leave(taskId, number);
-        node.Put(taskId, asked, given);
-        Arrive(taskId, new(number, asked.ServiceId));
+        node.Put(taskId, requested, given);
+        Arrive(taskId, new(number, requested.ServiceId));
         return given;
     }
 
@@ -195,20 +195,20 @@ public sealed class Fleet
     /// <summary>By node number: may such a task run there, going by the node alone? False for numbers not in use.</summary>
     public ReadOnlySpan<bool> NodeOnly(TaskRequirements task)
     {
-        if (!_nodeOnlyAnswers.TryGetValue(task.NodeOnlyKey, out bool[]? answers))
+        if (!_nodeOnlyResults.TryGetValue(task.NodeOnlyKey, out bool[]? responses))
         {
-            if (_nodeOnlyAnswers.Count == MaxCachedResponses)
+            if (_nodeOnlyResults.Count == MaxCachedResponses)
             {
-                _nodeOnlyAnswers.Clear();
+                _nodeOnlyResults.Clear();
             }
-            answers = new bool[Numbers];
-            for (int i = 0; i < answers.Length; i++)
+            responses = new bool[Numbers];
+            for (int i = 0; i < responses.Length; i++)
             {
-                answers[i] = _nodes[i] is { } node && Feasibility.Fits(task, node, FeasibilityFilters.NodeOnly);
+                responses[i] = _nodes[i] is { } node && Feasibility.Fits(task, node, FeasibilityFilters.NodeOnly);
             }
-            _nodeOnlyAnswers[task.NodeOnlyKey] = answers;
+            _nodeOnlyResults[task.NodeOnlyKey] = responses;
         }
-        return answers;
+        return responses;
     }
 
     private static bool IsDown(Node node) => node.Status?.State == NodeStatus.Types.State.Down;

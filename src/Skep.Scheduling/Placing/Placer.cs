@@ -15,27 +15,27 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
 
     /// <summary>Places as many of the tasks as there is room for, from the first on.</summary>
     /// <returns>How many were placed.</returns>
-    public int Place(TaskRequirements asked, IReadOnlyList<SwarmTask> tasks, DateTimeOffset now, List<Placed> placed)
+    public int Place(TaskRequirements requested, IReadOnlyList<SwarmTask> tasks, DateTimeOffset now, List<Placed> placed)
     {
         if (tasks.Count == 0)
         {
             return 0;
         }
-        if (asked.Volumes.Held is [var volume, ..])
+        if (requested.Volumes.Held is [var volume, ..])
         {
-            return PlaceOn(fleet.NumberOf(volume.NodeId), asked, tasks, placed);
+            return PlaceOn(fleet.NumberOf(volume.NodeId), requested, tasks, placed);
         }
-        Score(asked, SpecKey.Of(tasks[0]), now);
-        if (tasks.Count == 1 && asked.SpreadKeys.Count == 0)
+        Score(requested, SpecKey.Of(tasks[0]), now);
+        if (tasks.Count == 1 && requested.SpreadKeys.Count == 0)
         {
-            int best = Best(asked);
+            int best = Best(requested);
             if (best >= 0)
             {
-                placed.Add(new(tasks[0], best, fleet.Place(tasks[0].Id, asked, best)));
+                placed.Add(new(tasks[0], best, fleet.Place(tasks[0].Id, requested, best)));
             }
             return best >= 0 ? 1 : 0;
         }
-        Branch root = asked.SpreadKeys.Count == 0 ? Leaf(asked) : Tree(asked);
+        Branch root = requested.SpreadKeys.Count == 0 ? Leaf(requested) : Tree(requested);
         for (int i = 0; i < tasks.Count; i++)
         {
             int number = root.Take();
@@ -43,32 +43,32 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
             {
                 return i;
             }
-            placed.Add(new(tasks[i], number, fleet.Place(tasks[i].Id, asked, number)));
-            root.Return(Rescore(number, asked.ServiceId), Feasibility.Fits(asked, fleet[number], FeasibilityFilters.Usage));
+            placed.Add(new(tasks[i], number, fleet.Place(tasks[i].Id, requested, number)));
+            root.Return(Rescore(number, requested.ServiceId), Feasibility.Fits(requested, fleet[number], FeasibilityFilters.Usage));
         }
         return tasks.Count;
     }
 
     // A volume leaves no choice, so no other node is looked at.
-    private int PlaceOn(int number, TaskRequirements asked, IReadOnlyList<SwarmTask> tasks, List<Placed> placed)
+    private int PlaceOn(int number, TaskRequirements requested, IReadOnlyList<SwarmTask> tasks, List<Placed> placed)
     {
         int count = 0;
-        for (; number >= 0 && count < tasks.Count && Feasibility.Fits(asked, fleet[number]); count++)
+        for (; number >= 0 && count < tasks.Count && Feasibility.Fits(requested, fleet[number]); count++)
         {
-            placed.Add(new(tasks[count], number, fleet.Place(tasks[count].Id, asked, number)));
+            placed.Add(new(tasks[count], number, fleet.Place(tasks[count].Id, requested, number)));
         }
         return count;
     }
 
     // For one task a walk over the scores is enough; only nodes that would be better than the best so far are looked at.
-    private int Best(TaskRequirements asked)
+    private int Best(TaskRequirements requested)
     {
-        ReadOnlySpan<bool> nodeOnly = fleet.NodeOnly(asked);
+        ReadOnlySpan<bool> nodeOnly = fleet.NodeOnly(requested);
         ulong min = ulong.MaxValue;
         int best = -1;
         for (int i = 0; i < nodeOnly.Length; i++)
         {
-            if (_scores[i] < min && nodeOnly[i] && Feasibility.Fits(asked, fleet[i], FeasibilityFilters.Usage))
+            if (_scores[i] < min && nodeOnly[i] && Feasibility.Fits(requested, fleet[i], FeasibilityFilters.Usage))
             {
                 (min, best) = (_scores[i], i);
             }
@@ -76,13 +76,13 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
         return best;
     }
 
-    private NodeBranch Leaf(TaskRequirements asked)
+    private NodeBranch Leaf(TaskRequirements requested)
     {
-        ReadOnlySpan<bool> nodeOnly = fleet.NodeOnly(asked);
+        ReadOnlySpan<bool> nodeOnly = fleet.NodeOnly(requested);
         var leaf = new NodeBranch(nodeOnly.Length);
         for (int i = 0; i < nodeOnly.Length; i++)
         {
-            if (nodeOnly[i] && Feasibility.Fits(asked, fleet[i], FeasibilityFilters.Usage))
+            if (nodeOnly[i] && Feasibility.Fits(requested, fleet[i], FeasibilityFilters.Usage))
             {
                 leaf.Add(i, _scores[i]);
             }
@@ -92,15 +92,15 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
     }
 
     // A branch's tasks are those of all its nodes, feasible or not, so that what runs there already counts.
-    private SpreadBranch Tree(TaskRequirements asked)
+    private SpreadBranch Tree(TaskRequirements requested)
     {
-        string[] keys = [.. asked.SpreadKeys];
+        string[] keys = [.. requested.SpreadKeys];
         var root = new SpreadBranch();
-        ReadOnlySpan<bool> nodeOnly = fleet.NodeOnly(asked);
+        ReadOnlySpan<bool> nodeOnly = fleet.NodeOnly(requested);
         for (int i = 0; i < nodeOnly.Length; i++)
         {
             int tasks = NodeScore.ServiceTasks(_scores[i]);
-            bool fits = nodeOnly[i] && Feasibility.Fits(asked, fleet[i], FeasibilityFilters.Usage);
+            bool fits = nodeOnly[i] && Feasibility.Fits(requested, fleet[i], FeasibilityFilters.Usage);
             if (!fits && tasks == 0)
             {
                 continue;
@@ -130,7 +130,7 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
         return root;
     }
 
-    private void Score(TaskRequirements asked, SpecKey spec, DateTimeOffset now)
+    private void Score(TaskRequirements requested, SpecKey spec, DateTimeOffset now)
     {
         ReadOnlySpan<int> active = fleet.ActiveTasks;
         if (_scores.Length < active.Length)
@@ -141,9 +141,9 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
         {
             _scores[i] = NodeScore.Of(0, 0, active[i], i);
         }
-        foreach (int number in fleet.NodesOf(asked.ServiceId))
+        foreach (int number in fleet.NodesOf(requested.ServiceId))
         {
-            Rescore(number, asked.ServiceId);
+            Rescore(number, requested.ServiceId);
         }
         foreach ((string nodeId, int count) in failures.Of(spec, now))
         {

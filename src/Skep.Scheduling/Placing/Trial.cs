@@ -8,19 +8,19 @@ namespace Skep.Scheduling;
 /// </summary>
 public sealed class Trial
 {
-    private readonly TaskRequirements _asked;
+    private readonly TaskRequirements _requested;
     private readonly Dictionary<string, NodeState> _nodes;
     private long _free;
 
     /// <summary>Begins with these nodes, which the trial changes.</summary>
-    public Trial(TaskRequirements asked, IReadOnlyCollection<NodeState> copies)
+    public Trial(TaskRequirements requested, IReadOnlyCollection<NodeState> copies)
     {
-        _asked = asked;
+        _requested = requested;
         _nodes = new(copies.Count, StringComparer.Ordinal);
         foreach (NodeState node in copies)
         {
             _nodes[node.Node.Id] = node;
-            _free += Room.On(node, asked);
+            _free += Room.On(node, requested);
         }
     }
 
@@ -38,10 +38,10 @@ public sealed class Trial
     {
         if (_nodes.TryGetValue(task.NodeId, out NodeState? node))
         {
-            int before = Room.On(node, _asked);
+            int before = Room.On(node, _requested);
             if (node.Remove(task.Id))
             {
-                _free += Room.On(node, _asked) - before;
+                _free += Room.On(node, _requested) - before;
             }
         }
     }
@@ -51,9 +51,9 @@ public sealed class Trial
     {
         if (_nodes.TryGetValue(task.NodeId, out NodeState? node) && NodeState.Holds(task))
         {
-            int before = Room.On(node, _asked);
+            int before = Room.On(node, _requested);
             node.Put(task);
-            _free += Room.On(node, _asked) - before;
+            _free += Room.On(node, _requested) - before;
         }
     }
 
@@ -62,7 +62,7 @@ public sealed class Trial
     {
         foreach (NodeState node in _nodes.Values)
         {
-            node.Fill(_asked, Room.On(node, _asked));
+            node.Fill(_requested, Room.On(node, _requested));
         }
         return _nodes.Values;
     }

@@ -109,12 +109,12 @@ public sealed class RoleLedger
         {
             return Quantities.Unlimited;
         }
-        Quantities room = RoomBesideKept(role);
+        Quantities capacity = CapacityExcludingKept(role);
         for (string? at = role; at is not null; at = RolePaths.ParentOf(at))
         {
-            room = _settings.TryGetValue(at, out RoleSetting? setting) ? room.Min(RoomWithin(setting)) : room;
+            capacity = _settings.TryGetValue(at, out RoleSetting? setting) ? capacity.Min(CapacityWithin(setting)) : capacity;
         }
-        return room;
+        return capacity;
     }
 
     /// <summary>What is kept for a role and not used yet. Where only CPU or only memory is kept, the other has no bound.</summary>
@@ -127,20 +127,21 @@ public sealed class RoleLedger
         : default;
 
     /// <summary>Why a role may not have something; null if it may.</summary>
-    public RoleShortage? Shortage(string role, Quantities asked)
+    public RoleShortage? Shortage(string role, Quantities requested)
     {
-        if (RoomFor(role).Contains(asked))
+        if (RoomFor(role).Contains(requested))
         {
             return null;
         }
         for (string? at = role; at is not null; at = RolePaths.ParentOf(at))
         {
-            if (_settings.TryGetValue(at, out RoleSetting? setting) && RoomWithin(setting) is var room && !room.Contains(asked))
+            if (_settings.TryGetValue(at, out RoleSetting? setting) && CapacityWithin(setting) is var capacity
+                && !capacity.Contains(requested))
             {
-                return RoleShortage.OfLimit(setting, UsedBy(at), asked, ofCpu: asked.NanoCpus > room.NanoCpus);
+                return RoleShortage.OfLimit(setting, UsedBy(at), requested, ofCpu: requested.NanoCpus > capacity.NanoCpus);
             }
         }
-        bool ofCpu = asked.NanoCpus > RoomBesideKept(role).NanoCpus;
+        bool ofCpu = requested.NanoCpus > CapacityExcludingKept(role).NanoCpus;
         RoleSetting keeper = _keeping.Where(s => !RolePaths.IsWithin(role, s.Name))
             .MaxBy(s => ofCpu ? Unmet(s).NanoCpus : Unmet(s).MemoryBytes)!;
         return RoleShortage.OfKept(keeper, Free, ofCpu);
@@ -164,14 +165,14 @@ public sealed class RoleLedger
     private Quantities Unmet(RoleSetting kept) =>
         (new Quantities(kept.KeepNanoCpus, kept.KeepMemoryBytes) - UsedBy(kept.Name)).NotBelowZero();
 
-    private Quantities RoomWithin(RoleSetting limits) => (Quantities.Unlimited with
+    private Quantities CapacityWithin(RoleSetting limits) => (Quantities.Unlimited with
     {
         NanoCpus = limits.LimitNanoCpus - UsedBy(limits.Name).NanoCpus ?? long.MaxValue,
         MemoryBytes = limits.LimitMemoryBytes - UsedBy(limits.Name).MemoryBytes ?? long.MaxValue,
     }).NotBelowZero();
 
     // A role may always have what is kept for itself, even where more is kept than the cluster has.
-    private Quantities RoomBesideKept(string role)
+    private Quantities CapacityExcludingKept(string role)
     {
         Quantities others = default, own = default;
         foreach (RoleSetting kept in _keeping)

@@ -10,18 +10,18 @@ namespace Skep.Scheduling;
 /// <param name="IsKeptForOthers">Whether the cause is what other roles keep, and no limit.</param>
 public sealed record RoleShortage(string Status, string Summary, string Mend, bool IsKeptForOthers)
 {
-    internal static RoleShortage OfLimit(RoleSetting role, Quantities used, Quantities asked, bool ofCpu)
+    internal static RoleShortage OfLimit(RoleSetting role, Quantities used, Quantities requested, bool ofCpu)
     {
-        (long limit, long has, long asks) = ofCpu
-            ? (role.LimitNanoCpus ?? 0, used.NanoCpus, asked.NanoCpus)
-            : (role.LimitMemoryBytes ?? 0, used.MemoryBytes, asked.MemoryBytes);
+        (long limit, long has, long required) = ofCpu
+            ? (role.LimitNanoCpus ?? 0, used.NanoCpus, requested.NanoCpus)
+            : (role.LimitMemoryBytes ?? 0, used.MemoryBytes, requested.MemoryBytes);
         return new(
             $"share {role.Name} would exceed its limit of {Amount(limit, ofCpu)}",
-            asks > limit ? $"a task requires {Amount(asks, ofCpu)}, and {role.Name} is limited to {Amount(limit, ofCpu)}"
+            required > limit ? $"a task requires {Amount(required, ofCpu)}, and {role.Name} is limited to {Amount(limit, ofCpu)}"
                 : has == limit ? $"{role.Name} has reached its limit of {Amount(limit, ofCpu)}"
                 : $"{role.Name} uses {Amount(has, ofCpu)} of its limit of {Amount(limit, ofCpu)}; "
-                    + $"another task requires {Amount(asks, ofCpu)}",
-            (asks > limit ? $"Lower --{Flag(ofCpu)}-reservation" : "Stop other tasks in the share")
+                    + $"another task requires {Amount(required, ofCpu)}",
+            (required > limit ? $"Lower --{Flag(ofCpu)}-reservation" : "Stop other tasks in the share")
                 + $", or raise the limit: swarmctl share set {Quoted(role.Name)} --limit-{Flag(ofCpu)} …",
             IsKeptForOthers: false);
     }

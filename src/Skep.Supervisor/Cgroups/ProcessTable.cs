@@ -23,7 +23,7 @@ internal static class ProcessTable
         }
     }
 
-    public static bool AnyLives(int session, uint ownUid) => Of(session, ownUid).Count > 0;
+    public static bool AnyAlive(int session, uint ownUid) => Of(session, ownUid).Count > 0;
 
     private static List<int> Of(int session, uint ownUid)
     {

@@ -78,7 +78,7 @@ internal sealed class TaskCgroup(IReadOnlyList<string> directories, uint ownUid)
     {
         if (directories.Count == 0)
         {
-            return !ProcessTable.AnyLives(mainPid, ownUid);
+            return !ProcessTable.AnyAlive(mainPid, ownUid);
         }
         bool gone = true;
         foreach (string directory in directories)

@@ -32,7 +32,7 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
     private bool _greeted;
     private bool _watching;
     private bool _closeWhenSent;
-    private bool _waitsForRoom;
+    private bool _waitsUntilWritable;
     private LogFeed? _log;
 
     public Connection(EventLoop loop, int fd, ControlServer server)
@@ -49,7 +49,7 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
     }
 
     /// <summary>Whether more of a log may be sent now.</summary>
-    public bool HasRoomForLog => _fd >= 0 && _outLength - _outAt < LogWindowBytes;
+    public bool HasLogCapacity => _fd >= 0 && _outLength - _outAt < LogWindowBytes;
 
     public void OnReady(uint events)
     {
@@ -65,7 +65,7 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
     }
 
     /// <summary>Sends the state of a task, if this client has requested it.</summary>
-    public void Tell(TaskReport report)
+    public void Notify(TaskReport report)
     {
         if (_watching)
         {
@@ -163,7 +163,7 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
         {
             throw new WireException("a frame arrived before the hello");
         }
-        Answer answer = (code, message) => Write(FrameKind.Reply, requestId, w =>
+        Respond respond = (code, message) => Write(FrameKind.Reply, requestId, w =>
         {
             w.U8((byte)code);
             w.Text(message);
@@ -176,29 +176,29 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
             case FrameKind.Start:
                 var start = StartRequest.Read(ref r);
                 r.End();
-                _server.Tasks.Start(start, answer);
+                _server.Tasks.Start(start, respond);
                 break;
             case FrameKind.Stop:
                 (string? stopped, int signal, long graceMs) = (r.Text(), r.I32(), r.I64());
                 r.End();
                 if (signal is < 0 or > 64)
                 {
-                    answer(ReplyCode.BadRequest, $"signal {signal}: expected 0 to 64");
+                    respond(ReplyCode.BadRequest, $"signal {signal}: expected 0 to 64");
                     break;
                 }
-                _server.Tasks.Stop(stopped, signal, graceMs, answer);
+                _server.Tasks.Stop(stopped, signal, graceMs, respond);
                 break;
             case FrameKind.Remove:
                 string removed = r.Text();
                 r.End();
-                _server.Tasks.Remove(removed, answer);
+                _server.Tasks.Remove(removed, respond);
                 break;
             case FrameKind.Logs:
                 var logs = LogRequest.Read(ref r);
                 r.End();
                 if (_server.Tasks.Find(logs.TaskId) is not { } task)
                 {
-                    answer(ReplyCode.NotFound, $"task {logs.TaskId} does not exist");
+                    respond(ReplyCode.NotFound, $"task {logs.TaskId} does not exist");
                     break;
                 }
                 _log?.Dispose();
@@ -231,7 +231,7 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
             _watching = true;
             foreach (TaskReport report in _server.Tasks.Reports)
             {
-                Tell(report);
+                Notify(report);
             }
             Write(FrameKind.SnapshotEnd, 0, static _ => { });
         }
@@ -283,7 +283,7 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
                     Close(null);
                     return;
                 }
-                WaitForRoom(true);
+                WaitUntilWritable(true);
                 return;
             }
             _outAt += (int)count;
@@ -293,18 +293,18 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
         {
             _out = new byte[4096];
         }
-        WaitForRoom(false);
+        WaitUntilWritable(false);
         if (_closeWhenSent)
         {
             Close(null);
         }
     }
 
-    private void WaitForRoom(bool wait)
+    private void WaitUntilWritable(bool wait)
     {
-        if (_fd >= 0 && wait != _waitsForRoom)
+        if (_fd >= 0 && wait != _waitsUntilWritable)
         {
-            _waitsForRoom = wait;
+            _waitsUntilWritable = wait;
             _loop.Change(_token, wait ? Consts.EPollIn | Consts.EPollOut : Consts.EPollIn);
         }
     }

@@ -31,7 +31,7 @@ internal sealed unsafe class ControlServer : IEventSource
             cgroups.CanLimit(Controller.Pids), cgroups.Text);
         _fd = Listen(path);
         loop.Watch(_fd, Consts.EPollIn, this);
-        tasks.Changed += Tell;
+        tasks.Changed += Notify;
     }
 
     public TaskTable Tasks { get; }
@@ -65,11 +65,11 @@ internal sealed unsafe class ControlServer : IEventSource
 
     public void Closed(Connection connection) => _connections.Remove(connection);
 
-    private void Tell(TaskReport report)
+    private void Notify(TaskReport report)
     {
         foreach (Connection connection in (Connection[])[.. _connections])
         {
-            connection.Tell(report);
+            connection.Notify(report);
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed class LogFeed : IDisposable
     /// <summary>Sends records as long as there is room.</summary>
     public void Pump()
     {
-        while (!_ended && _peer.HasRoomForLog)
+        while (!_ended && _peer.HasLogCapacity)
         {
             // Checked before reading, so that all records written before the task's end are read.
             bool ended = _task.Report.Phase == TaskPhase.Exited;

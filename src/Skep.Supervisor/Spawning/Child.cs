@@ -34,7 +34,7 @@ internal static unsafe class Child
     /// Call this once before the first start. Without ahead-of-time compilation, it makes the runtime compile everything that the child
     /// executes. In the child, that would need locks that another thread may hold, and more stack than the child has.
     /// </summary>
-    public static void Rehearse()
+    public static void WarmUp()
     {
         if (!IsCompiledAhead)
         {

@@ -54,7 +54,7 @@ internal sealed unsafe class Spawner : IEventSource, IDisposable
             CgroupFiles.Read("/proc/sys/kernel/cap_last_cap").AsSpan().Trim(), NumberStyles.None,
             CultureInfo.InvariantCulture, out int last) ? last : 40;
         loop.Watch(_event, Consts.EPollIn, this);
-        Child.Rehearse();
+        Child.WarmUp();
         _threads = Child.IsCompiledAhead ? Math.Clamp(Environment.ProcessorCount, 1, MaxThreads) : 0;
         for (int i = 0; i < _threads; i++)
         {
@@ -140,7 +140,7 @@ internal sealed unsafe class Spawner : IEventSource, IDisposable
         int pid = 0, pidFd = -1, outRead = -1, errRead = -1;
         if (error is null)
         {
-            error = GiveDirectories(job) ?? Try(() => TaskDirectory.WriteState(directory, record));
+            error = ChownDirectories(job) ?? Try(() => TaskDirectory.WriteState(directory, record));
         }
         if (error is null)
         {
@@ -169,7 +169,7 @@ internal sealed unsafe class Spawner : IEventSource, IDisposable
     }
 
     // Only the supervisor knows the user id of a task that names no user.
-    private static string? GiveDirectories(SpawnJob job)
+    private static string? ChownDirectories(SpawnJob job)
     {
         foreach (TaskMount mount in job.Request.Mounts)
         {

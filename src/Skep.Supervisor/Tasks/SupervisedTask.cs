@@ -24,7 +24,7 @@ internal sealed class SupervisedTask : IDisposable
     private OutputReader? _err;
     private PidWatch? _process;
     private bool _ending;
-    private bool _askedToStop;
+    private bool _stopRequested;
     private bool _adopted;
 
     /// <param name="loop">The event loop.</param>
@@ -111,9 +111,9 @@ internal sealed class SupervisedTask : IDisposable
         {
             _process?.Signal(signal);
         }
-        else if (!_askedToStop)
+        else if (!_stopRequested)
         {
-            _askedToStop = true;
+            _stopRequested = true;
             _process?.Signal(_record.StopSignal);
         }
         graceMs = graceMs < 0 ? _record.StopGraceMs : graceMs;
@@ -161,7 +161,7 @@ internal sealed class SupervisedTask : IDisposable
         if (_adopted)
         {
             // The process is not a child of this one, but the kernel may still report its exit status.
-            AskForeignStatus(5);
+            QueryForeignStatus(5);
         }
         else
         {
@@ -169,7 +169,7 @@ internal sealed class SupervisedTask : IDisposable
         }
     }
 
-    private void AskForeignStatus(int triesLeft)
+    private void QueryForeignStatus(int triesLeft)
     {
         if (_process?.ForeignStatus() is { } status)
         {
@@ -178,7 +178,7 @@ internal sealed class SupervisedTask : IDisposable
         else if (triesLeft > 0)
         {
             // Its parent, init, has not waited for it yet.
-            _loop.After(20, () => AskForeignStatus(triesLeft - 1));
+            _loop.After(20, () => QueryForeignStatus(triesLeft - 1));
         }
         else
         {

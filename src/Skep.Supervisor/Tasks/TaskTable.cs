@@ -8,7 +8,7 @@ using Skep.Supervisor.Spawning;
 namespace Skep.Supervisor.Tasks;
 
 /// <summary>Sends the answer to a request.</summary>
-internal delegate void Answer(ReplyCode code, string message);
+internal delegate void Respond(ReplyCode code, string message);
 
 /// <summary>All tasks of the node that have not been removed.</summary>
 internal sealed unsafe class TaskTable : IDisposable
@@ -27,8 +27,8 @@ internal sealed unsafe class TaskTable : IDisposable
     private readonly Dictionary<string, SupervisedTask> _tasks = new(StringComparer.Ordinal);
     private readonly Dictionary<int, SupervisedTask> _byPid = [];
     private readonly Dictionary<int, int> _earlyEnds = [];
-    private readonly Dictionary<string, List<Answer>> _starting = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, List<Answer>> _removing = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<Respond>> _starting = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<Respond>> _removing = new(StringComparer.Ordinal);
     private bool _sweeping;
 
     /// <param name="loop">The event loop.</param>
@@ -93,75 +93,75 @@ internal sealed unsafe class TaskTable : IDisposable
         }
     }
 
-    public void Start(StartRequest request, Answer answer)
+    public void Start(StartRequest request, Respond respond)
     {
         if (request.Fault() is { } fault)
         {
-            answer(ReplyCode.BadRequest, fault);
+            respond(ReplyCode.BadRequest, fault);
         }
-        else if (_starting.TryGetValue(request.TaskId, out List<Answer>? waiting))
+        else if (_starting.TryGetValue(request.TaskId, out List<Respond>? waiting))
         {
             // The same request is already in progress: both receive its result.
-            waiting.Add(answer);
+            waiting.Add(respond);
         }
         else if (_tasks.ContainsKey(request.TaskId))
         {
-            answer(ReplyCode.AlreadyExists, $"task {request.TaskId} was already started");
+            respond(ReplyCode.AlreadyExists, $"task {request.TaskId} was already started");
         }
         else if (_tasks.Count >= MaxTasks)
         {
-            answer(ReplyCode.StartFailed, $"this node already has {MaxTasks} process tasks, the maximum");
+            respond(ReplyCode.StartFailed, $"this node already has {MaxTasks} process tasks, the maximum");
         }
         else if (TaskCgroup.Unsupported(_cgroups, request) is { } unsupported)
         {
-            answer(ReplyCode.Unsupported, unsupported);
+            respond(ReplyCode.Unsupported, unsupported);
         }
         else if (Libc.GetEUid() != 0 && RootOnlyFeatures.Unsupported(request) is { } needsRoot)
         {
-            answer(ReplyCode.Unsupported, needsRoot);
+            respond(ReplyCode.Unsupported, needsRoot);
         }
         else
         {
-            Post(request, answer);
+            Post(request, respond);
         }
     }
 
-    public void Stop(string taskId, int signal, long graceMs, Answer answer)
+    public void Stop(string taskId, int signal, long graceMs, Respond respond)
     {
         if (!_tasks.TryGetValue(taskId, out SupervisedTask? task))
         {
-            answer(ReplyCode.NotFound, $"task {taskId} does not exist");
+            respond(ReplyCode.NotFound, $"task {taskId} does not exist");
             return;
         }
-        if (_starting.TryGetValue(taskId, out List<Answer>? waiting))
+        if (_starting.TryGetValue(taskId, out List<Respond>? waiting))
         {
             // The task is still being started: stop it afterwards.
-            waiting.Add((_, _) => Stop(taskId, signal, graceMs, answer));
+            waiting.Add((_, _) => Stop(taskId, signal, graceMs, respond));
             return;
         }
         task.Stop(signal, graceMs);
-        answer(ReplyCode.Ok, "");
+        respond(ReplyCode.Ok, "");
     }
 
     /// <summary>Removes a task; kills it first if it is running. Answers when nothing is left of it.</summary>
-    public void Remove(string taskId, Answer answer)
+    public void Remove(string taskId, Respond respond)
     {
         if (!_tasks.TryGetValue(taskId, out SupervisedTask? task))
         {
-            answer(ReplyCode.Ok, "");
+            respond(ReplyCode.Ok, "");
         }
         else if (task.Report.Phase == TaskPhase.Exited)
         {
             Forget(taskId, task);
-            answer(ReplyCode.Ok, "");
+            respond(ReplyCode.Ok, "");
         }
-        else if (_removing.TryGetValue(taskId, out List<Answer>? waiting))
+        else if (_removing.TryGetValue(taskId, out List<Respond>? waiting))
         {
-            waiting.Add(answer);
+            waiting.Add(respond);
         }
         else
         {
-            _removing[taskId] = [answer];
+            _removing[taskId] = [respond];
             task.Forgotten = true;
             task.Kill();
         }
@@ -169,7 +169,7 @@ internal sealed unsafe class TaskTable : IDisposable
 
     public void Dispose() => _spawner.Dispose();
 
-    private void Post(StartRequest request, Answer answer)
+    private void Post(StartRequest request, Respond respond)
     {
         (uint uid, uint own) = (request.Uid, StartRequest.TaskOwnId);
         if (Libc.GetEUid() != 0)
@@ -180,14 +180,14 @@ internal sealed unsafe class TaskTable : IDisposable
         {
             if (_uids.Take() is not { } taken)
             {
-                answer(ReplyCode.StartFailed, "no user id is free for the task: set a user in its spec");
+                respond(ReplyCode.StartFailed, "no user id is free for the task: set a user in its spec");
                 return;
             }
             uid = own = taken;
         }
         uint gid = Libc.GetEUid() != 0 ? Libc.GetEGid() : request.Gid == StartRequest.TaskOwnId ? uid : request.Gid;
         _tasks[request.TaskId] = NewTask(new TaskReport(request.TaskId, TaskPhase.Starting));
-        _starting[request.TaskId] = [answer];
+        _starting[request.TaskId] = [respond];
         Live++;
         if (!_spawner.TryPost(new SpawnJob(request, _directories.RunOf(request.TaskId), uid, gid, own)))
         {
@@ -207,11 +207,11 @@ internal sealed unsafe class TaskTable : IDisposable
             (SupervisedTask? task, TaskRecord? record) = (_tasks[id], spawned.Record!);
             _byPid[record.Pid] = task;
             task.Watch(record, spawned.PidFd, spawned.OutFd, spawned.ErrFd, adopted: false);
-            if (_starting.Remove(id, out List<Answer>? waiting))
+            if (_starting.Remove(id, out List<Respond>? waiting))
             {
-                foreach (Answer answer in waiting)
+                foreach (Respond respond in waiting)
                 {
-                    answer(ReplyCode.Ok, "");
+                    respond(ReplyCode.Ok, "");
                 }
             }
             if (_earlyEnds.Remove(record.Pid, out int status))
@@ -234,17 +234,17 @@ internal sealed unsafe class TaskTable : IDisposable
     private void Failed(string id, uint ownUid, string error)
     {
         _tasks.Remove(id);
-        _uids.GiveBack(ownUid);
+        _uids.Release(ownUid);
         Live--;
-        _starting.Remove(id, out List<Answer>? starting);
-        _removing.Remove(id, out List<Answer>? removing);
-        foreach (Answer answer in starting ?? [])
+        _starting.Remove(id, out List<Respond>? starting);
+        _removing.Remove(id, out List<Respond>? removing);
+        foreach (Respond respond in starting ?? [])
         {
-            answer(ReplyCode.StartFailed, error);
+            respond(ReplyCode.StartFailed, error);
         }
-        foreach (Answer answer in removing ?? [])
+        foreach (Respond respond in removing ?? [])
         {
-            answer(ReplyCode.Ok, "");
+            respond(ReplyCode.Ok, "");
         }
     }
 
@@ -254,15 +254,15 @@ internal sealed unsafe class TaskTable : IDisposable
         if (task.Report.Phase == TaskPhase.Exited)
         {
             Live--;
-            _uids.GiveBack(task.OwnUid);
+            _uids.Release(task.OwnUid);
         }
         Changed?.Invoke(task.Report);
-        if (task.Report.Phase == TaskPhase.Exited && _removing.Remove(id, out List<Answer>? waiting))
+        if (task.Report.Phase == TaskPhase.Exited && _removing.Remove(id, out List<Respond>? waiting))
         {
             Forget(id, task);
-            foreach (Answer answer in waiting)
+            foreach (Respond respond in waiting)
             {
-                answer(ReplyCode.Ok, "");
+                respond(ReplyCode.Ok, "");
             }
         }
     }

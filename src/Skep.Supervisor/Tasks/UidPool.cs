@@ -31,5 +31,5 @@ internal sealed class UidPool(ulong nodeHash)
     /// <summary>Reserves the id of a task from before a restart.</summary>
     public void Claim(uint uid) => _taken.Add(uid);
 
-    public void GiveBack(uint uid) => _taken.Remove(uid);
+    public void Release(uint uid) => _taken.Remove(uid);
 }

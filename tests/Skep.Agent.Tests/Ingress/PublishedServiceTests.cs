@@ -42,7 +42,7 @@ public sealed class PublishedServiceTests(EngineFixture fixture)
         using var stopping = new CancellationTokenSource();
         Task running = agent.RunAsync(stopping.Token);
         await manager.UntilReportedAsync(task.Id, TaskState.Running);
-        Assert.Equal("hello\n", await AskAsync(port));
+        Assert.Equal("hello\n", await RequestAsync(port));
 
         task.DesiredState = TaskState.Shutdown;
         manager.Assign(AssignmentsMessage.Types.Type.Incremental, "1", "2", FakeManager.Give(task));
@@ -68,7 +68,7 @@ public sealed class PublishedServiceTests(EngineFixture fixture)
     }
 
     // Both the port and the program behind it open a moment after the task runs.
-    private static async Task<string> AskAsync(int port)
+    private static async Task<string> RequestAsync(int port)
     {
         using var deadline = new CancellationTokenSource(FakeManager.Timeout);
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));

@@ -39,18 +39,18 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task A_founder_is_a_manager_of_a_cluster_with_SwarmKits_defaults()
     {
-        NodeIdentity founder = Found();
-        await CompleteAsync(founder);
+        NodeIdentity firstManager = Found();
+        await CompleteAsync(firstManager);
 
         Cluster cluster = _store.Read(ClusterObject.Find)!;
-        Assert.Equal(founder.ClusterId, cluster.Id);
+        Assert.Equal(firstManager.ClusterId, cluster.Id);
         Assert.Equal(5, cluster.Spec.Orchestration.TaskHistoryRetentionLimit);
         Assert.Equal(TimeSpan.FromSeconds(5), cluster.Spec.Dispatcher.HeartbeatPeriod.ToTimeSpan());
         Assert.Equal(TimeSpan.FromHours(2160), cluster.Spec.CaConfig.NodeCertExpiry.ToTimeSpan());
         Assert.False(cluster.Spec.EncryptionConfig.AutoLockManagers);
-        Assert.Equal(founder.Root.DigestText, cluster.RootCa.CaCertHash);
-        Assert.Equal(founder.Root.Digest, JoinToken.Parse(cluster.RootCa.JoinTokens.Worker).RootDigest);
-        Assert.Equal(founder.Root.Digest, JoinToken.Parse(cluster.RootCa.JoinTokens.Manager).RootDigest);
+        Assert.Equal(firstManager.Root.DigestText, cluster.RootCa.CaCertHash);
+        Assert.Equal(firstManager.Root.Digest, JoinToken.Parse(cluster.RootCa.JoinTokens.Worker).RootDigest);
+        Assert.Equal(firstManager.Root.Digest, JoinToken.Parse(cluster.RootCa.JoinTokens.Manager).RootDigest);
         Assert.NotEqual(cluster.RootCa.JoinTokens.Worker, cluster.RootCa.JoinTokens.Manager);
         Assert.All(
             ["networking:gossip", "networking:ipsec"], s => Assert.Equal(3, cluster.NetworkBootstrapKeys.Count(k => k.Subsystem == s)));
@@ -73,13 +73,13 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task A_cluster_from_before_there_were_first_networks_gets_them()
     {
-        NodeIdentity founder = Found();
-        await CompleteAsync(founder);
+        NodeIdentity firstManager = Found();
+        await CompleteAsync(firstManager);
         await _store.UpdateAsync(
             tx => tx.List<Network>().ToList().ForEach(n => tx.Remove<Network>(n.Id)), TestContext.Current.CancellationToken);
         await HaveAsync("host", "host");
 
-        await CompleteAsync(founder);
+        await CompleteAsync(firstManager);
 
         Assert.Equal(["bridge", "host", "ingress"], Names());
         Assert.True(_store.Read(v => v.Get<Network>("host"))!.Spec.Annotations.Labels.ContainsKey("com.docker.swarm.predefined"));
@@ -88,15 +88,15 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task What_a_user_did_with_the_first_networks_stays()
     {
-        NodeIdentity founder = Found();
-        await CompleteAsync(founder);
+        NodeIdentity firstManager = Found();
+        await CompleteAsync(firstManager);
         await _store.UpdateAsync(
             tx => tx.List<Network>().Where(n => n.Spec.Annotations.Name != "host").ToList().ForEach(n => tx.Remove<Network>(n.Id)),
             TestContext.Current.CancellationToken);
         await HaveAsync("bridge", "overlay");
         ulong version = _store.Version;
 
-        await CompleteAsync(founder);
+        await CompleteAsync(firstManager);
 
         Assert.Equal(["bridge", "host"], Names());
         Assert.Equal(version, _store.Version);
@@ -105,10 +105,10 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task The_founders_node_has_its_certificate_without_having_asked()
     {
-        NodeIdentity founder = Found();
-        await CompleteAsync(founder);
+        NodeIdentity firstManager = Found();
+        await CompleteAsync(firstManager);
 
-        Node node = _store.Read(v => v.Get<Node>(founder.NodeId))!;
+        Node node = _store.Read(v => v.Get<Node>(firstManager.NodeId))!;
         Assert.Equal((NodeRole.Manager, NodeRole.Manager), (node.Role, node.Spec.DesiredRole));
         Assert.Equal(State.Issued, node.Certificate.Status.State);
         Assert.True(node.Certificate.Csr.IsEmpty);
@@ -117,14 +117,14 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task A_manager_that_was_off_past_the_end_of_its_certificate_signs_a_new_one_for_itself()
     {
-        NodeIdentity founder = Found();
-        await CompleteAsync(founder);
-        var later = new FakeTimeProvider(founder.Certificate.NotAfter.AddDays(1));
+        NodeIdentity firstManager = Found();
+        await CompleteAsync(firstManager);
+        var later = new FakeTimeProvider(firstManager.Certificate.NotAfter.AddDays(1));
         var source = new NodeIdentitySource(NodeIdentityStore.Load(_state, _keys, later.GetUtcNow(), allowExpired: true)!);
 
         Assert.True(OwnCertificate.RenewIfExpired(() => _store.Read(ClusterObject.Find), _keys, source, later));
 
-        Assert.Equal(founder.Subject, source.Current.Subject);
+        Assert.Equal(firstManager.Subject, source.Current.Subject);
         Assert.Equal(
             source.Current.Certificate.Thumbprint, NodeIdentityStore.Load(_state, _keys, later.GetUtcNow())!.Certificate.Thumbprint);
         Assert.False(OwnCertificate.RenewIfExpired(() => _store.Read(ClusterObject.Find), _keys, source, later));
@@ -133,10 +133,10 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task A_manager_whose_clock_was_ahead_replaces_the_certificate_that_it_signed_meanwhile()
     {
-        NodeIdentity founder = Found();
-        await CompleteAsync(founder);
-        var source = new NodeIdentitySource(founder);
-        var ahead = new FakeTimeProvider(founder.Certificate.NotAfter.AddDays(1));
+        NodeIdentity firstManager = Found();
+        await CompleteAsync(firstManager);
+        var source = new NodeIdentitySource(firstManager);
+        var ahead = new FakeTimeProvider(firstManager.Certificate.NotAfter.AddDays(1));
         Assert.True(OwnCertificate.RenewIfExpired(() => _store.Read(ClusterObject.Find), _keys, source, ahead));
 
         Assert.True(OwnCertificate.RenewIfExpired(() => _store.Read(ClusterObject.Find), _keys, source, TimeProvider.System));
@@ -147,10 +147,10 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task The_root_key_leaves_the_disk_when_it_is_in_the_cluster()
     {
-        NodeIdentity founder = Found();
+        NodeIdentity firstManager = Found();
         Assert.Equal(WholeFile.Secret, File.GetUnixFileMode(RootKey));
 
-        await CompleteAsync(founder);
+        await CompleteAsync(firstManager);
 
         Assert.False(File.Exists(RootKey));
         Assert.True(ClusterObject.SigningRoot(_store.Read(ClusterObject.Find)!.RootCa).CanSign);
@@ -159,13 +159,13 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task A_founder_that_stopped_halfway_founds_the_same_cluster_when_it_is_back()
     {
-        NodeIdentity founder = Found();
+        NodeIdentity firstManager = Found();
 
         NodeIdentity back = NodeIdentityStore.Load(_state, new NodeKeyFile(_state, TimeProvider.System), TimeProvider.System.GetUtcNow())!;
         await CompleteAsync(back);
 
-        Assert.Equal(founder.ClusterId, _store.Read(ClusterObject.Find)!.Id);
-        Assert.Equal(founder.Root.DigestText, _store.Read(ClusterObject.Find)!.RootCa.CaCertHash);
+        Assert.Equal(firstManager.ClusterId, _store.Read(ClusterObject.Find)!.Id);
+        Assert.Equal(firstManager.Root.DigestText, _store.Read(ClusterObject.Find)!.RootCa.CaCertHash);
     }
 
     [Fact]
@@ -181,11 +181,11 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task Completing_twice_changes_nothing()
     {
-        NodeIdentity founder = Found();
-        await CompleteAsync(founder);
+        NodeIdentity firstManager = Found();
+        await CompleteAsync(firstManager);
         ulong version = _store.Version;
 
-        await CompleteAsync(founder);
+        await CompleteAsync(firstManager);
 
         Assert.Equal(version, _store.Version);
     }
@@ -193,10 +193,10 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task A_log_without_a_cluster_and_a_disk_without_a_root_key_is_named()
     {
-        NodeIdentity founder = Found();
+        NodeIdentity firstManager = Found();
         File.Delete(RootKey);
 
-        CertificateException refusal = await Assert.ThrowsAsync<CertificateException>(() => CompleteAsync(founder));
+        CertificateException refusal = await Assert.ThrowsAsync<CertificateException>(() => CompleteAsync(firstManager));
         Assert.Contains(_state.CertificatesDirectory, refusal.Message, StringComparison.Ordinal);
     }
 
@@ -219,15 +219,15 @@ public sealed class ClusterFoundingTests : IDisposable
     [Fact]
     public async Task The_root_CA_is_shown_byte_by_byte_even_before_there_is_a_cluster_object()
     {
-        NodeIdentity founder = Found();
-        var service = new CertificateAuthorityService(_store, () => founder.Root);
+        NodeIdentity firstManager = Found();
+        var service = new CertificateAuthorityService(_store, () => firstManager.Root);
         var call = new FakeCall(CallerIdentity.Anonymous);
 
         GetRootCACertificateResponse before = await service.GetRootCACertificate(new GetRootCACertificateRequest(), call);
-        await CompleteAsync(founder);
+        await CompleteAsync(firstManager);
         GetRootCACertificateResponse after = await service.GetRootCACertificate(new GetRootCACertificateRequest(), call);
 
-        Assert.Equal(founder.Root.BundlePem, before.Certificate.ToByteArray());
+        Assert.Equal(firstManager.Root.BundlePem, before.Certificate.ToByteArray());
         Assert.Equal(before, after);
     }
 
@@ -268,8 +268,8 @@ public sealed class ClusterFoundingTests : IDisposable
 
     private NodeIdentity Found() => ClusterBootstrap.Found(_state, _keys, TimeProvider.System);
 
-    private Task CompleteAsync(NodeIdentity founder, BootstrapSettings? settings = null) =>
-        ClusterBootstrap.CompleteAsync(_store, _state, founder, settings ?? new(), CancellationToken.None);
+    private Task CompleteAsync(NodeIdentity firstManager, BootstrapSettings? settings = null) =>
+        ClusterBootstrap.CompleteAsync(_store, _state, firstManager, settings ?? new(), CancellationToken.None);
 
     private async Task ChangeAsync(Action<Cluster> change) => await _store.UpdateAsync(tx =>
     {

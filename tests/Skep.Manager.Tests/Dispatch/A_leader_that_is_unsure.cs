@@ -21,7 +21,7 @@ public sealed class A_leader_that_is_unsure
         f.Time.Advance(TimeSpan.FromSeconds(30));
         f.Pass(13);
 
-        Assert.Equal(NodeStanding.Registered, f.Dispatcher.Sessions.StandingOf("n1"));
+        Assert.Equal(LivenessState.Registered, f.Dispatcher.Sessions.StandingOf("n1"));
         Assert.Equal(TimeSpan.FromSeconds(30), f.Dispatcher.PausedTime);
         Assert.Equal(30, f.Dispatcher.DescribeSilence()!.Pause.Length.Seconds);
         f.Pass(4);
@@ -41,7 +41,7 @@ public sealed class A_leader_that_is_unsure
             f.Time.Advance(TimeSpan.FromSeconds(1));
         }
 
-        Assert.Equal(NodeStanding.Registered, f.Dispatcher.Sessions.StandingOf("n1"));
+        Assert.Equal(LivenessState.Registered, f.Dispatcher.Sessions.StandingOf("n1"));
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class A_leader_that_is_unsure
         f.CallQueue = backlog.Task;
 
         f.Pass(60);
-        Assert.Equal(NodeStanding.Registered, f.Dispatcher.Sessions.StandingOf("n1"));
+        Assert.Equal(LivenessState.Registered, f.Dispatcher.Sessions.StandingOf("n1"));
 
         backlog.SetResult();
         f.Pass(17);
@@ -70,7 +70,7 @@ public sealed class A_leader_that_is_unsure
             f.Pass(10);
             f.Dispatcher.Hear("n1");
         }
-        Assert.Equal(NodeStanding.Registered, f.Dispatcher.Sessions.StandingOf("n1"));
+        Assert.Equal(LivenessState.Registered, f.Dispatcher.Sessions.StandingOf("n1"));
 
         f.Pass(17);
         f.Dispatcher.Hear("n1");

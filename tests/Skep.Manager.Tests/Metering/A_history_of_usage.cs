@@ -16,10 +16,10 @@ public sealed class A_history_of_usage
     [Fact]
     public void Is_off_by_at_most_a_twentieth_of_a_percent() => Gen.Double[-5, 18].Sample(static exponent =>
     {
-        double figure = Math.Pow(10, exponent);
-        var ring = new FigureRing(10, 60);
-        ring.Add(Start, Cpu(figure));
-        Assert.InRange(ring.At(Start).Cpu / figure, 0.9995, 1.0005);
+        double metric = Math.Pow(10, exponent);
+        var ring = new SampleRing(10, 60);
+        ring.Add(Start, Cpu(metric));
+        Assert.InRange(ring.At(Start).Cpu / metric, 0.9995, 1.0005);
     });
 
     [Fact]

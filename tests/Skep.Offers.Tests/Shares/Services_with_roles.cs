@@ -96,7 +96,8 @@ public sealed class Services_with_roles
         WillFitResponse fit = await _c.Why.WillFit(new() { Spec = spec }, null!);
 
         Assert.Equal(2ul, fit.FittingTasks);
-        Assert.Equal("a uses 4.0 GiB of memory of its limit of 5.0 GiB of memory; another task requires 2.0 GiB of memory", fit.Reason.Summary);
+        Assert.Equal(
+            "a uses 4.0 GiB of memory of its limit of 5.0 GiB of memory; another task requires 2.0 GiB of memory", fit.Reason.Summary);
     }
 
     [Fact]

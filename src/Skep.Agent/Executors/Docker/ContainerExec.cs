@@ -19,15 +19,15 @@ internal sealed class ContainerExec : IExecProcess
     private readonly EngineClient _engine;
     private readonly string _id;
     private readonly bool _hasTerminal;
-    private readonly TakenOverStream _stream;
+    private readonly HijackedStream _stream;
 
-    private ContainerExec(EngineClient engine, string id, bool hasTerminal, TakenOverStream stream) =>
+    private ContainerExec(EngineClient engine, string id, bool hasTerminal, HijackedStream stream) =>
         (_engine, _id, _hasTerminal, _stream) = (engine, id, hasTerminal, stream);
 
     public static async Task<ContainerExec> StartAsync(EngineClient engine, string container, ExecRequest request, CancellationToken ct)
     {
         bool hasTerminal = request.Terminal is not null;
-        var asked = new JsonObject
+        var requested = new JsonObject
         {
             ["AttachStdin"] = true,
             ["AttachStdout"] = true,
@@ -40,10 +40,10 @@ internal sealed class ContainerExec : IExecProcess
         };
         try
         {
-            JsonObject made = await engine.SendAsync(HttpMethod.Post, $"/containers/{Uri.EscapeDataString(container)}/exec", asked, ct);
+            JsonObject made = await engine.SendAsync(HttpMethod.Post, $"/containers/{Uri.EscapeDataString(container)}/exec", requested, ct);
             string id = made["Id"]!.GetValue<string>();
             var start = new JsonObject { ["Detach"] = false, ["Tty"] = hasTerminal };
-            TakenOverStream stream = await engine.TakeOverAsync($"/exec/{id}/start", start, ct);
+            HijackedStream stream = await engine.TakeOverAsync($"/exec/{id}/start", start, ct);
             var exec = new ContainerExec(engine, id, hasTerminal, stream);
             if (request.Terminal is { } size)
             {

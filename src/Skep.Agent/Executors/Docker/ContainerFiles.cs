@@ -14,7 +14,7 @@ internal sealed class ContainerFiles(EngineClient engine, string container)
     private const uint DirectoryBit = 1u << 31;
     private const uint LinkBit = 1u << 27;
 
-    public async Task<PathKind> LookAtAsync(string path, CancellationToken ct)
+    public async Task<PathKind> StatAsync(string path, CancellationToken ct)
     {
         for (int i = 0; i < MaxLinks; i++)
         {
@@ -37,10 +37,10 @@ internal sealed class ContainerFiles(EngineClient engine, string container)
         throw new TaskRejectedException($"{path}: too many levels of symbolic links");
     }
 
-    public async Task PackAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct)
+    public async Task ArchiveAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct)
     {
-        using HttpResponseMessage answer = await TranslateAsync(() => engine.StreamAsync(Archive(path), ct));
-        await using Stream archive = await answer.Content.ReadAsStreamAsync(ct);
+        using HttpResponseMessage response = await TranslateAsync(() => engine.StreamAsync(Archive(path), ct));
+        await using Stream archive = await response.Content.ReadAsStreamAsync(ct);
         byte[] piece = new byte[PieceBytes];
         int read;
         while ((read = await archive.ReadAsync(piece, ct)) > 0)
@@ -49,7 +49,7 @@ internal sealed class ContainerFiles(EngineClient engine, string container)
         }
     }
 
-    public Task UnpackAsync(string directory, Stream archive, CancellationToken ct) => TranslateAsync(async () =>
+    public Task ExtractAsync(string directory, Stream archive, CancellationToken ct) => TranslateAsync(async () =>
     {
         await engine.PutAsync(Archive(directory), archive, ct);
         return true;

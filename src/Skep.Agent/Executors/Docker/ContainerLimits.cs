@@ -9,11 +9,11 @@ namespace Skep.Agent.Executors.Docker;
 internal static class ContainerLimits
 {
     /// <summary>The first missing limit; null if all are set.</summary>
-    public static string? Missing(HostConfig asked, HostConfig made) =>
-        asked.Memory > 0 && made.Memory <= 0 ? "memory"
-        : asked.MemorySwap > 0 && made.MemorySwap <= 0 ? "swap"
-        : asked.MemorySwappiness is { } swappiness && made.MemorySwappiness != swappiness ? "memory swappiness"
-        : asked.NanoCPUs > 0 && made.NanoCPUs <= 0 && made.CPUQuota <= 0 ? "CPU time"
-        : asked.PidsLimit > 0 && made.PidsLimit is not > 0 ? "processes"
+    public static string? Missing(HostConfig requested, HostConfig made) =>
+        requested.Memory > 0 && made.Memory <= 0 ? "memory"
+        : requested.MemorySwap > 0 && made.MemorySwap <= 0 ? "swap"
+        : requested.MemorySwappiness is { } swappiness && made.MemorySwappiness != swappiness ? "memory swappiness"
+        : requested.NanoCPUs > 0 && made.NanoCPUs <= 0 && made.CPUQuota <= 0 ? "CPU time"
+        : requested.PidsLimit > 0 && made.PidsLimit is not > 0 ? "processes"
         : null;
 }

@@ -25,8 +25,8 @@ internal sealed class ContainerLog(EngineClient engine, string container, bool h
     public async Task ReadAsync(
         LogSubscriptionOptions options, Func<LogMessage, CancellationToken, ValueTask> publish, CancellationToken ct)
     {
-        using HttpResponseMessage answer = await engine.StreamAsync(PathFor(options), ct);
-        var reader = PipeReader.Create(await answer.Content.ReadAsStreamAsync(ct));
+        using HttpResponseMessage response = await engine.StreamAsync(PathFor(options), ct);
+        var reader = PipeReader.Create(await response.Content.ReadAsStreamAsync(ct));
 
         // A positive tail counts from the beginning of the log, which the engine does not support.
         long skip = Math.Max(0, options.Tail);

@@ -12,7 +12,7 @@ internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, 
     /// <summary>The grace period of a task without one.</summary>
     public static readonly TimeSpan DefaultGrace = TimeSpan.FromSeconds(10);
 
-    private Task? _underWay;
+    private Task? _inProgress;
 
     /// <summary>Rounds a grace period up to whole seconds, which engines need.</summary>
     public static TimeSpan WholeSeconds(TimeSpan grace) =>
@@ -22,7 +22,7 @@ internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, 
     public async Task StopAsync(CancellationToken ct)
     {
         // Cannot be cancelled, because the engine would still execute the request.
-        Task stop = _underWay is { IsCompleted: false } underWay ? underWay : _underWay = RunAsync();
+        Task stop = _inProgress is { IsCompleted: false } inProgress ? inProgress : _inProgress = RunAsync();
         await stop.WaitAsync(ct);
     }
 
@@ -39,33 +39,33 @@ internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, 
             // The container is gone or not running.
         }
 
-        while (await watch.LookAsync(ct) is { WasStarted: true, HasEnded: false } look)
+        while (await watch.InspectAsync(ct) is { WasStarted: true, HasEnded: false } inspection)
         {
-            await watch.NextAsync(look, ct);
+            await watch.NextAsync(inspection, ct);
         }
     }
 
     private async Task RunAsync()
     {
-        if (await watch.LookAsync(CancellationToken.None) is not { WasStarted: true, HasEnded: false })
+        if (await watch.InspectAsync(CancellationToken.None) is not { WasStarted: true, HasEnded: false })
         {
             return;
         }
 
-        if (services.StopMarks.Of(taskId) is { } askedAt)
+        if (services.StopMarks.Of(taskId) is { } requestedAt)
         {
-            await OutwaitAsync(askedAt + grace);
+            await WaitOutAsync(requestedAt + grace);
         }
         else
         {
-            await AskAsync();
+            await RequestAsync();
         }
 
-        watch.LookAgain();
+        watch.Invalidate();
         services.StopMarks.Remove(taskId);
     }
 
-    private async Task AskAsync()
+    private async Task RequestAsync()
     {
         services.StopMarks.Set(taskId, services.Options.Time.GetUtcNow());
         TimeSpan whole = WholeSeconds(grace);
@@ -88,9 +88,9 @@ internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, 
     }
 
     /// <summary>Waits for the rest of the grace period.</summary>
-    private async Task OutwaitAsync(DateTimeOffset end)
+    private async Task WaitOutAsync(DateTimeOffset end)
     {
-        while (await watch.LookAsync(CancellationToken.None) is { WasStarted: true, HasEnded: false } look)
+        while (await watch.InspectAsync(CancellationToken.None) is { WasStarted: true, HasEnded: false } inspection)
         {
             TimeSpan left = end - services.Options.Time.GetUtcNow();
             if (left <= TimeSpan.Zero)
@@ -100,7 +100,7 @@ internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, 
             }
 
             // If the clock was set back, the wait is limited to the whole grace period.
-            await watch.NextAsync(look, CancellationToken.None, left < grace ? left : grace);
+            await watch.NextAsync(inspection, CancellationToken.None, left < grace ? left : grace);
         }
     }
 

@@ -6,16 +6,16 @@ namespace Skep.Agent.Executors.Docker;
 /// <summary>Reads the state of a task's container, again after each event.</summary>
 internal sealed class ContainerWatch(string name, string taskId, EngineServices services)
 {
-    private static readonly TimeSpan LookAnyway = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(60);
 
     private readonly EventCounter _events = services.Events.Watch(taskId);
-    private volatile Look? _seen;
+    private volatile Inspection? _seen;
 
     /// <summary>The check that first made the container unhealthy. Checks while it is stopped fail for other reasons.</summary>
     public FailedHealthCheck? FailedCheck { get; private set; }
 
     /// <summary>Asks the engine for the container's state.</summary>
-    public async Task<Look> LookAsync(CancellationToken ct)
+    public async Task<Inspection> InspectAsync(CancellationToken ct)
     {
         int events = _events.Count;
         ContainerInspectResponse? container = null;
@@ -29,32 +29,33 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
         }
 
         FailedCheck ??= FailedHealthCheck.Of(container);
-        var look = new Look(container, events);
-        _seen = look;
-        return look;
+        var inspection = new Inspection(container, events);
+        _seen = inspection;
+        return inspection;
     }
 
     /// <summary>Returns the last known state if there was no event since then.</summary>
-    public async Task<Look> RecentAsync(CancellationToken ct) =>
-        _seen is { } seen && seen.EventCount == _events.Count ? seen : await LookAsync(ct);
+    public async Task<Inspection> RecentAsync(CancellationToken ct) =>
+        _seen is { } seen && seen.EventCount == _events.Count ? seen : await InspectAsync(ct);
 
     /// <summary>Waits for an event since that state was read. It also returns after a limited time, in case an event was lost.</summary>
-    public async Task NextAsync(Look look, CancellationToken ct, TimeSpan? atMost = null)
+    public async Task NextAsync(Inspection inspection, CancellationToken ct, TimeSpan? atMost = null)
     {
-        await _events.NextAsync(look.EventCount, atMost is { } given && given < LookAnyway ? given : LookAnyway, services.Options.Time, ct);
+        await _events.NextAsync(
+            inspection.EventCount, atMost is { } given && given < PollInterval ? given : PollInterval, services.Options.Time, ct);
         _seen = null;
     }
 
     /// <summary>
     /// Makes the next call read the state again: the container was changed, and the event for it may still be on its way.
     /// </summary>
-    public void LookAgain() => _seen = null;
+    public void Invalidate() => _seen = null;
 
     public void Close() => services.Events.Forget(taskId);
 }
 
 /// <summary>The container's state, null if it did not exist, and the number of events until then.</summary>
-internal sealed record Look(ContainerInspectResponse? Container, int EventCount)
+internal sealed record Inspection(ContainerInspectResponse? Container, int EventCount)
 {
     /// <summary>Whether the container has ever run. If not, the engine reports a start in the year 1.</summary>
     public bool WasStarted => Container?.State is { } state
@@ -62,11 +63,11 @@ internal sealed record Look(ContainerInspectResponse? Container, int EventCount)
             || (state.StartedAt is { Length: > 0 } at && !at.StartsWith("0001-", StringComparison.Ordinal)));
 
     /// <summary>Whether the container has run and has ended. Podman calls this state "stopped".</summary>
-    public bool HasEnded => WasCutOff || Container?.State is { Running: false, Status: "exited" or "stopped" or "removing" or "dead" };
+    public bool HasEnded => WasInterrupted || Container?.State is { Running: false, Status: "exited" or "stopped" or "removing" or "dead" };
 
     /// <summary>
     /// Whether the machine was restarted while the container was running. Older versions of Podman then report it as created, and only the
     /// time of its start remains.
     /// </summary>
-    public bool WasCutOff => WasStarted && Container?.State is { Running: false, Status: "created" };
+    public bool WasInterrupted => WasStarted && Container?.State is { Running: false, Status: "created" };
 }

@@ -31,7 +31,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private readonly ContainerFiles _files;
 
     // The last request to create or start the container.
-    private volatile Task _underWay = Task.CompletedTask;
+    private volatile Task _inProgress = Task.CompletedTask;
 
     public DockerController(SwarmTask task, ITaskDependencies dependencies, EngineServices services)
     {
@@ -58,7 +58,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         AddDisplay(request);
         await WriteFilesAsync(ct);
         await SettleAsync(ct);
-        if ((await _watch.LookAsync(ct)).Container is not { } container || !IsOurs(container))
+        if ((await _watch.InspectAsync(ct)).Container is not { } container || !IsOurs(container))
         {
             container = await MakeAsync(request, ct);
         }
@@ -80,8 +80,8 @@ internal sealed class DockerController : IController, IReachableController, IExe
     public async Task StartAsync(CancellationToken ct)
     {
         await SettleAsync(ct);
-        Look look = await _watch.LookAsync(ct);
-        if (look is { Container: not null, WasStarted: false })
+        Inspection inspection = await _watch.InspectAsync(ct);
+        if (inspection is { Container: not null, WasStarted: false })
         {
             // The files are in memory, so they are gone if the machine was restarted.
             await WriteFilesAsync(ct);
@@ -94,14 +94,14 @@ internal sealed class DockerController : IController, IReachableController, IExe
                 throw new TaskRejectedException($"starting container failed: {e.Message}", e);
             }
 
-            look = await _watch.LookAsync(ct);
+            inspection = await _watch.InspectAsync(ct);
         }
 
         while (true)
         {
-            ContainerInspectResponse container = look.Container
+            ContainerInspectResponse container = inspection.Container
                 ?? throw new TaskRejectedException("the container was removed while it was starting");
-            if (look.HasEnded || !HasHealthcheck(container))
+            if (inspection.HasEnded || !HasHealthcheck(container))
             {
                 // If the container has ended already, WaitAsync reports how.
                 return;
@@ -116,8 +116,8 @@ internal sealed class DockerController : IController, IReachableController, IExe
                     throw new TaskRejectedException("unhealthy container");
             }
 
-            await _watch.NextAsync(look, ct);
-            look = await _watch.LookAsync(ct);
+            await _watch.NextAsync(inspection, ct);
+            inspection = await _watch.InspectAsync(ct);
         }
     }
 
@@ -125,24 +125,24 @@ internal sealed class DockerController : IController, IReachableController, IExe
     {
         while (true)
         {
-            Look look = await _watch.RecentAsync(ct);
-            if (look.Container is not { } container)
+            Inspection inspection = await _watch.RecentAsync(ct);
+            if (inspection.Container is not { } container)
             {
                 throw new TaskRejectedException("the container was removed");
             }
 
-            if (!look.WasStarted)
+            if (!inspection.WasStarted)
             {
                 throw new TaskRejectedException("the engine has no record of starting the container");
             }
 
-            if (look.WasCutOff)
+            if (inspection.WasInterrupted)
             {
                 throw new TaskExitedException(
                     UnknownExitCode, "the machine was restarted while the container was running", StatusOf(container));
             }
 
-            if (look.HasEnded)
+            if (inspection.HasEnded)
             {
                 int code = (int)container.State!.ExitCode;
                 if (code == 0)
@@ -160,7 +160,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
                 throw new TaskRejectedException("unhealthy container");
             }
 
-            await _watch.NextAsync(look, ct);
+            await _watch.NextAsync(inspection, ct);
         }
     }
 
@@ -187,7 +187,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     public async Task<ContainerStatus?> GetContainerStatusAsync(CancellationToken ct) =>
         (await _watch.RecentAsync(ct)).Container is { } container ? StatusOf(container) : null;
 
-    public Task CheckRuntimeAsync(CancellationToken ct) => _watch.LookAsync(ct);
+    public Task CheckRuntimeAsync(CancellationToken ct) => _watch.InspectAsync(ct);
 
     public async Task<PortStatus?> GetPortStatusAsync(CancellationToken ct) =>
         (await _watch.RecentAsync(ct)).Container is { } container ? ContainerPorts.Status(container, _task) : null;
@@ -198,12 +198,12 @@ internal sealed class DockerController : IController, IReachableController, IExe
     public async Task<IExecProcess> ExecAsync(ExecRequest request, CancellationToken ct) =>
         await ContainerExec.StartAsync(Engine, _name, request, ct);
 
-    public Task<PathKind> LookAtAsync(string path, CancellationToken ct) => _files.LookAtAsync(path, ct);
+    public Task<PathKind> StatAsync(string path, CancellationToken ct) => _files.StatAsync(path, ct);
 
-    public Task PackAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct) =>
-        _files.PackAsync(path, write, ct);
+    public Task ArchiveAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct) =>
+        _files.ArchiveAsync(path, write, ct);
 
-    public Task UnpackAsync(string directory, Stream archive, CancellationToken ct) => _files.UnpackAsync(directory, archive, ct);
+    public Task ExtractAsync(string directory, Stream archive, CancellationToken ct) => _files.ExtractAsync(directory, archive, ct);
 
     public async Task LogsAsync(
         LogSubscriptionOptions options, Func<LogMessage, CancellationToken, ValueTask> publish, CancellationToken ct)
@@ -211,9 +211,9 @@ internal sealed class DockerController : IController, IReachableController, IExe
         ContainerInspectResponse? container;
         while (true)
         {
-            Look look = await _watch.LookAsync(ct);
-            container = look.Container;
-            if (container is not null && look.WasStarted)
+            Inspection inspection = await _watch.InspectAsync(ct);
+            container = inspection.Container;
+            if (container is not null && inspection.WasStarted)
             {
                 break;
             }
@@ -223,7 +223,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
                 return;
             }
 
-            await _watch.NextAsync(look, ct);
+            await _watch.NextAsync(inspection, ct);
         }
 
         await new ContainerLog(Engine, _name, container.Config!.Tty).ReadAsync(options, publish, ct);
@@ -306,7 +306,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             throw new TaskTemporaryException(e.Message, e);
         }
 
-        _watch.LookAgain();
+        _watch.Invalidate();
     }
 
     private async Task<ContainerInspectResponse> MakeAsync(CreateContainerParameters request, CancellationToken ct)
@@ -334,7 +334,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         catch (EngineException e) when (e.StatusCode == HttpStatusCode.Conflict)
         {
             // The name is taken before the container is visible: the engine is still executing a request from before the node's restart.
-            if ((await _watch.LookAsync(ct)).Container is not { } there)
+            if ((await _watch.InspectAsync(ct)).Container is not { } there)
             {
                 throw new TaskTemporaryException(e.Message, e);
             }
@@ -355,7 +355,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
                 e);
         }
 
-        return (await _watch.LookAsync(ct)).Container
+        return (await _watch.InspectAsync(ct)).Container
             ?? throw new TaskTemporaryException("the container was removed immediately after it was created");
     }
 
@@ -374,15 +374,15 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private async Task<T> CarryOutAsync<T>(
         Func<global::Docker.DotNet.DockerClient, CancellationToken, Task<T>> request, CancellationToken ct)
     {
-        Task<T> underWay = Engine.CallAsync(request, CancellationToken.None);
-        _underWay = underWay;
-        return await underWay.WaitAsync(ct);
+        Task<T> inProgress = Engine.CallAsync(request, CancellationToken.None);
+        _inProgress = inProgress;
+        return await inProgress.WaitAsync(ct);
     }
 
     // The result does not matter here, because the container is found by its name.
     private async Task SettleAsync(CancellationToken ct)
     {
-        await _underWay.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _inProgress.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         ct.ThrowIfCancellationRequested();
     }
 

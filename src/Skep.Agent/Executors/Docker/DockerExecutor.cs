@@ -67,7 +67,7 @@ public sealed class DockerExecutor : IExecutor
 
     public async Task<NodeDescription> DescribeAsync(CancellationToken ct)
     {
-        SystemInfoResponse info = await Ask((c, token) => c.System.GetSystemInfoAsync(token), ct);
+        SystemInfoResponse info = await Request((c, token) => c.System.GetSystemInfoAsync(token), ct);
         DataRoot = info.DockerRootDir;
         var description = new NodeDescription
         {
@@ -102,7 +102,7 @@ public sealed class DockerExecutor : IExecutor
         {
             ["label"] = new Dictionary<string, bool> { [$"{ContainerLabels.StateDirectory}={_services.Options.StateDirectory}"] = true },
         };
-        IList<ContainerListResponse> containers = await Ask(
+        IList<ContainerListResponse> containers = await Request(
             (c, token) => c.Containers.ListContainersAsync(new ContainersListParameters { All = true, Filters = filters }, token), ct);
         await Task.WhenAll(containers
             .Where(c => c.Labels.TryGetValue(ContainerLabels.TaskId, out string? id) && !IsKnown(id))
@@ -134,7 +134,7 @@ public sealed class DockerExecutor : IExecutor
         try
         {
             // The node may have been restarted during the task's grace period.
-            TimeSpan grace = (await watch.LookAsync(ct)).Container?.Config?.StopTimeout ?? ContainerStop.DefaultGrace;
+            TimeSpan grace = (await watch.InspectAsync(ct)).Container?.Config?.StopTimeout ?? ContainerStop.DefaultGrace;
             await new ContainerStop(container.ID, taskId, grace, watch, _services).StopAsync(ct);
             await _services.Engine.CallAsync(
                 (c, token) => c.Containers.RemoveContainerAsync(
@@ -189,7 +189,7 @@ public sealed class DockerExecutor : IExecutor
         var other => other,
     };
 
-    private async Task<T> Ask<T>(Func<global::Docker.DotNet.DockerClient, CancellationToken, Task<T>> request, CancellationToken ct)
+    private async Task<T> Request<T>(Func<global::Docker.DotNet.DockerClient, CancellationToken, Task<T>> request, CancellationToken ct)
     {
         try
         {

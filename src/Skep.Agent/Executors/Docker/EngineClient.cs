@@ -102,8 +102,8 @@ internal sealed class EngineClient : IDisposable
         }
         catch (DockerApiException e)
         {
-            var said = EngineException.From(e);
-            throw said.IsPassing ? new TaskTemporaryException(said.Message, e) : said;
+            var reported = EngineException.From(e);
+            throw reported.IsTransient ? new TaskTemporaryException(reported.Message, e) : reported;
         }
         catch (Exception e) when (IsTransport(e))
         {
@@ -122,15 +122,15 @@ internal sealed class EngineClient : IDisposable
     {
         try
         {
-            HttpResponseMessage answer = await _http.GetAsync(await UriAsync(path, ct), HttpCompletionOption.ResponseHeadersRead, ct);
+            HttpResponseMessage response = await _http.GetAsync(await UriAsync(path, ct), HttpCompletionOption.ResponseHeadersRead, ct);
             try
             {
-                await CheckAsync(answer, ct);
-                return answer;
+                await CheckAsync(response, ct);
+                return response;
             }
             catch
             {
-                answer.Dispose();
+                response.Dispose();
                 throw;
             }
         }
@@ -146,14 +146,14 @@ internal sealed class EngineClient : IDisposable
         async (_, token) =>
         {
             using var request = new HttpRequestMessage(HttpMethod.Head, await UriAsync(path, token));
-            using HttpResponseMessage answer = await _http.SendAsync(request, token);
-            if (answer.StatusCode == HttpStatusCode.NotFound)
+            using HttpResponseMessage response = await _http.SendAsync(request, token);
+            if (response.StatusCode == HttpStatusCode.NotFound)
             {
                 return null;
             }
 
-            await CheckAsync(answer, token);
-            return answer.Headers.TryGetValues(header, out IEnumerable<string>? values) ? values.First() : null;
+            await CheckAsync(response, token);
+            return response.Headers.TryGetValues(header, out IEnumerable<string>? values) ? values.First() : null;
         },
         ct);
 
@@ -164,8 +164,8 @@ internal sealed class EngineClient : IDisposable
         {
             using var content = new StreamContent(body);
             content.Headers.ContentType = new System.Net.Http.Headers.MediaTypeHeaderValue("application/x-tar");
-            using HttpResponseMessage answer = await _http.PutAsync(await UriAsync(path, ct), content, ct);
-            await CheckAsync(answer, ct);
+            using HttpResponseMessage response = await _http.PutAsync(await UriAsync(path, ct), content, ct);
+            await CheckAsync(response, ct);
         }
         catch (Exception e) when (IsTransport(e))
         {
@@ -179,8 +179,8 @@ internal sealed class EngineClient : IDisposable
     public Task PostAsync(string path, TimeSpan timeout, CancellationToken ct) => CallUnboundedAsync(
         async (_, token) =>
         {
-            using HttpResponseMessage answer = await _http.PostAsync(await UriAsync(path, token), null, token);
-            await CheckAsync(answer, token);
+            using HttpResponseMessage response = await _http.PostAsync(await UriAsync(path, token), null, token);
+            await CheckAsync(response, token);
             return true;
         },
         timeout,
@@ -196,19 +196,19 @@ internal sealed class EngineClient : IDisposable
         {
             using var request = new HttpRequestMessage(method, await UriAsync(path, token));
             request.Content = body is null ? null : new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
-            using HttpResponseMessage answer = await _http.SendAsync(request, token);
-            await CheckAsync(answer, token);
-            string text = await answer.Content.ReadAsStringAsync(token);
+            using HttpResponseMessage response = await _http.SendAsync(request, token);
+            await CheckAsync(response, token);
+            string text = await response.Content.ReadAsStringAsync(token);
             return text.Length == 0 ? [] : JsonNode.Parse(text)!.AsObject();
         },
         ct);
 
     /// <summary>Sends a request after which its connection is a plain stream in both directions.</summary>
-    public async Task<TakenOverStream> TakeOverAsync(string path, JsonObject body, CancellationToken ct)
+    public async Task<HijackedStream> TakeOverAsync(string path, JsonObject body, CancellationToken ct)
     {
         try
         {
-            return await TakenOverStream.OpenAsync(
+            return await HijackedStream.OpenAsync(
                 _options.Socket, await UriAsync(path, ct), Encoding.UTF8.GetBytes(body.ToJsonString()), ct);
         }
         catch (Exception e) when (IsTransport(e))
@@ -220,14 +220,14 @@ internal sealed class EngineClient : IDisposable
     private async Task<Uri> UriAsync(string path, CancellationToken ct) =>
         new($"/v{(await OpenAsync(ct)).Version}{path}", UriKind.Relative);
 
-    private static async Task CheckAsync(HttpResponseMessage answer, CancellationToken ct)
+    private static async Task CheckAsync(HttpResponseMessage response, CancellationToken ct)
     {
         // "Not modified" means that the container already is in the requested state.
-        if (!answer.IsSuccessStatusCode && answer.StatusCode != HttpStatusCode.NotModified)
+        if (!response.IsSuccessStatusCode && response.StatusCode != HttpStatusCode.NotModified)
         {
-            var said = new EngineException(
-                answer.StatusCode, EngineException.Words(await answer.Content.ReadAsStringAsync(ct), answer.StatusCode));
-            throw said.IsPassing ? new TaskTemporaryException(said.Message, said) : said;
+            var reported = new EngineException(
+                response.StatusCode, EngineException.Words(await response.Content.ReadAsStringAsync(ct), response.StatusCode));
+            throw reported.IsTransient ? new TaskTemporaryException(reported.Message, reported) : reported;
         }
     }
 
@@ -266,9 +266,9 @@ internal sealed class EngineClient : IDisposable
             }
 
             using DockerClient probe = Build(null);
-            global::Docker.DotNet.Models.VersionResponse said = await probe.System.GetVersionAsync(ct);
-            Version theirs = Version.TryParse(said.APIVersion, out Version? v) ? v : Oldest;
-            Version min = Version.TryParse(said.MinAPIVersion, out Version? m) ? m : Oldest;
+            global::Docker.DotNet.Models.VersionResponse reported = await probe.System.GetVersionAsync(ct);
+            Version theirs = Version.TryParse(reported.APIVersion, out Version? v) ? v : Oldest;
+            Version min = Version.TryParse(reported.MinAPIVersion, out Version? m) ? m : Oldest;
             if (min > Newest || theirs < Oldest)
             {
                 throw new TaskTemporaryException(

@@ -66,10 +66,10 @@ internal sealed class EngineEvents : IAsyncDisposable
         {
             try
             {
-                using HttpResponseMessage answer = await _engine.StreamAsync(_path, _stopping.Token);
+                using HttpResponseMessage response = await _engine.StreamAsync(_path, _stopping.Token);
                 delay = FirstDelay;
                 CountForAll();
-                await ReadAsync(answer);
+                await ReadAsync(response);
             }
             catch (Exception e) when (!_stopping.IsCancellationRequested)
             {
@@ -93,9 +93,9 @@ internal sealed class EngineEvents : IAsyncDisposable
         }
     }
 
-    private async Task ReadAsync(HttpResponseMessage answer)
+    private async Task ReadAsync(HttpResponseMessage response)
     {
-        using var reader = new StreamReader(await answer.Content.ReadAsStreamAsync(_stopping.Token));
+        using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(_stopping.Token));
         while (await reader.ReadLineAsync(_stopping.Token) is { } line)
         {
             if (line.Length == 0)

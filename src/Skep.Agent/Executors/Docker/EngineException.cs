@@ -8,7 +8,7 @@ namespace Skep.Agent.Executors.Docker;
 internal sealed class EngineException(HttpStatusCode statusCode, string message, Exception? cause = null) : Exception(message, cause)
 {
     // Texts in an engine's errors while it shuts down, or if its containerd is not running.
-    private static readonly string[] PassingWords =
+    private static readonly string[] TransientErrors =
     [
         "is shutting down", "transport is closing", "error while dialing", "context canceled",
         "daemon is not ready", "containerd is not", "ttrpc: closed",
@@ -17,10 +17,10 @@ internal sealed class EngineException(HttpStatusCode statusCode, string message,
     public HttpStatusCode StatusCode => statusCode;
 
     /// <summary>Whether the same request may succeed later.</summary>
-    public bool IsPassing =>
+    public bool IsTransient =>
         statusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests or HttpStatusCode.GatewayTimeout
             || (statusCode == HttpStatusCode.InternalServerError
-                && PassingWords.Any(w => Message.Contains(w, StringComparison.OrdinalIgnoreCase)));
+                && TransientErrors.Any(w => Message.Contains(w, StringComparison.OrdinalIgnoreCase)));
 
     public static EngineException From(DockerApiException e) => new(e.StatusCode, Words(e.ResponseBody, e.StatusCode), e);
 

@@ -96,11 +96,11 @@ internal sealed class FrameStream(Socket socket) : IDisposable
                     return new Frame(
                         (FrameKind)body.Span[0], BinaryPrimitives.ReadUInt32LittleEndian(body.Span[1..]), body[Wire.HeadBytes..]);
                 }
-                MakeRoom(Wire.LengthBytes + (int)length);
+                EnsureCapacity(Wire.LengthBytes + (int)length);
             }
             else
             {
-                MakeRoom(Wire.LengthBytes);
+                EnsureCapacity(Wire.LengthBytes);
             }
             int count;
             try
@@ -124,7 +124,7 @@ internal sealed class FrameStream(Socket socket) : IDisposable
     /// </summary>
     public void Dispose() => socket.Dispose();
 
-    private void MakeRoom(int frameBytes)
+    private void EnsureCapacity(int frameBytes)
     {
         if (_at > 0)
         {

@@ -31,14 +31,14 @@ internal sealed class ProcessController : IController, IExecController, IReachab
     {
         StartRequest request = Request();
         Welcome welcome = await SupervisorErrors.TranslateAsync(() => _supervisor.WelcomeAsync(ct));
-        foreach ((string field, bool asked, bool can) in ((string, bool, bool)[])
+        foreach ((string field, bool requested, bool can) in ((string, bool, bool)[])
         [
             ("resources.limits.memory_bytes", request.MemoryBytes > 0, welcome.MemoryLimits),
             ("resources.limits.nano_cpus", request.NanoCpus > 0, welcome.CpuLimits),
             ("pids_limit", request.Pids > 0, welcome.PidLimits),
         ])
         {
-            if (asked && !can)
+            if (requested && !can)
             {
                 throw new TaskRejectedException($"{field}: this node cannot set this limit: cgroups {welcome.CgroupText}");
             }
@@ -102,12 +102,12 @@ internal sealed class ProcessController : IController, IExecController, IReachab
                 pid, request, request.User.Length > 0 ? ProcessRequest.UserOf(request.User, [], _options, HostUsers.OfMachine) : null)
             : throw new TaskRejectedException("the task's process has exited");
 
-    public Task<PathKind> LookAtAsync(string path, CancellationToken ct) => _files.LookAtAsync(path, ct);
+    public Task<PathKind> StatAsync(string path, CancellationToken ct) => _files.StatAsync(path, ct);
 
-    public Task PackAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct) =>
-        _files.PackAsync(path, write, ct);
+    public Task ArchiveAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct) =>
+        _files.ArchiveAsync(path, write, ct);
 
-    public Task UnpackAsync(string directory, Stream archive, CancellationToken ct) => _files.UnpackAsync(directory, archive, ct);
+    public Task ExtractAsync(string directory, Stream archive, CancellationToken ct) => _files.ExtractAsync(directory, archive, ct);
 
     public async Task LogsAsync(
         LogSubscriptionOptions options, Func<LogMessage, CancellationToken, ValueTask> publish, CancellationToken ct)

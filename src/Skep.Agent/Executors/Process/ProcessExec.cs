@@ -49,7 +49,7 @@ internal sealed class ProcessExec : IExecProcess
                 "-c", Script, "sh", .. task.CgroupFiles, "--",
                 .. terminal is null ? (string[])[] : ["setsid", "--ctty"],
                 .. SignalWords(),
-                .. task.EnterWords,
+                .. task.EnterArguments,
                 .. task.PrivilegeWords(user),
                 "/bin/sh", "-c", InDirectory, request.Dir.Length > 0 ? request.Dir : task.Directory, .. request.Command,
             ];
@@ -191,7 +191,7 @@ internal sealed record RunningProcess(
         .Select(static l => l.Split(':', 2)).ToDictionary(static p => p[0], static p => p[1].Trim(), StringComparer.Ordinal);
 
     /// <summary>Enters the namespaces in which it differs from this program.</summary>
-    public string[] EnterWords
+    public string[] EnterArguments
     {
         get
         {

@@ -26,7 +26,7 @@ public sealed class ProcessExecutor : IExecutor
         _options = options;
         _homes = new TaskHomes(options.StateDir, loggers.CreateLogger<ProcessExecutor>());
         _supervisor = new SupervisorClient(new SupervisorLauncher(
-            options.StateDir, options.SupervisorProgram ?? SupervisorLauncher.DefaultProgram, options.SupervisorIdle,
+            options.StateDir, options.SupervisorBinary ?? SupervisorLauncher.DefaultBinary, options.SupervisorIdle,
             loggers.CreateLogger<ProcessExecutor>()));
     }
 

@@ -15,7 +15,7 @@ public sealed record ProcessExecutorOptions
     public bool AllowRootTasks { get; init; }
 
     /// <summary>The path of the supervisor's program; null for the one in the same folder as this program.</summary>
-    public string? SupervisorProgram { get; init; }
+    public string? SupervisorBinary { get; init; }
 
     /// <summary>The folder that is searched last for a task's program; null for none.</summary>
     public string? BinaryDirectory { get; init; }

@@ -11,7 +11,7 @@ internal sealed class ProcessFiles(Func<ExecRequest, Task<IExecProcess>> run)
     private const int PieceBytes = 64 * 1024;
     private const string Test = """[ -d "$0" ] && exit 2; [ -e "$0" ]""";
 
-    public async Task<PathKind> LookAtAsync(string path, CancellationToken ct) =>
+    public async Task<PathKind> StatAsync(string path, CancellationToken ct) =>
         await RunAsync(["/bin/sh", "-c", Test, path], null, null, ct) switch
         {
             (0, _) => PathKind.File,
@@ -19,7 +19,7 @@ internal sealed class ProcessFiles(Func<ExecRequest, Task<IExecProcess>> run)
             _ => PathKind.Nothing,
         };
 
-    public async Task PackAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct)
+    public async Task ArchiveAsync(string path, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct)
     {
         string full = Path.TrimEndingDirectorySeparator(path);
         string directory = Path.GetDirectoryName(full) ?? "/";
@@ -27,7 +27,7 @@ internal sealed class ProcessFiles(Func<ExecRequest, Task<IExecProcess>> run)
         Check(path, await RunAsync(["tar", "-C", directory, "-cf", "-", "--", name], null, write, ct));
     }
 
-    public async Task UnpackAsync(string directory, Stream archive, CancellationToken ct) =>
+    public async Task ExtractAsync(string directory, Stream archive, CancellationToken ct) =>
         Check(directory, await RunAsync(["tar", "-C", directory, "-xf", "-"], archive, null, ct));
 
     private static void Check(string path, (int ExitCode, string Errors) end)

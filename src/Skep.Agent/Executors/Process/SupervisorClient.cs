@@ -65,7 +65,7 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
     {
         try
         {
-            await AskAsync(FrameKind.Start, request.Write, ct);
+            await RequestAsync(FrameKind.Start, request.Write, ct);
         }
         catch (SupervisorException e) when (e.Code == ReplyCode.AlreadyExists)
         {
@@ -80,7 +80,7 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
     {
         try
         {
-            await AskAsync(FrameKind.Stop, StopOf(taskId, signal, graceMs), ct);
+            await RequestAsync(FrameKind.Stop, StopOf(taskId, signal, graceMs), ct);
         }
         catch (SupervisorException e) when (e.Code == ReplyCode.NotFound)
         {
@@ -96,7 +96,7 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
             SupervisorSession session = await SessionAsync(ct);
             try
             {
-                await session.AskAsync(FrameKind.Stop, StopOf(taskId, signal, graceMs), ct);
+                await session.RequestAsync(FrameKind.Stop, StopOf(taskId, signal, graceMs), ct);
                 await session.WaitForEndAsync(taskId, ct);
                 return;
             }
@@ -121,7 +121,7 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
     /// <summary>Removes a task with its log and exit status; kills it first if it is running.</summary>
     public async Task RemoveAsync(string taskId, CancellationToken ct)
     {
-        await AskAsync(FrameKind.Remove, w => w.Text(taskId), ct);
+        await RequestAsync(FrameKind.Remove, w => w.Text(taskId), ct);
         _session?.Forget(taskId);
     }
 
@@ -189,14 +189,14 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
         w.I64(graceMs);
     };
 
-    private async Task AskAsync(FrameKind kind, Action<WireWriter> payload, CancellationToken ct)
+    private async Task RequestAsync(FrameKind kind, Action<WireWriter> payload, CancellationToken ct)
     {
         for (int attempt = 1; ; attempt++)
         {
             SupervisorSession session = await SessionAsync(ct);
             try
             {
-                await session.AskAsync(kind, payload, ct);
+                await session.RequestAsync(kind, payload, ct);
                 return;
             }
             catch (SupervisorGoneException) when (attempt < Attempts)

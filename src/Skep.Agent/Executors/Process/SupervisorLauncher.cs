@@ -15,7 +15,7 @@ internal sealed partial class SupervisorLauncher(string stateDir, string program
     private static readonly TimeSpan StartWithin = TimeSpan.FromSeconds(10);
 
     /// <summary>The program in the same folder as this one.</summary>
-    public static string DefaultProgram => Path.Combine(AppContext.BaseDirectory, "swarmd-supervisor");
+    public static string DefaultBinary => Path.Combine(AppContext.BaseDirectory, "swarmd-supervisor");
 
     /// <summary>
     /// Whether a supervisor may know tasks: it is running, was killed (its socket still exists), or has left records of ended tasks; or

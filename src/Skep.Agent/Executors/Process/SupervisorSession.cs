@@ -118,7 +118,7 @@ internal sealed class SupervisorSession : IAsyncDisposable
     /// <summary>Sends a request and waits for the answer.</summary>
     /// <exception cref="SupervisorException">The supervisor refused the request.</exception>
     /// <exception cref="SupervisorGoneException">The connection ended before the answer arrived.</exception>
-    public async Task AskAsync(FrameKind kind, Action<WireWriter> payload, CancellationToken ct)
+    public async Task RequestAsync(FrameKind kind, Action<WireWriter> payload, CancellationToken ct)
     {
         var reply = new TaskCompletionSource<(ReplyCode, string)>(TaskCreationOptions.RunContinuationsAsynchronously);
         uint id;

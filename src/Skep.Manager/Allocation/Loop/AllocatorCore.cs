@@ -339,9 +339,9 @@ internal sealed class AllocatorCore
                 return Refuse(task, error!);
             }
             attachment.Network = network;
-            foreach (string? asked in config.Addresses.Count > 0 ? (IEnumerable<string?>)config.Addresses : [null])
+            foreach (string? requested in config.Addresses.Count > 0 ? (IEnumerable<string?>)config.Addresses : [null])
             {
-                if (TakeAddress(task.Id, network, asked, out error) is not { } address)
+                if (TakeAddress(task.Id, network, requested, out error) is not { } address)
                 {
                     FreeAddresses(task.Id);
                     return Refuse(task, error!);
@@ -391,9 +391,9 @@ internal sealed class AllocatorCore
         return network;
     }
 
-    private string? TakeAddress(string owner, Network network, string? asked, out string? error)
+    private string? TakeAddress(string owner, Network network, string? requested, out string? error)
     {
-        string? address = _networks.TakeAddress(network.Id, asked, out error);
+        string? address = _networks.TakeAddress(network.Id, requested, out error);
         if (address is { Length: > 0 })
         {
             Owned(owner).Add((network.Id, address));

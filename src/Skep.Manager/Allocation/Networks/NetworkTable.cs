@@ -116,7 +116,7 @@ internal sealed class NetworkTable
 
     /// <summary>Reserves an address of a network: a certain one, or any. A network without subnets assigns none.</summary>
     /// <returns>The address with its prefix length; empty if the network assigns none; null with an error.</returns>
-    public string? TakeAddress(string networkId, string? asked, out string? error)
+    public string? TakeAddress(string networkId, string? requested, out string? error)
     {
         error = null;
         List<AddressPool> from = _entries[networkId].Pools;
@@ -126,17 +126,17 @@ internal sealed class NetworkTable
         }
         foreach (AddressPool pool in from)
         {
-            UInt128? address = pool.Subnet.NumberOf(asked ?? "") is { } wanted
+            UInt128? address = pool.Subnet.NumberOf(requested ?? "") is { } wanted
                 ? (pool.TryTake(wanted) ? wanted : null)
-                : (asked is null ? pool.Take() : null);
+                : (requested is null ? pool.Take() : null);
             if (address is { } got)
             {
                 return pool.Subnet.AddressWithPrefix(got);
             }
         }
-        error = asked is null
+        error = requested is null
             ? $"network {networkId} has no free address"
-            : $"address {asked} of network {networkId} is in use or outside its subnets";
+            : $"address {requested} of network {networkId} is in use or outside its subnets";
         return null;
     }
 
@@ -173,7 +173,7 @@ internal sealed class NetworkTable
 
     private string? AllocateSubnets(Network result)
     {
-        IReadOnlyList<IPAMConfig> asked = result.Spec.Ipam?.Configs is { Count: > 0 } configs
+        IReadOnlyList<IPAMConfig> requested = result.Spec.Ipam?.Configs is { Count: > 0 } configs
             ? [.. configs]
             : [new() { Family = IPAMConfig.Types.AddressFamily.Ipv4 }];
         result.Ipam = new IPAMOptions { Driver = new Driver { Name = "default" } };
@@ -182,7 +182,7 @@ internal sealed class NetworkTable
             result.Ipam.Driver = driver.Clone();
         }
         var taken = new List<Subnet>();
-        foreach (IPAMConfig config in asked)
+        foreach (IPAMConfig config in requested)
         {
             Subnet subnet;
             if (config.Subnet.Length > 0)
@@ -221,12 +221,12 @@ internal sealed class NetworkTable
 
     private string? AllocateVxlans(Network result)
     {
-        uint[] asked = [.. VxlansOf(result.DriverState)];
-        if (asked.Any(_vxlans.Contains))
+        uint[] requested = [.. VxlansOf(result.DriverState)];
+        if (requested.Any(_vxlans.Contains))
         {
-            return $"VXLAN id {asked.First(_vxlans.Contains)} is in use by another network";
+            return $"VXLAN id {requested.First(_vxlans.Contains)} is in use by another network";
         }
-        var ids = new List<uint>(asked);
+        var ids = new List<uint>(requested);
         while (ids.Count < result.Ipam.Configs.Count)
         {
             uint id = result.Spec.Ingress && !_vxlans.Contains(IngressVxlan) && !ids.Contains(IngressVxlan) ? IngressVxlan : _nextVxlan;

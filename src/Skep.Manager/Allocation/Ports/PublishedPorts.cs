@@ -21,40 +21,40 @@ internal static class PublishedPorts
     /// <returns>The ports, in the order of the spec. If there is an error, null, and nothing is reserved.</returns>
     public static List<PortConfig>? Allocate(PortTable table, Service service, Func<string, string> nameOf, out string? error)
     {
-        RepeatedField<PortConfig> asked = service.Spec?.Endpoint?.Ports ?? [];
-        List<PortConfig?> had = Match(asked, service.Endpoint?.Ports ?? []);
+        RepeatedField<PortConfig> requested = service.Spec?.Endpoint?.Ports ?? [];
+        List<PortConfig?> had = Match(requested, service.Endpoint?.Ports ?? []);
         table.Free(service.Id);
-        var ports = new PortConfig[asked.Count];
+        var ports = new PortConfig[requested.Count];
         // Ports with a number come first, so that no automatic port takes one of them.
-        for (int i = 0; i < asked.Count; i++)
+        for (int i = 0; i < requested.Count; i++)
         {
-            ports[i] = asked[i].Clone();
-            if (asked[i].PublishMode == PublishMode.Host)
+            ports[i] = requested[i].Clone();
+            if (requested[i].PublishMode == PublishMode.Host)
             {
-                if (asked[i].PublishedPort != 0)
+                if (requested[i].PublishedPort != 0)
                 {
-                    table.NoteHostPort(service.Id, asked[i].PublishedPort);
+                    table.NoteHostPort(service.Id, requested[i].PublishedPort);
                 }
             }
-            else if (asked[i].PublishedPort != 0 && !table.TryTake(service.Id, asked[i].Protocol, asked[i].PublishedPort))
+            else if (requested[i].PublishedPort != 0 && !table.TryTake(service.Id, requested[i].Protocol, requested[i].PublishedPort))
             {
-                string holder = table.HolderOf(asked[i].Protocol, asked[i].PublishedPort)!;
+                string holder = table.HolderOf(requested[i].Protocol, requested[i].PublishedPort)!;
                 table.Free(service.Id);
                 error = holder == service.Id
-                    ? $"port '{asked[i].PublishedPort}' is published twice by the service; publish each port once"
-                    : $"port '{asked[i].PublishedPort}' is already in use by service '{nameOf(holder)}' ({holder}) as an ingress port";
+                    ? $"port '{requested[i].PublishedPort}' is published twice by the service; publish each port once"
+                    : $"port '{requested[i].PublishedPort}' is already in use by service '{nameOf(holder)}' ({holder}) as an ingress port";
                 return null;
             }
         }
-        for (int i = 0; i < asked.Count; i++)
+        for (int i = 0; i < requested.Count; i++)
         {
-            if (asked[i].PublishMode == PublishMode.Host || asked[i].PublishedPort != 0)
+            if (requested[i].PublishMode == PublishMode.Host || requested[i].PublishedPort != 0)
             {
                 continue;
             }
             uint? port = had[i] is { PublishedPort: > 0 } kept && table.TryTake(service.Id, kept.Protocol, kept.PublishedPort)
                 ? kept.PublishedPort
-                : table.TakeDynamic(service.Id, asked[i].Protocol);
+                : table.TakeDynamic(service.Id, requested[i].Protocol);
             if (port is null)
             {
                 table.Free(service.Id);
@@ -88,15 +88,15 @@ internal static class PublishedPorts
     }
 
     // Returns the assigned port for each port in the spec; null if there is none yet. A port with a number matches only that number.
-    private static List<PortConfig?> Match(IReadOnlyList<PortConfig> asked, IReadOnlyList<PortConfig> have)
+    private static List<PortConfig?> Match(IReadOnlyList<PortConfig> requested, IReadOnlyList<PortConfig> have)
     {
         var left = new List<PortConfig>(have);
-        var result = new PortConfig?[asked.Count];
+        var result = new PortConfig?[requested.Count];
         for (int pass = 0; pass < 2; pass++)
         {
-            for (int i = 0; i < asked.Count; i++)
+            for (int i = 0; i < requested.Count; i++)
             {
-                PortConfig wanted = asked[i];
+                PortConfig wanted = requested[i];
                 bool exact = wanted.PublishedPort != 0 || wanted.PublishMode == PublishMode.Host;
                 if (exact != (pass == 0))
                 {

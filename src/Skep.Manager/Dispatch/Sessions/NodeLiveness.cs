@@ -24,8 +24,8 @@ internal sealed class NodeLiveness(int gracePeriods)
 
     private readonly Dictionary<string, Entry> _nodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
-    private bool _areMostLate;
-    private TimeSpan _crowdUntil;
+    private bool _isMajorityLate;
+    private TimeSpan _massOutageUntil;
     private TimeSpan _inheritedUntil;
     private TimeSpan _nextDownAt;
 
@@ -41,7 +41,7 @@ internal sealed class NodeLiveness(int gracePeriods)
 
     /// <summary>Awaits a node of the previous leader. None of these is down while others of them still arrive.</summary>
     public void Inherit(string nodeId, TimeSpan now, TimeSpan period) =>
-        _nodes[nodeId] = new() { HeardAt = now, Period = period, IsInherited = true };
+        _nodes[nodeId] = new() { LastHeartbeatAt = now, Period = period, IsInherited = true };
 
     /// <summary>Records that a node is alive, and when its next heartbeat is due.</summary>
     public void Expect(string nodeId, TimeSpan now, TimeSpan period)
@@ -65,15 +65,15 @@ internal sealed class NodeLiveness(int gracePeriods)
         {
             _inheritedUntil = now + node.Period;
         }
-        if (node.IsInCrowd)
+        if (node.IsInMassOutage)
         {
-            _crowdUntil = now + ReturnTimeout;
+            _massOutageUntil = now + ReturnTimeout;
         }
         if (node.HeldSince is not null)
         {
             _changed.Add(nodeId);
         }
-        (node.HeardAt, node.HeldSince, node.IsInherited, node.IsInCrowd, node.IsReleased) = (now, null, false, false, false);
+        (node.LastHeartbeatAt, node.HeldSince, node.IsInherited, node.IsInMassOutage, node.IsReleased) = (now, null, false, false, false);
     }
 
     /// <summary>Gives every node a full grace period, because agents may be backing off from a manager that did not respond.</summary>
@@ -81,7 +81,7 @@ internal sealed class NodeLiveness(int gracePeriods)
     {
         foreach (Entry node in _nodes.Values)
         {
-            node.HeardAt = now;
+            node.LastHeartbeatAt = now;
         }
     }
 
@@ -96,16 +96,16 @@ internal sealed class NodeLiveness(int gracePeriods)
     /// <summary>Holds the overdue nodes of a crowd. Removes and returns the nodes that are down.</summary>
     public List<(string NodeId, bool WasHeld)> TakeDown(TimeSpan now, IReadOnlySet<string> managers)
     {
-        _areMostLate = AreMostLate(now, managers);
-        if (_areMostLate)
+        _isMajorityLate = IsMajorityLate(now, managers);
+        if (_isMajorityLate)
         {
-            _crowdUntil = now + ReturnTimeout;
+            _massOutageUntil = now + ReturnTimeout;
         }
         int allowed = now >= _nextDownAt ? 1 + (_nodes.Count / NodesPerExtraDown) : 0;
         List<(string NodeId, bool WasHeld)> down = [];
         foreach ((string id, Entry node) in _nodes)
         {
-            node.IsInCrowd |= _areMostLate && node.IsLate(now);
+            node.IsInMassOutage |= _isMajorityLate && node.IsLate(now);
             if (node.HeldSince is not null)
             {
                 if (allowed > 0 && now >= HeldUntil(node))
@@ -115,9 +115,9 @@ internal sealed class NodeLiveness(int gracePeriods)
                     down.Add((id, true));
                 }
             }
-            else if (now - node.HeardAt >= node.Period * gracePeriods)
+            else if (now - node.LastHeartbeatAt >= node.Period * gracePeriods)
             {
-                if (node.IsInCrowd)
+                if (node.IsInMassOutage)
                 {
                     node.HeldSince = now;
                     _changed.Add(id);
@@ -158,14 +158,14 @@ internal sealed class NodeLiveness(int gracePeriods)
     {
         _nodes.Clear();
         _changed.Clear();
-        _areMostLate = false;
-        _crowdUntil = _inheritedUntil = _nextDownAt = TimeSpan.Zero;
+        _isMajorityLate = false;
+        _massOutageUntil = _inheritedUntil = _nextDownAt = TimeSpan.Zero;
     }
 
-    private static bool IsMost(int late, int all) => late >= 2 && 2 * late > all;
+    private static bool IsMajority(int late, int all) => late >= 2 && 2 * late > all;
 
     // Workers are also counted alone, since the managers' own agents stay in touch when all workers are cut off.
-    private bool AreMostLate(TimeSpan now, IReadOnlySet<string> managers)
+    private bool IsMajorityLate(TimeSpan now, IReadOnlySet<string> managers)
     {
         int late = 0, workers = 0, lateWorkers = 0;
         foreach ((string id, Entry node) in _nodes)
@@ -175,18 +175,18 @@ internal sealed class NodeLiveness(int gracePeriods)
             workers += isWorker ? 1 : 0;
             lateWorkers += isLate && isWorker ? 1 : 0;
         }
-        return IsMost(lateWorkers, workers) || IsMost(late, _nodes.Count);
+        return IsMajority(lateWorkers, workers) || IsMajority(late, _nodes.Count);
     }
 
     private TimeSpan HeldUntil(Entry node)
     {
         TimeSpan timeout = node.HeldSince.GetValueOrDefault() + Timeout;
-        return node.IsReleased ? TimeSpan.Zero : _areMostLate || timeout < _crowdUntil ? timeout : _crowdUntil;
+        return node.IsReleased ? TimeSpan.Zero : _isMajorityLate || timeout < _massOutageUntil ? timeout : _massOutageUntil;
     }
 
     private sealed class Entry
     {
-        public TimeSpan HeardAt { get; set; }
+        public TimeSpan LastHeartbeatAt { get; set; }
 
         /// <summary>The heartbeat period that the node was told last.</summary>
         public TimeSpan Period { get; set; }
@@ -195,12 +195,12 @@ internal sealed class NodeLiveness(int gracePeriods)
         public bool IsInherited { get; set; }
 
         /// <summary>Whether most nodes were late at some time since this one was heard.</summary>
-        public bool IsInCrowd { get; set; }
+        public bool IsInMassOutage { get; set; }
 
         public TimeSpan? HeldSince { get; set; }
 
         public bool IsReleased { get; set; }
 
-        public bool IsLate(TimeSpan now) => HeldSince is not null || now - HeardAt > Period * LatePeriods;
+        public bool IsLate(TimeSpan now) => HeldSince is not null || now - LastHeartbeatAt > Period * LatePeriods;
     }
 }

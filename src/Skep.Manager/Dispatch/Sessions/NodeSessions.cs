@@ -85,14 +85,14 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
     }
 
     /// <summary>What this leader knows of a node.</summary>
-    public NodeStanding StandingOf(string nodeId)
+    public LivenessState StandingOf(string nodeId)
     {
         lock (_gate)
         {
-            return !_liveness.Contains(nodeId) ? NodeStanding.Down
-                : _liveness.IsHeld(nodeId) ? NodeStanding.Held
-                : _sessions.ContainsKey(nodeId) ? NodeStanding.Registered
-                : NodeStanding.Expected;
+            return !_liveness.Contains(nodeId) ? LivenessState.Down
+                : _liveness.IsHeld(nodeId) ? LivenessState.Held
+                : _sessions.ContainsKey(nodeId) ? LivenessState.Registered
+                : LivenessState.Expected;
         }
     }
 
@@ -246,7 +246,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
 }
 
 /// <summary>What a leader knows of a node.</summary>
-internal enum NodeStanding
+internal enum LivenessState
 {
     /// <summary>It counts as alive and has no session yet.</summary>
     Expected,

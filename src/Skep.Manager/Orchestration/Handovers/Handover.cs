@@ -40,7 +40,7 @@ internal static class Handover
         {
             plan.Move(old, TaskState.Shutdown);
         }
-        else if (IsPointless(plan, old, next, succession))
+        else if (IsObsolete(plan, old, next, succession))
         {
             // A successor that never ran is of no interest in the slot's history.
             plan.Move(next, next.Observed >= TaskState.Running ? TaskState.Shutdown : TaskState.Remove);
@@ -89,7 +89,7 @@ internal static class Handover
     }
 
     /// <summary>Whether a successor of the task that was created since a time has been given up.</summary>
-    public static bool WasGivenUp(Slot slot, PlannedTask old, DateTimeOffset since) =>
+    public static bool WasAbandoned(Slot slot, PlannedTask old, DateTimeOffset since) =>
         slot.Newest is { IsWanted: false } last && last.Task.CreatedAt() >= since && Succession.Of(last.Task)?.PredecessorId == old.Id;
 
     /// <summary>Whether a task's program has been started and has not ended, as far as its node has reported.</summary>
@@ -103,7 +103,7 @@ internal static class Handover
     private static Succession SuccessionOf(PlannedTask next, PlannedTask old) =>
         Succession.Of(next.Task) ?? new(old.Id, HandoverCause.Update, StopsFirst: false);
 
-    private static bool IsPointless(ServicePlan plan, PlannedTask old, PlannedTask next, Succession succession)
+    private static bool IsObsolete(ServicePlan plan, PlannedTask old, PlannedTask next, Succession succession)
     {
         bool isNextOutdated = plan.IsDirty(next);
         if (next.Observed == TaskState.Running && old.Observed != TaskState.Running && !isNextOutdated)

@@ -30,13 +30,13 @@ internal static class MoveSupervisor
             }
             if (plan.Snapshot.DrainOf(task.Task.NodeId) is { } drain)
             {
-                if (wanted.Count == 1 && !task.HasEnded && !Handover.WasGivenUp(slot, task, drain.StartedAt.ToDateTimeOffset()))
+                if (wanted.Count == 1 && !task.HasEnded && !Handover.WasAbandoned(slot, task, drain.StartedAt.ToDateTimeOffset()))
                 {
                     waiting.Add((slot, task, HandoverCause.Drain, ""));
                 }
             }
             else if (rebalance?.Targets.GetValueOrDefault(task.Id) is { } target && task.Observed == TaskState.Running
-                && !plan.IsDirty(task) && !Handover.WasGivenUp(slot, task, rebalance.StartedAt.ToDateTimeOffset()))
+                && !plan.IsDirty(task) && !Handover.WasAbandoned(slot, task, rebalance.StartedAt.ToDateTimeOffset()))
             {
                 isRebalancing = true;
                 if (wanted.Count == 1)

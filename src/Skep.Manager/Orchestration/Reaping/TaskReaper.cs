@@ -37,7 +37,7 @@ internal sealed class TaskReaper(ClusterStore store, TimeProvider time) : StoreW
             switch (change.Object)
             {
                 case SwarmTask task
-                    when change.Kind == StoreChangeKind.Create || (change.Kind == StoreChangeKind.Update && IsOnItsWayOut(task)):
+                    when change.Kind == StoreChangeKind.Create || (change.Kind == StoreChangeKind.Update && IsTerminating(task)):
                     _dirty.Add(PlaceOf(task));
                     break;
                 case Node when change.Kind == StoreChangeKind.Remove:
@@ -61,7 +61,7 @@ internal sealed class TaskReaper(ClusterStore store, TimeProvider time) : StoreW
         }
         if (_everything)
         {
-            _dirty.UnionWith(store.CaptureLists().List<SwarmTask>().Where(IsOnItsWayOut).Select(PlaceOf));
+            _dirty.UnionWith(store.CaptureLists().List<SwarmTask>().Where(IsTerminating).Select(PlaceOf));
         }
         var seen = new HashSet<Place>();
         List<string> reaped = [.. _dirty.Chunk(MaxDirty).SelectMany(places => store.Read(view => Choose(view, places, seen)))];
@@ -71,7 +71,7 @@ internal sealed class TaskReaper(ClusterStore store, TimeProvider time) : StoreW
         await store.BatchAsync(reaped, Remove, ct);
     }
 
-    private static bool IsOnItsWayOut(SwarmTask task) => !task.IsWanted() || task.HasEnded();
+    private static bool IsTerminating(SwarmTask task) => !task.IsWanted() || task.HasEnded();
 
     private static Place PlaceOf(SwarmTask task) => new(task.ServiceId, task.Slot, task.NodeId, task.ServiceId.Length == 0 ? task.Id : "");
 

@@ -113,12 +113,12 @@ internal sealed class SlotHistory
     /// <summary>How long the next task of the slot waits.</summary>
     public TimeSpan DelayOf(TaskSpec? spec)
     {
-        TimeSpan asked = ServiceDefaults.RestartDelayOf(spec);
-        if (_quickFailures < 2 || asked >= MaxBackoff || spec?.Restart?.MaxAttempts > 0)
+        TimeSpan requested = ServiceDefaults.RestartDelayOf(spec);
+        if (_quickFailures < 2 || requested >= MaxBackoff || spec?.Restart?.MaxAttempts > 0)
         {
-            return asked;
+            return requested;
         }
-        TimeSpan first = asked > MinBackoff ? asked : MinBackoff;
+        TimeSpan first = requested > MinBackoff ? requested : MinBackoff;
         return Backoff.After(_quickFailures, first, MaxBackoff);
     }
 

@@ -30,7 +30,7 @@ internal static class GlobalJobs
                 {
                     plan.Create(slot, RestartSupervisor.IsInTheWay(plan, slot) ? TaskState.Ready : TaskState.Complete);
                 }
-                JobTasks.KeepGoing(plan, slot);
+                JobTasks.KeepRunning(plan, slot);
             }
             else
             {

@@ -31,7 +31,7 @@ internal static class GlobalServices
             }
             else
             {
-                GiveUpEnded(plan, slot);
+                AbandonEnded(plan, slot);
             }
         }
         ShutDownElsewhere(plan, slots.Values.Except(started));
@@ -57,7 +57,7 @@ internal static class GlobalServices
     }
 
     // A node that is paused or down accepts no new tasks, so a task that has ended there gets no successor until it does.
-    private static void GiveUpEnded(ServicePlan plan, Slot slot)
+    private static void AbandonEnded(ServicePlan plan, Slot slot)
     {
         Handover.Continue(plan, slot);
         foreach (PlannedTask task in slot.Wanted.Where(static t => t.HasEnded).ToList())

@@ -49,7 +49,7 @@ internal static class JobTasks
     }
 
     /// <summary>Replaces failed tasks in a slot and starts waiting ones. If a task is complete, the slot needs no other.</summary>
-    public static void KeepGoing(ServicePlan plan, Slot slot)
+    public static void KeepRunning(ServicePlan plan, Slot slot)
     {
         if (slot.Tasks.Exists(static t => t.Observed == TaskState.Complete))
         {

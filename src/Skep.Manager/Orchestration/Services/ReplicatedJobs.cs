@@ -53,7 +53,7 @@ internal static class ReplicatedJobs
         }
         foreach (Slot slot in slots.Values)
         {
-            JobTasks.KeepGoing(plan, slot);
+            JobTasks.KeepRunning(plan, slot);
         }
         plan.Memory.Prune(slots);
     }

@@ -23,8 +23,8 @@ internal static class UpdateSupervisor
         if (memory.Updater is null)
         {
             bool paused = state is UpdateStatus.Types.UpdateState.Paused or UpdateStatus.Types.UpdateState.RollbackPaused;
-            bool underWay = state is UpdateStatus.Types.UpdateState.Updating or UpdateStatus.Types.UpdateState.RollbackStarted;
-            if (paused || (dirty.Count == 0 && !underWay))
+            bool inProgress = state is UpdateStatus.Types.UpdateState.Updating or UpdateStatus.Types.UpdateState.RollbackStarted;
+            if (paused || (dirty.Count == 0 && !inProgress))
             {
                 memory.IsUpToDate = !plan.Snapshot.HasMoves && kept.All(static s => s.Tasks.Count == 1 || s.Wanted.Count() <= 1);
                 return;
@@ -48,7 +48,7 @@ internal static class UpdateSupervisor
         }
 
         // The new task failed beside the old one, and its restart policy allows no other. Only the next update tries again.
-        return plan.Service.UpdateStatus?.StartedAt is { } since && Handover.WasGivenUp(slot, filling[0], since.ToDateTimeOffset())
+        return plan.Service.UpdateStatus?.StartedAt is { } since && Handover.WasAbandoned(slot, filling[0], since.ToDateTimeOffset())
             && slot.Newest is { Observed: TaskState.Complete or TaskState.Failed or TaskState.Rejected } last && !plan.IsDirty(last);
     }
 }

@@ -16,7 +16,7 @@ internal sealed class Updater
     private readonly int _total;
     private readonly Dictionary<SlotKey, UpdatedSlot> _working = [];
     private readonly HashSet<SlotKey> _done = [];
-    private readonly UpdatedTasks _made = new();
+    private readonly UpdatedTasks _created = new();
     private bool _failed;
     private DateTimeOffset? _lastDoneAt;
 
@@ -74,10 +74,10 @@ internal sealed class Updater
     /// <summary>Continues as far as possible.</summary>
     public void Step(ServicePlan plan, IReadOnlyDictionary<SlotKey, Slot> slots, IReadOnlyCollection<Slot> dirty)
     {
-        _made.Observe(slots, plan.Now);
+        _created.Observe(slots, plan.Now);
         foreach (UpdatedSlot slot in _working.Values.ToList())
         {
-            if (slot.Step(plan, slots.GetValueOrDefault(slot.Key), _settings, _made))
+            if (slot.Step(plan, slots.GetValueOrDefault(slot.Key), _settings, _created))
             {
                 _working.Remove(slot.Key);
                 _lastDoneAt = plan.Now;
@@ -101,7 +101,7 @@ internal sealed class Updater
             }
             if (!_working.ContainsKey(slot.Key) && _done.Add(slot.Key))
             {
-                _working.Add(slot.Key, UpdatedSlot.Begin(plan, slot, _settings, _made));
+                _working.Add(slot.Key, UpdatedSlot.Begin(plan, slot, _settings, _created));
             }
         }
         if (_working.Count == 0)
@@ -119,8 +119,8 @@ internal sealed class Updater
     private void TakeOver(ServicePlan plan, Slot slot, PlannedTask task)
     {
         _done.Add(slot.Key);
-        _made.TakeOver(slot.Key, task, _settings.Monitor);
-        if (_made.LastRunningAt is { } ran)
+        _created.TakeOver(slot.Key, task, _settings.Monitor);
+        if (_created.LastRunningAt is { } ran)
         {
             _lastDoneAt = ran + _settings.Delay;
         }
@@ -140,9 +140,9 @@ internal sealed class Updater
         {
             return false;
         }
-        foreach (string taskId in _made.NewFailures(plan.Now, _settings.Monitor))
+        foreach (string taskId in _created.NewFailures(plan.Now, _settings.Monitor))
         {
-            if ((float)_made.Failures / Math.Max(_total, 1) <= _settings.MaxFailureRatio)
+            if ((float)_created.Failures / Math.Max(_total, 1) <= _settings.MaxFailureRatio)
             {
                 continue;
             }

@@ -160,7 +160,7 @@ public sealed class ProcessControllerTests
     {
         await using var node = new ProcessTasks();
         await using var broken = new ProcessExecutor(
-            node.Options with { SupervisorProgram = "/no/such/supervisor" },
+            node.Options with { SupervisorBinary = "/no/such/supervisor" },
             Microsoft.Extensions.Logging.Abstractions.NullLoggerFactory.Instance);
         IController controller = broken.CreateController(Task("t", Shell("true")), new Dependencies());
         TaskTemporaryException problem = await Assert.ThrowsAsync<TaskTemporaryException>(() => controller.PrepareAsync(node.Ct));

@@ -79,7 +79,7 @@ internal sealed class ProcessTasks : IAsyncDisposable
         await RestartAgent();
         await Executor.RemoveOrphansAsync(new HashSet<string>(), Ct);
         var client = new SupervisorClient(new SupervisorLauncher(
-            Options.StateDir, SupervisorLauncher.DefaultProgram, Options.SupervisorIdle, NullLogger.Instance));
+            Options.StateDir, SupervisorLauncher.DefaultBinary, Options.SupervisorIdle, NullLogger.Instance));
         int pid = (await client.WelcomeAsync(Ct)).Pid;
         await client.DisposeAsync();
         await Executor.DisposeAsync();

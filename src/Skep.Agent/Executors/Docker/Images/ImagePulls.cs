@@ -10,7 +10,7 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger 
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromHours(1);
     private readonly ConcurrentDictionary<(string Image, string Auth), Lazy<Pull>> _running = new();
-    private readonly SemaphoreSlim _room = new(maxPulls);
+    private readonly SemaphoreSlim _slots = new(maxPulls);
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>Pulls the image. If no task waits for it any more, the pull is cancelled.</summary>
@@ -53,14 +53,14 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger 
         {
             try
             {
-                await _room.WaitAsync(pull.Token);
+                await _slots.WaitAsync(pull.Token);
                 try
                 {
                     return await PullAndRecordAsync(key.Image, key.Auth, pull.Token);
                 }
                 finally
                 {
-                    _room.Release();
+                    _slots.Release();
                 }
             }
             finally
@@ -155,11 +155,11 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger 
     private sealed class Pull(CancellationToken stopping)
     {
         private readonly Lock _gate = new();
-        private readonly CancellationTokenSource _giveUp = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        private readonly CancellationTokenSource _abort = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         private int _waiting;
         private bool _givenUp;
 
-        public CancellationToken Token => _giveUp.Token;
+        public CancellationToken Token => _abort.Token;
 
         public Task<string?> Ended { get; set; } = Task.FromResult<string?>(null);
 
@@ -167,7 +167,7 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger 
         {
             lock (_gate)
             {
-                if (_givenUp || _giveUp.IsCancellationRequested)
+                if (_givenUp || _abort.IsCancellationRequested)
                 {
                     return false;
                 }
@@ -190,7 +190,7 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger 
                 _givenUp = true;
             }
 
-            _giveUp.Cancel();
+            _abort.Cancel();
         }
     }
 }

@@ -7,7 +7,7 @@ namespace Skep.Manager.Metering;
 /// The means of figures in the last steps of time. A mean takes two bytes, on a logarithmic scale that is off by at most 0.05 %. Times are
 /// seconds since 1970.
 /// </summary>
-internal sealed class FigureRing(int stepSeconds, int spanSeconds)
+internal sealed class SampleRing(int stepSeconds, int spanSeconds)
 {
     private const ushort NotMeasured = 0;
     private const ushort Zero = 1;
@@ -18,8 +18,8 @@ internal sealed class FigureRing(int stepSeconds, int spanSeconds)
 
     private readonly ushort[] _codes = new ushort[spanSeconds / stepSeconds * Figures.Count];
     private long _newest;
-    private PerFigure<float> _sums;
-    private PerFigure<ushort> _counts;
+    private PerMetric<float> _sums;
+    private PerMetric<ushort> _counts;
 
     public int StepSeconds => stepSeconds;
 
@@ -81,7 +81,7 @@ internal sealed class FigureRing(int stepSeconds, int spanSeconds)
     private Span<ushort> Point(long step) => _codes.AsSpan((int)((step + Steps) % Steps) * Figures.Count, Figures.Count);
 
     [InlineArray(Figures.Count)]
-    private struct PerFigure<T>
+    private struct PerMetric<T>
     {
         private T _first;
     }

@@ -9,25 +9,25 @@ namespace Skep.Agent.Executors.Docker;
 /// A connection to the engine that became a plain stream in both directions after one request. .NET's HTTP client cannot close one
 /// direction alone, which tells a command that its input has ended.
 /// </summary>
-internal sealed class TakenOverStream : NetworkStream
+internal sealed class HijackedStream : NetworkStream
 {
     private const int MaxHeaderBytes = 16 * 1024;
 
     private byte[] _early = [];
 
-    private TakenOverStream(Socket socket)
+    private HijackedStream(Socket socket)
         : base(socket, ownsSocket: true)
     {
     }
 
     /// <exception cref="EngineException">The engine refused.</exception>
-    public static async Task<TakenOverStream> OpenAsync(string socketPath, Uri path, byte[] json, CancellationToken ct)
+    public static async Task<HijackedStream> OpenAsync(string socketPath, Uri path, byte[] json, CancellationToken ct)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), ct);
-            var stream = new TakenOverStream(socket);
+            var stream = new HijackedStream(socket);
             string head = string.Create(
                 CultureInfo.InvariantCulture,
                 $"POST {path} HTTP/1.1\r\nHost: engine\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n"

@@ -10,7 +10,7 @@ namespace Skep.Agent.Displays;
 /// Runs nxagent beside a task whose viewer is far away. Programs ask an X server some hundred questions before their window is there;
 /// nxagent answers them on the node, and speaks to the viewer's server without waiting for answers.
 /// </summary>
-internal sealed class FarServer
+internal sealed class NxAgentServer
 {
     /// <summary>The program that the node needs for it.</summary>
     public const string Program = "nxagent";
@@ -25,7 +25,7 @@ internal sealed class FarServer
     private readonly string _socket;
     private readonly TimeProvider _time;
 
-    private FarServer(WindowDisplay toViewer, Process process, int number, TimeProvider time)
+    private NxAgentServer(WindowDisplay toViewer, Process process, int number, TimeProvider time)
     {
         (_toViewer, _process, _time) = (toViewer, process, time);
         _socket = Path.Combine(toViewer.Directory, $"X{number}");
@@ -37,7 +37,7 @@ internal sealed class FarServer
 
     /// <param name="directory">A folder for its sockets, which is removed with it.</param>
     /// <exception cref="IOException">It cannot be started.</exception>
-    public static FarServer Start(string directory, TimeProvider time, ILogger logger)
+    public static NxAgentServer Start(string directory, TimeProvider time, ILogger logger)
     {
         var toViewer = WindowDisplay.Open(directory, waits: true, time, logger);
         (int number, Socket reserved) = DisplayNumbers.Reserve(null);
@@ -59,7 +59,7 @@ internal sealed class FarServer
             "-auth",
             $"{TaskDisplay.Target}/{TaskDisplay.CookieFile}",
             $":{number}");
-        return new FarServer(toViewer, process, number, time);
+        return new NxAgentServer(toViewer, process, number, time);
     }
 
     /// <summary>Its own next connection to the viewer's server.</summary>

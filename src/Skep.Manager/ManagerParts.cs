@@ -33,7 +33,7 @@ using Skep.Store.Members;
 namespace Skep.Manager;
 
 /// <summary>
-/// All parts of a manager: loops, most of which run only while it leads, and gRPC services. The node maps the services; this class opens no
+/// All parts of a manager: loops, most of which run only on the leader, and gRPC services. The node maps the services; this class opens no
 /// socket.
 /// </summary>
 public sealed class ManagerParts : IAsyncDisposable
@@ -44,16 +44,13 @@ public sealed class ManagerParts : IAsyncDisposable
     /// <summary>Creates all parts without starting them.</summary>
     /// <param name="identity">The identity of this manager's node.</param>
     /// <param name="keys">The manager's key file, which is locked if the cluster is autolocked.</param>
-    /// <param name="streams">The open streams of all nodes; they are closed when a node is removed.</param>
-    /// <param name="members">The managers that take part in consensus.</param>
+    /// <param name="streams">The open streams of all nodes; they close when a node is removed.</param>
     /// <param name="services">The Raft groups of services, whose members must be the same as the managers.</param>
     /// <param name="fleet">Where the scheduler shares what it knows about the nodes.</param>
-    /// <param name="serviceLoops">Loops of the services that run while this manager leads.</param>
+    /// <param name="serviceLoops">Service loops that run while this manager is the leader.</param>
     /// <param name="reach">Connects to a manager that wants to join.</param>
-    /// <param name="addresses">The addresses of this manager.</param>
-    /// <param name="bytesOf">The bytes of a call behind the messages that have been read.</param>
-    /// <param name="time">The clock of all loops.</param>
-    /// <param name="random">Makes heartbeat periods vary.</param>
+    /// <param name="bytesOf">Reads the raw bytes of a call that follow the messages already read.</param>
+    /// <param name="random">Adds jitter to heartbeat periods.</param>
     public ManagerParts(
         ClusterStore store,
         NodeIdentitySource identity,
@@ -138,22 +135,22 @@ public sealed class ManagerParts : IAsyncDisposable
     /// <summary>Issues certificates to nodes, and so lets them join.</summary>
     public NodeCertificateService NodeCertificates { get; }
 
-    /// <summary>Renews the certificates of nodes that were off until they expired.</summary>
+    /// <summary>Renews certificates that expired while their nodes were offline.</summary>
     public ExpiredCertificateService ExpiredCertificates { get; }
 
-    /// <summary>The API that people use to change the cluster.</summary>
+    /// <summary>The control API.</summary>
     public ControlService Control { get; }
 
-    /// <summary>Explains why tasks and services wait.</summary>
+    /// <summary>Explains why tasks and services are pending.</summary>
     public WhyExplainer Why { get; }
 
-    /// <summary>Shows and sets the roles' shares.</summary>
+    /// <summary>Shows and sets the settings of shares.</summary>
     public SharesService Shares { get; }
 
     /// <summary>Lists, releases and removes local volumes.</summary>
     public VolumesService Volumes { get; }
 
-    /// <summary>Begins drains and rebalances.</summary>
+    /// <summary>Starts drains and rebalances.</summary>
     public MovesService Moves { get; }
 
     /// <summary>Lists objects and their history in pages.</summary>
@@ -183,10 +180,10 @@ public sealed class ManagerParts : IAsyncDisposable
     /// <summary>Reports which parts are working.</summary>
     public HealthService Health { get; }
 
-    /// <summary>Reports what is wrong with the nodes' machines.</summary>
+    /// <summary>Reports problems with the nodes' machines.</summary>
     public NodeHealthService NodeHealth { get; }
 
-    /// <summary>Reports what tasks and machines use.</summary>
+    /// <summary>Reports resource usage of tasks and machines.</summary>
     public UsageService Usage { get; }
 
     /// <summary>Reports the state of the managers.</summary>

@@ -225,8 +225,8 @@ public sealed class FeasibilityTests
 
         Assert.Equal(
             [
-                "CPUs: asks 8.5, has 4 free of 4",
-                "memory: asks 64 GiB, has 8 GiB free of 8 GiB",
+                "CPUs: requires 8.5, has 4 free of 4",
+                "memory: requires 64 GiB, has 8 GiB free of 8 GiB",
                 "constraint node.role==manager: requires node.role==manager, has WORKER",
                 "constraint node.labels.zone==a: requires node.labels.zone==a, has none",
             ],

@@ -18,7 +18,7 @@ internal static class PredefinedNetworks
 
     /// <summary>
     /// Adds the missing networks. The ingress network is only added together with the first of the others: if it is missing later, a user
-    /// has removed it. A user's network that has one of the names stays unchanged, unless it already stands for the engines' own network.
+    /// has removed it. A user's network that has one of the names stays unchanged, unless it already represents the engines' own network.
     /// </summary>
     public static void Add(WriteTransaction tx)
     {

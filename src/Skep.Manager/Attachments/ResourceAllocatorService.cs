@@ -8,10 +8,9 @@ using Skep.Store;
 namespace Skep.Manager.Attachments;
 
 /// <summary>
-/// Attaches containers that are no tasks to the cluster's networks: an agent asks, and gets a task of its own node that stands
-/// for the attachment (source: moby/swarmkit manager/resourceapi).
+/// Attaches standalone containers to the cluster's networks: on an agent's request, it creates a task on that node that represents the
+/// attachment (source: moby/swarmkit manager/resourceapi).
 /// </summary>
-/// <param name="store">The cluster's objects.</param>
 public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider time) : ResourceAllocator.ResourceAllocatorBase
 {
     public override async Task<AttachNetworkResponse> AttachNetwork(AttachNetworkRequest request, ServerCallContext context)

@@ -9,16 +9,11 @@ using Skep.V1;
 
 namespace Skep.Manager.Backups;
 
-/// <summary>
-/// The cluster's state as an encrypted file, made as fast as it is taken: what has not been sent yet is some chunks, never
-/// more.
-/// </summary>
-/// <param name="store">What is copied.</param>
-/// <param name="nodeId">The manager that copies.</param>
-/// <param name="time">Tells when.</param>
+/// <summary>Streams the cluster's state as an encrypted file, with back-pressure: only a few chunks are buffered.</summary>
+/// <param name="nodeId">The manager that takes the backup.</param>
 internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvider time)
 {
-    /// <summary>Makes what services add; nothing where there are none.</summary>
+    /// <summary>Produces the services' part; empty if there are no services.</summary>
     public Func<CancellationToken, Task<ServicesBackup>> Services { get; set; } = static _ => Task.FromResult(new ServicesBackup());
 
     private const int MaxUnsentBytes = 512 * 1024;
@@ -28,11 +23,11 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
             .GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "";
 
     /// <summary>Writes the file.</summary>
-    /// <param name="clusterId">Whose it is.</param>
-    /// <param name="secret">What it is encrypted to.</param>
-    /// <param name="send">Takes a piece; its bytes are not kept.</param>
+    /// <param name="clusterId">The cluster that the backup belongs to.</param>
+    /// <param name="secret">The secret that encrypts the backup.</param>
+    /// <param name="send">Receives each chunk; the buffer is valid only during the call.</param>
     /// <param name="ct">Stops.</param>
-    /// <exception cref="TimeoutException">A service cannot tell its current state.</exception>
+    /// <exception cref="TimeoutException">A service cannot provide its current state.</exception>
     public async Task WriteAsync(
         string clusterId, ulong term, BackupSecret secret, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken ct)
     {
@@ -70,7 +65,7 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
         }
         catch (Exception e)
         {
-            // The writer, which may wait for room, is told.
+            // Unblocks the writer, which may be waiting for buffer space.
             await stop.CancelAsync();
             await pipe.Reader.CompleteAsync(e);
             await encrypting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

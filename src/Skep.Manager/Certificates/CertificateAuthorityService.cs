@@ -6,12 +6,11 @@ using Skep.Store;
 
 namespace Skep.Manager.Certificates;
 
-/// <summary>Shows the root CA to anybody, and the unlock key to managers.</summary>
-/// <param name="store">The cluster.</param>
-/// <param name="ownRoot">The root this manager itself trusts, for the moment before the cluster object is there.</param>
+/// <summary>Serves the root CA to any caller, and the unlock key to managers.</summary>
+/// <param name="ownRoot">This manager's trusted root, used until the cluster object exists.</param>
 public sealed class CertificateAuthorityService(ClusterStore store, Func<RootCa> ownRoot) : CA.CABase
 {
-    /// <summary>The root CA's bundle; what its digest is compared with is exactly these bytes.</summary>
+    /// <summary>The root CA bundle. A join token's digest covers exactly these bytes.</summary>
     public override Task<GetRootCACertificateResponse> GetRootCACertificate(
         GetRootCACertificateRequest request, ServerCallContext context)
     {
@@ -22,7 +21,7 @@ public sealed class CertificateAuthorityService(ClusterStore store, Func<RootCa>
         });
     }
 
-    /// <summary>The key that managers lock theirs with; empty while autolock is off.</summary>
+    /// <summary>The key that locks the managers' key files; empty if autolock is off.</summary>
     public override Task<GetUnlockKeyResponse> GetUnlockKey(GetUnlockKeyRequest request, ServerCallContext context)
     {
         Cluster cluster = store.Read(ClusterObject.Find)

@@ -9,19 +9,18 @@ using State = Docker.Swarmkit.V1.IssuanceStatus.Types.State;
 namespace Skep.Manager.Certificates;
 
 /// <summary>
-/// Signs what nodes ask for: every node whose certificate is PENDING (and which is accepted) or in RENEW gets one for the
-/// role in its request, and becomes ISSUED, or FAILED with the reason.
+/// Signs certificate requests. Each accepted node in PENDING, and each node in RENEW, gets a certificate for the role in its request and
+/// becomes ISSUED, or FAILED with the reason.
 /// </summary>
 public sealed class CertificateSigner : ManagerLoop
 {
-    /// <summary>How many may wait for their certificates at once.</summary>
+    /// <summary>The maximum number of concurrent waiters.</summary>
     internal const int MaxWaiters = 5_000;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
     private readonly ClusterStore _store;
     private (RootCA Source, RootCa Root)? _root;
 
-    /// <summary>A signer over this store; it signs while it is started.</summary>
     public CertificateSigner(ClusterStore store, TimeProvider time, ILogger<CertificateSigner> logger)
         : base(time, logger) => _store = store;
 
@@ -33,7 +32,7 @@ public sealed class CertificateSigner : ManagerLoop
             view => view.List<Node>().Where(CertificateStates.IsWanted).Select(n => n.Id).ToHashSet(StringComparer.Ordinal));
         using (subscription)
         {
-            // What was signed while this loop was not looking.
+            // Certificates may have been signed while this loop was not running.
             Waiters.SignalAll();
             while (true)
             {
@@ -97,7 +96,7 @@ public sealed class CertificateSigner : ManagerLoop
         }
     }
 
-    /// <summary>False when nothing could be signed and it is worth another try.</summary>
+    /// <summary>False if nothing could be signed and a retry may help.</summary>
     private async Task<bool> SignAsync(HashSet<string> wanted, CancellationToken ct)
     {
         if (wanted.Count == 0)
@@ -147,7 +146,7 @@ public sealed class CertificateSigner : ManagerLoop
         return result;
     }
 
-    // A node that has asked again meanwhile is not answered with what it asked before.
+    // A node that has sent a newer request must not get a certificate for the old one.
     private static void Apply(WriteTransaction tx, Node requested, Certificate result)
     {
         if (tx.Get<Node>(requested.Id) is { } node && requested.Certificate.Equals(node.Certificate))

@@ -5,13 +5,13 @@ using State = Docker.Swarmkit.V1.IssuanceStatus.Types.State;
 
 namespace Skep.Manager.Certificates;
 
-/// <summary>What the states of a certificate mean.</summary>
+/// <summary>Predicates on certificate states.</summary>
 internal static class CertificateStates
 {
-    /// <summary>Whether whoever waits for the certificate need not wait any longer.</summary>
+    /// <summary>Whether the state is final, so that waiters can return.</summary>
     public static bool IsFinal(Node node) => node.Certificate?.Status?.State is State.Issued or State.Failed or State.Rotate;
 
-    /// <summary>Whether the certificate is to be signed: asked for by an accepted node, or renewed.</summary>
+    /// <summary>Whether the certificate needs signing: requested by an accepted node, or due for renewal.</summary>
     public static bool IsWanted(Node node) => node.Certificate?.Status?.State switch
     {
         State.Renew => true,
@@ -19,7 +19,7 @@ internal static class CertificateStates
         _ => false,
     };
 
-    /// <summary>The certificate that the store holds for the node; null if it holds none that can be read.</summary>
+    /// <summary>The node's stored certificate; null if it is missing or unreadable.</summary>
     public static X509Certificate2? Issued(Node node)
     {
         if (node.Certificate is not { Certificate_.IsEmpty: false } certificate)

@@ -1,10 +1,9 @@
 namespace Skep.Manager.Certificates;
 
 /// <summary>
-/// Those who wait for a certificate to be issued, by node. Enter first and look at the store then: a signature in between
-/// is seen by one of the two.
+/// Callers that wait for a certificate, by node. Register first, then read the store, so that a signature in between is not missed.
 /// </summary>
-/// <param name="capacity">How many may wait at once.</param>
+/// <param name="capacity">The maximum number of concurrent waiters.</param>
 internal sealed class CertificateWaiters(int capacity)
 {
     private readonly Lock _gate = new();
@@ -22,7 +21,7 @@ internal sealed class CertificateWaiters(int capacity)
         }
     }
 
-    /// <summary>Null when too many wait already.</summary>
+    /// <summary>Null if there are too many waiters.</summary>
     public Waiter? Enter(string nodeId)
     {
         lock (_gate)
@@ -37,7 +36,7 @@ internal sealed class CertificateWaiters(int capacity)
         }
     }
 
-    /// <summary>Lets those who wait for this node look again.</summary>
+    /// <summary>Wakes the waiters for this node.</summary>
     public void Signal(string nodeId)
     {
         lock (_gate)
@@ -50,7 +49,7 @@ internal sealed class CertificateWaiters(int capacity)
         }
     }
 
-    /// <summary>Lets everybody look again.</summary>
+    /// <summary>Wakes all waiters.</summary>
     public void SignalAll()
     {
         lock (_gate)
@@ -94,7 +93,7 @@ internal sealed class CertificateWaiters(int capacity)
     {
         private Task _changed = changed;
 
-        /// <summary>Completes at the next change after the last look.</summary>
+        /// <summary>Completes at the next change.</summary>
         public async Task ChangedAsync(TimeProvider time, TimeSpan timeout, CancellationToken ct)
         {
             await _changed.WaitAsync(timeout, time, ct);

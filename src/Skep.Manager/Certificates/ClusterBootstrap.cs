@@ -14,16 +14,14 @@ using Skep.Store;
 namespace Skep.Manager.Certificates;
 
 /// <summary>
-/// How a cluster comes into being: first the founder's identity on disk, then, once its log is open, the cluster object in
-/// the store. The root CA's key lies on disk only in between, so that a machine that stops there founds the same cluster
-/// when it comes back.
+/// Bootstraps a cluster: first the first manager's identity on disk, then, once its log is open, the cluster object in the store. The root
+/// CA's key is on disk only in between, so that a machine that crashes there bootstraps the same cluster after a restart.
 /// </summary>
 public static class ClusterBootstrap
 {
-    /// <summary>Makes root CA, cluster id and the first manager's certificate, and saves them.</summary>
+    /// <summary>Creates and saves the root CA, the cluster id and the first manager's certificate.</summary>
     /// <param name="state">A state directory without an identity.</param>
-    /// <param name="keys">Its key file.</param>
-    /// <param name="expiry">Life of the first certificate.</param>
+    /// <param name="expiry">The lifetime of the first certificate.</param>
     public static NodeIdentity Found(StateDirectory state, NodeKeyFile keys, TimeProvider time, TimeSpan? expiry = null)
     {
         state.Create();
@@ -37,20 +35,19 @@ public static class ClusterBootstrap
         return NodeIdentity.Create(certificate, keyPem, RootCa.FromBundle(root.BundlePem), now);
     }
 
-    /// <summary>Whether a founding was begun here and is not complete.</summary>
+    /// <summary>Whether a bootstrap was started here and has not completed.</summary>
     public static bool IsUnderWay(StateDirectory state)
     {
         return File.Exists(KeyPath(state));
     }
 
     /// <summary>
-    /// Writes what every cluster has and this one lacks: the cluster object and the founder's node in a new one, the first networks
-    /// also in one that was founded before there were any.
+    /// Writes the initial objects that are missing: the cluster object and the first manager's node in a new cluster, and the predefined
+    /// networks also in a cluster that predates them.
     /// </summary>
-    /// <param name="store">The founder's store; it must lead.</param>
+    /// <param name="store">The first manager's store; it must be the leader.</param>
     /// <param name="state">Its state directory, which still holds the root CA's key.</param>
-    /// <param name="settings">What the cluster starts with.</param>
-    /// <param name="ct">Stops before the write.</param>
+    /// <param name="settings">The cluster's initial settings.</param>
     /// <exception cref="CertificateException">There is no cluster object, and the root CA's key is gone.</exception>
     public static async Task CompleteAsync(
         ClusterStore store, StateDirectory state, NodeIdentity firstManager, BootstrapSettings settings, CancellationToken ct)

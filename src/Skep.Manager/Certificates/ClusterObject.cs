@@ -5,10 +5,10 @@ using Skep.Store;
 
 namespace Skep.Manager.Certificates;
 
-/// <summary>The one cluster object, and what certificates need of it.</summary>
+/// <summary>The cluster object and its certificate settings.</summary>
 public static class ClusterObject
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The name of the cluster object.</summary>
     public const string Name = "default";
 
     /// <summary>The cluster object; null before the first manager has written it.</summary>
@@ -17,7 +17,7 @@ public static class ClusterObject
         return view.ByName<Cluster>(Name);
     }
 
-    /// <summary>How long node certificates live.</summary>
+    /// <summary>The lifetime of node certificates.</summary>
     public static TimeSpan CertificateExpiry(Cluster cluster)
     {
         TimeSpan expiry = cluster.Spec?.CaConfig?.NodeCertExpiry?.ToTimeSpan() ?? CertificateProfile.DefaultExpiry;
@@ -27,15 +27,15 @@ public static class ClusterObject
     /// <summary>The role that a join token admits; null if it is not one of the cluster's.</summary>
     internal static NodeRole? RoleOfToken(Cluster? cluster, string token)
     {
-        // Both are compared whatever the first says, so that the time taken tells nothing.
+        // Always compare both, to avoid a timing side channel.
         JoinTokens? tokens = cluster?.RootCa?.JoinTokens;
         bool isManagers = JoinToken.Matches(tokens?.Manager, token);
         bool isWorkers = JoinToken.Matches(tokens?.Worker, token);
         return isManagers ? NodeRole.Manager : isWorkers ? NodeRole.Worker : null;
     }
 
-    /// <summary>The root CA that signs for the cluster; one that cannot sign where the cluster object has no key.</summary>
-    /// <exception cref="CertificateException">What the object holds is no root CA.</exception>
+    /// <summary>The cluster's root CA. It cannot sign if the cluster object has no key.</summary>
+    /// <exception cref="CertificateException">The stored root CA is invalid.</exception>
     internal static RootCa SigningRoot(RootCA root)
     {
         if (root.RootRotation is { CaKey.IsEmpty: false } rotation)

@@ -13,8 +13,6 @@ namespace Skep.Manager.Certificates;
 /// Renews the expired certificate of a node that has a join token and proves that it holds the certificate's key. The node keeps its id,
 /// and gets no higher role than both its certificate and the store give it. Served by the leader.
 /// </summary>
-/// <param name="store">The cluster.</param>
-/// <param name="logger">Receives accepted and refused requests.</param>
 public sealed class ExpiredCertificateService(ClusterStore store, TimeProvider time, ILogger<ExpiredCertificateService> logger)
     : ExpiredCertificates.ExpiredCertificatesBase
 {
@@ -24,7 +22,7 @@ public sealed class ExpiredCertificateService(ClusterStore store, TimeProvider t
         string address = context.Caller().RemoteAddress ?? context.Peer;
         try
         {
-            // The token comes first, so that strangers cannot make the leader check signatures.
+            // The token comes first, so that unauthenticated callers cannot make the leader check signatures.
             Cluster? cluster = store.Read(ClusterObject.Find);
             NodeRole tokenRole = ClusterObject.RoleOfToken(cluster, request.Token)
                 ?? throw Refuse(StatusCode.InvalidArgument, "the join token is not valid; it may have been rotated");
@@ -72,7 +70,7 @@ public sealed class ExpiredCertificateService(ClusterStore store, TimeProvider t
             throw Refuse(StatusCode.PermissionDenied, Identity.Joining.RemovedNode.Refusal(id));
         }
 
-        // Such a node exchanges any certificate for a manager's as soon as it is connected.
+        // Such a node can replace any certificate with a manager certificate as soon as it is connected.
         if (tokenRole != NodeRole.Manager && (stored.Role == NodeRole.Manager || stored.Spec?.DesiredRole == NodeRole.Manager))
         {
             throw Refuse(StatusCode.InvalidArgument, $"node {id} is a manager, so it needs the manager token, not the worker token");

@@ -8,22 +8,22 @@ using State = Docker.Swarmkit.V1.IssuanceStatus.Types.State;
 
 namespace Skep.Manager.Certificates;
 
-/// <summary>What a cluster starts with.</summary>
+/// <summary>The initial settings of a cluster.</summary>
 public sealed record BootstrapSettings
 {
     /// <summary>Locks the managers from the start with this key; null leaves autolock off.</summary>
     public byte[]? UnlockKey { get; init; }
 
-    /// <summary>What the first manager is to be used for.</summary>
+    /// <summary>The availability of the first manager.</summary>
     public NodeSpec.Types.Availability Availability { get; init; }
 
-    /// <summary>Life of node certificates.</summary>
+    /// <summary>The lifetime of node certificates.</summary>
     public TimeSpan CertificateExpiry { get; init; } = CertificateProfile.DefaultExpiry;
 
-    /// <summary>From where networks take their addresses.</summary>
+    /// <summary>The default address pools.</summary>
     public DefaultPools AddressPools { get; init; } = DefaultPools.Usual;
 
-    /// <summary>UDP port of overlay networks; 0 is the engine's own choice.</summary>
+    /// <summary>UDP port of overlay networks; 0 selects the engine's default.</summary>
     public uint VxlanUdpPort { get; init; }
 
     /// <summary>Whether every node must run in FIPS mode.</summary>
@@ -40,10 +40,9 @@ public static class FirstCluster
     private const int ElectionTick = 10;
     private static readonly TimeSpan HeartbeatPeriod = TimeSpan.FromSeconds(5);
 
-    /// <summary>The cluster object.</summary>
+    /// <summary>Creates the cluster object.</summary>
     /// <param name="clusterId">Its id, the organization in every certificate.</param>
     /// <param name="root">Its root CA, with the key.</param>
-    /// <param name="settings">What else it starts with.</param>
     public static Cluster Create(string clusterId, RootCa root, BootstrapSettings settings)
     {
         var cluster = new Cluster

@@ -8,20 +8,16 @@ using Skep.Store;
 namespace Skep.Manager.Certificates;
 
 /// <summary>
-/// Locks and unlocks this manager's key file as the cluster object says. It runs on every manager, since each has a key
-/// file of its own.
+/// Locks and unlocks this manager's key file according to the cluster object. Runs on every manager, since each has its own key file.
 /// </summary>
-/// <param name="store">Where the cluster object is.</param>
-/// <param name="tryCatchUp">Brings the store to what is committed; false where no leader answers.</param>
-/// <param name="keys">The file.</param>
-/// <param name="logger">Told of each change.</param>
+/// <param name="tryCatchUp">Waits until the store has applied everything committed; false if no leader responds.</param>
 public sealed class ManagerLock(
     ClusterStore store, Func<CancellationToken, Task<bool>> tryCatchUp, NodeKeyFile keys, TimeProvider time, ILogger<ManagerLock> logger)
     : ManagerLoop(time, logger)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The key a manager's file is to be locked with under this cluster object.</summary>
+    /// <summary>The key that should lock a manager's key file, according to this cluster object.</summary>
     public static KeyEncryptionKey KeyOf(Cluster cluster)
     {
         byte[]? key = cluster.Spec?.EncryptionConfig?.AutoLockManagers == true
@@ -32,8 +28,8 @@ public sealed class ManagerLock(
 
     protected override async Task RunAsync(CancellationToken ct)
     {
-        // A store that is still behind shows unlock keys of the past. A file that is locked with one of them when the machine stops is
-        // opened by a key that nobody may have kept.
+        // A store that lags shows old unlock keys. If the machine stopped while the file was locked with one of them, the operator might no
+        // longer have that key.
         while (!await tryCatchUp(ct))
         {
             await Task.Delay(Pause, Time, ct);

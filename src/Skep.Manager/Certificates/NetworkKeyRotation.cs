@@ -5,8 +5,8 @@ using Skep.Store;
 namespace Skep.Manager.Certificates;
 
 /// <summary>
-/// Sees to it that engines have the keys they need, and changes one of them every twelve hours. A change of the leader brings no
-/// change of keys with it: engines take one new key at a time, and one that missed two cannot read what the others say.
+/// Ensures that engines have their network keys, and rotates one every 12 hours. A leader change does not rotate keys: engines accept one
+/// new key at a time, and one that missed two cannot decrypt the others' traffic.
 /// </summary>
 public sealed class NetworkKeyRotation(ClusterStore store, TimeProvider time, ILogger<NetworkKeyRotation> logger)
     : ManagerLoop(time, logger)
@@ -27,7 +27,7 @@ public sealed class NetworkKeyRotation(ClusterStore store, TimeProvider time, IL
         }
     }
 
-    // Keys do not say when they were made. They are at least as old as the last change of the object that holds them.
+    // Keys have no creation time. They are at least as old as the last change of the object that holds them.
     private TimeSpan UntilDue()
     {
         DateTimeOffset changed = store.Read(ClusterObject.Find)?.Meta?.UpdatedAt?.ToDateTimeOffset() ?? Time.GetUtcNow();

@@ -5,12 +5,12 @@ using Google.Protobuf;
 namespace Skep.Manager.Certificates;
 
 /// <summary>
-/// The keys by which engines talk among themselves: 16 bytes each, for gossip and for IPsec, the newest three of either
-/// (source: moby/swarmkit manager/keymanager).
+/// The keys that encrypt traffic between engines: 16 bytes each, the newest three for gossip and for IPsec (source: moby/swarmkit
+/// manager/keymanager).
 /// </summary>
 public static class NetworkKeys
 {
-    /// <summary>How often there is a new one.</summary>
+    /// <summary>The rotation interval.</summary>
     public static readonly TimeSpan RotationInterval = TimeSpan.FromHours(12);
 
     private const int Kept = 3;
@@ -18,11 +18,9 @@ public static class NetworkKeys
     private const int MaxFirstLamportTime = 65_536;
     private static readonly string[] Subsystems = ["networking:gossip", "networking:ipsec"];
 
-    /// <summary>
-    /// Adds keys until there are three for each purpose. An engine that is given fewer takes none and has no overlay networks.
-    /// </summary>
-    /// <param name="cluster">A new cluster object or a clone of the present one; it is changed.</param>
-    /// <returns>Whether any was missing.</returns>
+    /// <summary>Adds keys until each subsystem has three. An engine that receives fewer accepts none and has no overlay networks.</summary>
+    /// <param name="cluster">A new or cloned cluster object; modified in place.</param>
+    /// <returns>Whether any key was missing.</returns>
     public static bool Fill(Cluster cluster)
     {
         if (cluster.NetworkBootstrapKeys.Count == 0 && cluster.EncryptionKeyLamportClock == 0)
@@ -43,8 +41,8 @@ public static class NetworkKeys
         return any;
     }
 
-    /// <summary>Adds a key for each purpose and drops the oldest.</summary>
-    /// <param name="cluster">A clone of the cluster object that has its keys; it is changed.</param>
+    /// <summary>Adds a key for each subsystem and drops the oldest.</summary>
+    /// <param name="cluster">A clone of a cluster object that has keys; modified in place.</param>
     public static void Rotate(Cluster cluster)
     {
         foreach (string subsystem in Subsystems)

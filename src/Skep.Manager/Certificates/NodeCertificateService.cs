@@ -11,13 +11,11 @@ using State = Docker.Swarmkit.V1.IssuanceStatus.Types.State;
 namespace Skep.Manager.Certificates;
 
 /// <summary>
-/// Lets nodes in: whoever shows a join token becomes a new node, whoever shows its certificate gets a new one. The only
-/// place where nodes come into being. Served by the leader.
+/// Admits nodes: a caller with a join token becomes a new node, and a caller with a certificate gets a new one. Nodes are created only
+/// here. Served by the leader.
 /// </summary>
-/// <param name="store">The cluster.</param>
-/// <param name="signer">Signs what is written down here; nobody waits unless it runs.</param>
-/// <param name="members">Says whether the cluster takes another manager.</param>
-/// <param name="logger">Says who was let in and who was not.</param>
+/// <param name="signer">Signs the stored requests; calls wait only while it is running.</param>
+/// <param name="members">Decides whether the cluster accepts another manager.</param>
 public sealed class NodeCertificateService(
     ClusterStore store,
     CertificateSigner signer,
@@ -30,13 +28,13 @@ public sealed class NodeCertificateService(
 
     private const int MaxIdCollisions = 3;
 
-    /// <summary>A call that waits longer is ended; the node asks again.</summary>
+    /// <summary>A call that waits longer fails, and the node retries.</summary>
     internal static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
-    // How many more nodes may join before those that wait are counted. Used in transactions, which run one at a time.
+    // How many more nodes may join before the pending ones are counted again. Used in transactions, which run one at a time.
     private int _room;
 
-    /// <summary>Writes a request down.</summary>
+    /// <summary>Stores a certificate request.</summary>
     public override async Task<IssueNodeCertificateResponse> IssueNodeCertificate(
         IssueNodeCertificateRequest request, ServerCallContext context)
     {
@@ -59,7 +57,7 @@ public sealed class NodeCertificateService(
         }
     }
 
-    /// <summary>Waits until a request is answered.</summary>
+    /// <summary>Waits until a request is signed or has failed.</summary>
     public override async Task<NodeCertificateStatusResponse> NodeCertificateStatus(
         NodeCertificateStatusRequest request, ServerCallContext context)
     {
@@ -97,7 +95,7 @@ public sealed class NodeCertificateService(
         }
     }
 
-    /// <summary>Refuses a certificate request that the root CA would not sign.</summary>
+    /// <summary>Rejects a certificate request that the root CA would not sign.</summary>
     internal static void CheckRequest(ByteString csr)
     {
         if (csr.IsEmpty)
@@ -145,12 +143,12 @@ public sealed class NodeCertificateService(
             }
             catch (StoreException e) when (e.Kind == StoreErrorKind.AlreadyExists && ++collisions < MaxIdCollisions)
             {
-                // Another id.
+                // Retry with another id.
             }
         }
     }
 
-    // Counting walks all nodes, so it is repeated only when the room that it found is used up.
+    // Counting walks all nodes, so it is repeated only when the remaining allowance is used up.
     private void CreateBounded(WriteTransaction tx, Node node)
     {
         if (_room <= 0)
@@ -184,7 +182,7 @@ public sealed class NodeCertificateService(
         },
     };
 
-    // The role is the node's own: this is how a promotion or a demotion gets into its certificate.
+    // Use the node's stored role: this is how a promotion or demotion reaches its certificate.
     private async Task<IssueNodeCertificateResponse> RenewAsync(
         string nodeId, IssueNodeCertificateRequest request, bool isSkep, CancellationToken ct)
     {

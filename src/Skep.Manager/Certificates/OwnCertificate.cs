@@ -9,17 +9,15 @@ using Skep.Store;
 namespace Skep.Manager.Certificates;
 
 /// <summary>
-/// What a manager signs for itself, by the root CA's key that it keeps in its store: its certificate where it was off until that had run
-/// out, since nobody speaks with an expired one over the network; and one that names its addresses, for clients who go by them.
+/// Certificates that a manager signs for itself with the root CA key in its store: a replacement for one that expired while it was offline,
+/// which no peer would accept; and one with its addresses, for clients that verify host names.
 /// </summary>
 public static class OwnCertificate
 {
     /// <summary>Renews the manager's certificate if it has expired, or is not valid yet.</summary>
     /// <param name="findCluster">Returns the cluster object; null if the manager has not received it.</param>
-    /// <param name="keys">The manager's key file.</param>
-    /// <param name="source">The manager's identity.</param>
     /// <returns>Whether it was renewed: false while it is valid, and if the manager does not have the root CA's key.</returns>
-    /// <exception cref="CertificateException">The cluster object has another root CA than this manager trusts.</exception>
+    /// <exception cref="CertificateException">The cluster object's root CA is not the one that this manager trusts.</exception>
     public static bool RenewIfExpired(Func<Cluster?> findCluster, NodeKeyFile keys, NodeIdentitySource source, TimeProvider time)
     {
         NodeIdentity own = source.Current;
@@ -35,13 +33,13 @@ public static class OwnCertificate
     }
 
     /// <summary>
-    /// The manager with a certificate that holds DNS names and IP addresses besides its own names. It has a key of its own and
-    /// is kept nowhere. A node's certificate has no addresses, since Docker Engines go by roles and a node's address may change
-    /// any day.
+    /// The manager's identity with a certificate that also contains DNS names and IP addresses. It has its own key and is never stored.
+    /// Node certificates have no addresses, since Docker Engines verify roles and addresses can change at any time.
     /// </summary>
-    /// <returns>Null where there is no cluster object yet.</returns>
-    /// <exception cref="CertificateException">The cluster object has no key to sign with, or that of another root CA than this
-    /// manager trusts.</exception>
+    /// <returns>Null if there is no cluster object yet.</returns>
+    /// <exception cref="CertificateException">
+    /// The cluster object has no signing key, or its root CA is not the one that this manager trusts.
+    /// </exception>
     public static NodeIdentity? WithHosts(ClusterStore store, NodeIdentity own, IReadOnlyCollection<string> hosts, TimeProvider time)
     {
         return store.Read(ClusterObject.Find) is { RootCa: not null } cluster

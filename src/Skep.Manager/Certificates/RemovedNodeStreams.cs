@@ -7,8 +7,8 @@ using Skep.Store;
 namespace Skep.Manager.Certificates;
 
 /// <summary>
-/// Closes the open streams of nodes that are removed. Unlike other loops it runs on every manager, for a removed node may
-/// hold a stream with any of them.
+/// Closes the open streams of removed nodes. Unlike other loops it runs on every manager, because a removed node may hold a stream with any
+/// of them.
 /// </summary>
 public sealed class RemovedNodeStreams(
     ClusterStore store, ActiveStreams streams, TimeProvider time, ILogger<RemovedNodeStreams> logger) : ManagerLoop(time, logger)

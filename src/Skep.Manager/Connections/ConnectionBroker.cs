@@ -10,16 +10,12 @@ using Skep.V1;
 
 namespace Skep.Manager.Connections;
 
-/// <summary>
-/// Connects people with the agents of the tasks that they want to reach. It works on the leading manager only; when another one leads, its
-/// connections end.
-/// </summary>
-/// <param name="store">The cluster's objects.</param>
-/// <param name="logger">Notes each connection: who looks into a task sees more than its log.</param>
+/// <summary>Connects clients with the agents of their tasks. It runs only on the leader; a leader change ends its connections.</summary>
+/// <param name="logger">Logs each connection, because access to a task reveals more than its logs.</param>
 public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider time, ILogger<ConnectionBroker> logger)
     : ManagerLoop(time, logger)
 {
-    /// <summary>How many connections may be open at once.</summary>
+    /// <summary>The maximum number of open connections.</summary>
     public const int MaxConnections = 1_000;
 
     private static readonly Status NotLeading = new(StatusCode.Unavailable, "this manager is not the leader; try again");
@@ -29,8 +25,8 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
     private readonly Dictionary<string, TaskConnection> _open = new(StringComparer.Ordinal);
     private CancellationTokenSource? _leading;
 
-    /// <summary>Cancelled when this manager leads no more.</summary>
-    /// <exception cref="RpcException">It does not lead.</exception>
+    /// <summary>Cancelled when this manager loses leadership.</summary>
+    /// <exception cref="RpcException">This manager is not the leader.</exception>
     internal CancellationToken EnsureLeading()
     {
         lock (_gate)
@@ -39,8 +35,8 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         }
     }
 
-    /// <summary>Asks the agent of a task for a connection to it.</summary>
-    /// <exception cref="RpcException">There can be none; the status says why.</exception>
+    /// <summary>Requests a connection to a task from its agent.</summary>
+    /// <exception cref="RpcException">The connection is not possible; the status gives the reason.</exception>
     internal TaskConnection Open(ConnectionRequest request, PipeWriter toClient)
     {
         (SwarmTask task, Node? node) = Find(request.TaskId);
@@ -64,7 +60,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
             _open[requested.Id] = connection;
         }
 
-        // A viewer asks for many connections; only the first is worth a line.
+        // A viewer requests many connections; only the first is logged.
         if (requested.Display is not { } display || ConnectionsOf(display.ViewerId) == 1)
         {
             (string what, string name, string where) = (What(requested), ObjectNames.Of(task), NameOf(node, task.NodeId));
@@ -74,7 +70,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         return connection;
     }
 
-    /// <summary>Sends an agent a request of the leader's own; null if the agent does not listen, or too many are open.</summary>
+    /// <summary>Sends the leader's own request to an agent; null if the agent is not listening, or too many connections are open.</summary>
     internal TaskConnection? TryOpen(string nodeId, ConnectionRequest request, PipeWriter response)
     {
         request.Id = Ids.New();
@@ -87,7 +83,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         }
     }
 
-    /// <summary>Who looks at the windows of which task.</summary>
+    /// <summary>The current viewers of each task's windows.</summary>
     internal IReadOnlyList<Viewer> Viewers()
     {
         lock (_gate)
@@ -106,7 +102,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         }
     }
 
-    /// <summary>Ends a connection, whoever carries it.</summary>
+    /// <summary>Closes a connection.</summary>
     internal void Close(TaskConnection connection)
     {
         lock (_gate)
@@ -117,7 +113,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         connection.Close();
     }
 
-    /// <summary>The connection that an agent calls for; null where nobody waits for it on that node.</summary>
+    /// <summary>The connection that an agent wants to serve; null if no client is waiting for it on that node.</summary>
     internal TaskConnection? Take(string id, string nodeId)
     {
         lock (_gate)
@@ -126,7 +122,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         }
     }
 
-    /// <summary>What an agent is asked for from here on. An earlier listener of the same node hears no more.</summary>
+    /// <summary>Subscribes to the requests for a node's agent, replacing any earlier listener of that node.</summary>
     internal ChannelReader<ConnectionRequest> Listen(string nodeId)
     {
         var requests = Channel.CreateBounded<ConnectionRequest>(MaxConnections);

@@ -7,12 +7,12 @@ using Skep.Store;
 namespace Skep.Manager.Connections;
 
 /// <summary>
-/// Removes the services of <c>swarmctl gui run</c> whose program has ended. The command does that itself, unless it was lost together with
+/// Removes the services of <c>swarmctl gui run</c> whose command has exited. swarmctl does that itself, unless it was lost together with
 /// its machine or its network.
 /// </summary>
 internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time, ILogger logger) : StoreWorker
 {
-    /// <summary>How long the command has to read the program's exit code and output.</summary>
+    /// <summary>How long swarmctl has to read the exit code and output.</summary>
     public static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(1);
 
     // All wait equally long, so the first is due first.
@@ -59,7 +59,7 @@ internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time
     private static bool IsEndedRun(SwarmTask task) =>
         HasEnded(task) && task.ServiceAnnotations?.Labels.ContainsKey(DisplayLabel.OfRun) == true;
 
-    // Somebody may have made a lasting service of it since. Returns the name of the service if it is removed.
+    // A user may have made it a permanent service meanwhile. Returns the service's name if it is removed.
     private static string? RemoveIfOver(WriteTransaction tx, string id)
     {
         if (tx.Get<Service>(id)?.Spec is not { Task.Restart.Condition: RestartPolicy.Types.RestartCondition.None } spec

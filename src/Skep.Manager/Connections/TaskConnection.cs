@@ -4,7 +4,7 @@ using Skep.V1;
 
 namespace Skep.Manager.Connections;
 
-/// <summary>One connection between a person and a task: what both calls need to know of each other.</summary>
+/// <summary>The state that the client's call and the agent's call share for one connection to a task.</summary>
 internal sealed class TaskConnection : IDisposable
 {
     private readonly TaskCompletionSource<PipeWriter> _agent = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -15,32 +15,32 @@ internal sealed class TaskConnection : IDisposable
     {
         (Request, NodeId, ToClient, Since) = (request, nodeId, toClient, since);
 
-        // The agent may ask for it when the client's call is over already.
+        // The agent may use it after the client's call has ended.
         Closing = _closing.Token;
     }
 
-    /// <summary>What is asked of the agent.</summary>
+    /// <summary>The request for the agent.</summary>
     public ConnectionRequest Request { get; }
 
     /// <summary>The task's node.</summary>
     public string NodeId { get; }
 
-    /// <summary>When the client asked for it.</summary>
+    /// <summary>When the client requested the connection.</summary>
     public DateTimeOffset Since { get; }
 
     /// <summary>Where the task's frames go.</summary>
     public PipeWriter ToClient { get; }
 
-    /// <summary>Completes with the way to the agent once it has called.</summary>
+    /// <summary>Completes with the stream to the agent once it has called.</summary>
     public Task<PipeWriter> Agent => _agent.Task;
 
-    /// <summary>Completes when the agent has sent its last frame; fails where it broke off.</summary>
+    /// <summary>Completes when the agent has sent its last frame; fails if the stream broke.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>Cancelled when the client's call is over.</summary>
+    /// <summary>Cancelled when the client's call ends.</summary>
     public CancellationToken Closing { get; }
 
-    /// <returns>False where another call carries it already.</returns>
+    /// <returns>False if another call is already serving it.</returns>
     public bool Attach(PipeWriter toAgent) => _agent.TrySetResult(toAgent);
 
     public void End() => _ended.TrySetResult();

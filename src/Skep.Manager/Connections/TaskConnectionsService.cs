@@ -7,11 +7,10 @@ using Skep.V1;
 
 namespace Skep.Manager.Connections;
 
-/// <summary>Both ends of connections to tasks: people open them, agents carry them.</summary>
-/// <param name="broker">Where they meet.</param>
+/// <summary>Both ends of connections to tasks: clients open them, and agents serve them.</summary>
 /// <param name="bytesOf">
-/// The bytes of a call behind the messages that have been read. Once two calls are paired, the frames of one are passed to the other
-/// unread: both sides have the same messages.
+/// Reads the raw bytes of a call that follow the messages already read. Once two calls are paired, frames are relayed without parsing,
+/// since both sides use the same messages.
 /// </param>
 public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerCallContext, IDuplexPipe> bytesOf, TimeProvider time)
     : TaskConnections.TaskConnectionsBase
@@ -88,7 +87,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         }
         catch (OperationCanceledException)
         {
-            // The agent has gone, or this manager leads no more; either way the agent listens again.
+            // The agent disconnected, or this manager lost leadership; either way the agent reconnects.
         }
         finally
         {
@@ -114,7 +113,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
         }
         catch (Exception)
         {
-            // Either side may have gone. Whoever is left is told; where both are gone nobody hears it.
+            // Either side may have disconnected. The remaining side, if any, gets the error.
             connection.Break("the task's node closed the connection; reconnect");
         }
     }

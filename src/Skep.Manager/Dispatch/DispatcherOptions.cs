@@ -3,10 +3,10 @@ namespace Skep.Manager.Dispatch;
 /// <summary>The settings of the dispatcher; the defaults are SwarmKit's (source: moby/swarmkit manager/dispatcher).</summary>
 public sealed record DispatcherOptions
 {
-    /// <summary>How often a node sends a heartbeat, if the cluster's spec does not say.</summary>
+    /// <summary>How often a node sends a heartbeat, if the cluster's spec does not specify it.</summary>
     public TimeSpan HeartbeatPeriod { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How much each period may differ from the mean, so that nodes do not send heartbeats all at once.</summary>
+    /// <summary>The jitter of each period, which spreads the nodes' heartbeats.</summary>
     public TimeSpan HeartbeatEpsilon { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>After how many periods without a heartbeat a node is down.</summary>
@@ -18,7 +18,7 @@ public sealed record DispatcherOptions
     /// <summary>After this time without a registration, the count starts again.</summary>
     public TimeSpan RegistrationWindow { get; init; } = TimeSpan.FromSeconds(8);
 
-    /// <summary>How many registrations may be in progress; further ones are refused.</summary>
+    /// <summary>How many registrations may be in progress; further ones are rejected.</summary>
     public int MaxConcurrentRegistrations { get; init; } = 512;
 
     /// <summary>Queues an empty work item behind the calls that wait for a thread.</summary>

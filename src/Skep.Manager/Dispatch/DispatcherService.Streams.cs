@@ -8,15 +8,15 @@ using Skep.Manager.Dispatch.Sessions;
 
 namespace Skep.Manager.Dispatch;
 
-/// <content>The streams: they end when their session ends, and read the store anew whenever they are woken.</content>
+/// <content>The streams: they end when their session ends, and read the store again whenever they are woken.</content>
 public sealed partial class DispatcherService
 {
     /// <summary>The weight that SwarmKit gives to every manager.</summary>
     private const int ManagerWeight = 10;
 
     /// <summary>
-    /// How long an engine on the same machine as this manager waits for its keys. With these it starts to listen on the port where this
-    /// manager listened on its behalf.
+    /// How long an engine on the same machine as this manager waits for its keys. Once it has them, it binds the port that this manager
+    /// held on its behalf.
     /// </summary>
     private static readonly TimeSpan PortPause = TimeSpan.FromMilliseconds(500);
 
@@ -99,7 +99,7 @@ public sealed partial class DispatcherService
         });
     }
 
-    /// <summary>Waits for changes. If there are only few, it also waits until the last message is long enough ago.</summary>
+    /// <summary>Waits for changes. If there are only a few, it also waits for the minimum interval since the last message.</summary>
     private async Task NextAsync(NodeFeed feed, TimeSpan sent, CancellationToken ct)
     {
         await feed.WaitAsync(ct);

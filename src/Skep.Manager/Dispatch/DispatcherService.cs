@@ -14,7 +14,6 @@ namespace Skep.Manager.Dispatch;
 /// <summary>
 /// The gRPC service for agents: registration, heartbeats, assignments and status reports. <see cref="NodeDispatcher"/> does the work.
 /// </summary>
-/// <param name="dispatcher">The dispatcher of this manager.</param>
 /// <param name="ownAddress">
 /// Returns the address at which the caller can reach this manager: the advertised one, or the local address of the caller's connection.
 /// </param>
@@ -49,7 +48,7 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
             Check(update.Status);
         }
 
-        // If a node names another node's task, the whole request is refused. If a task is gone, its status is ignored.
+        // If a node reports another node's task, the whole request is rejected. If a task is gone, its status is ignored.
         List<UpdateTaskStatusRequest.Types.TaskStatusUpdate> accepted = dispatcher.Store.Read(view =>
             request.Updates.Where(u => u.Status is not null && view.Get<SwarmTask>(u.TaskId) is { } task && Owns(task, nodeId)).ToList());
         DateTimeOffset now = dispatcher.Clock.GetUtcNow();
@@ -106,7 +105,7 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         }
     }
 
-    // Engines may put a complete build log into an error. The text is cut, because refusing it would lose the task's state.
+    // Engines may put a complete build log into an error. The text is truncated, because rejecting it would lose the task's state.
     private static string Truncate(string text) => text.Length <= MaxTextChars ? text : string.Concat(text.AsSpan(0, MaxTextChars), "…");
 
     private async Task<NodeSession> OpenSessionAsync(SessionRequest request, CallerIdentity caller, CancellationToken ct)

@@ -11,7 +11,7 @@ using Skep.V1;
 
 namespace Skep.Manager.Dispatch;
 
-/// <content>Silent nodes: <see cref="NodeLiveness"/> decides what becomes of them; this part stores and reports it.</content>
+/// <content>Unresponsive nodes: <see cref="NodeLiveness"/> decides their state; this part stores and reports it.</content>
 public sealed partial class NodeDispatcher
 {
     private const int MaxNames = 10;
@@ -24,10 +24,10 @@ public sealed partial class NodeDispatcher
     private long _pausedTicks;
     private volatile LeaderPause? _lastPause;
 
-    /// <summary>The number of nodes that fell silent together and keep their tasks.</summary>
+    /// <summary>The number of nodes that became unresponsive together and keep their tasks.</summary>
     public int HeldNodes => Sessions.Held(Now).NodeIds.Count;
 
-    /// <summary>The total time in which this manager led and could not listen to its nodes.</summary>
+    /// <summary>The total time in which this manager was the leader and could not process heartbeats.</summary>
     public TimeSpan PausedTime => TimeSpan.FromTicks(Interlocked.Read(ref _pausedTicks));
 
     /// <summary>Records a call of a node, which shows that it is alive.</summary>
@@ -55,7 +55,7 @@ public sealed partial class NodeDispatcher
         };
     }
 
-    /// <summary>Lets the held nodes go down without waiting for the timeout, and returns their number.</summary>
+    /// <summary>Marks the held nodes as down without waiting for the timeout, and returns their number.</summary>
     /// <exception cref="RpcException">This manager is not the leader.</exception>
     internal int ReleaseHeld()
     {
@@ -67,7 +67,7 @@ public sealed partial class NodeDispatcher
 
     private void FindSilent(CancellationToken ct)
     {
-        // On a starved manager, a timer's callback may begin before the previous one has ended.
+        // On a starved manager, a timer's callback may start before the previous one has ended.
         if (!_ticking.TryEnter())
         {
             return;
@@ -171,7 +171,7 @@ public sealed partial class NodeDispatcher
         }
     }
 
-    // The node's standing may have changed again while this was waiting.
+    // The node's liveness may have changed again while this was waiting.
     private void MarkHeldOrReady(WriteTransaction tx, string nodeId)
     {
         LivenessState standing = Sessions.StandingOf(nodeId);

@@ -11,8 +11,8 @@ using Skep.Store;
 namespace Skep.Manager.Dispatch;
 
 /// <summary>
-/// Keeps track of the agents of all nodes on the leading manager: which are registered, which have not sent a heartbeat, and which a change
-/// affects. One subscription, one timer and one queue of writes serve all nodes. While it is not running, it refuses every call.
+/// Keeps track of the agents of all nodes on the leader: which are registered, which have not sent a heartbeat, and which a change affects.
+/// One subscription, one timer and one queue of writes serve all nodes. While it is not running, it rejects every call.
 /// </summary>
 public sealed partial class NodeDispatcher : ManagerLoop
 {
@@ -25,10 +25,8 @@ public sealed partial class NodeDispatcher : ManagerLoop
     private int _registering;
     private long _refusedRegistrations;
 
-    /// <summary>Creates a dispatcher, which is not started yet.</summary>
     /// <param name="nodeId">The id of this manager's node; every status that it stores contains it.</param>
-    /// <param name="random">Makes heartbeat periods vary.</param>
-    /// <param name="logger">Where it says what it does.</param>
+    /// <param name="random">Adds jitter to heartbeat periods.</param>
     /// <param name="options">The settings; null for SwarmKit's.</param>
     public NodeDispatcher(
         ClusterStore store,
@@ -48,7 +46,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
         _writes = new(store, _options.WriteBacklog, logger);
     }
 
-    /// <summary>How many registrations were refused because too many were in progress.</summary>
+    /// <summary>How many registrations were rejected because too many were in progress.</summary>
     public long RefusedRegistrations => Interlocked.Read(ref _refusedRegistrations);
 
     internal ClusterStore Store { get; }
@@ -65,7 +63,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
 
     internal TimeProvider Clock => Time;
 
-    /// <summary>The time of a clock that never jumps.</summary>
+    /// <summary>The monotonic time.</summary>
     internal TimeSpan Now => Time.GetElapsedTime(_origin);
 
     /// <exception cref="RpcException">This manager is not the leader.</exception>

@@ -4,7 +4,7 @@ using Grpc.Core;
 
 namespace Skep.Manager.Health;
 
-/// <summary>Reports which parts of this manager are working; joining managers and tools ask for it.</summary>
+/// <summary>Reports which parts of this manager are working; joining managers and tools query it.</summary>
 public sealed class HealthService : Docker.Swarmkit.V1.Health.HealthBase
 {
     /// <summary>The part for consensus, on the remote address.</summary>

@@ -8,8 +8,7 @@ using Skep.V1;
 
 namespace Skep.Manager.Health;
 
-/// <summary>Keeps what nodes have found wrong with their machines. They tell it again to each new leader.</summary>
-/// <param name="store">The cluster's nodes.</param>
+/// <summary>Keeps the problems that nodes have found on their machines. Nodes report them again to each new leader.</summary>
 public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : NodeHealth.NodeHealthBase
 {
     private const int MaxFindings = 32;
@@ -21,7 +20,7 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
     private readonly ConcurrentDictionary<string, NodeHealthReport> _reports = new(StringComparer.Ordinal);
     private volatile int _cleanAt = FirstCleanAt;
 
-    /// <summary>Forgets what was told when this manager led before.</summary>
+    /// <summary>Discards the reports from this manager's previous term as leader.</summary>
     public void Clear() => _reports.Clear();
 
     public override Task<NodeHealthReportResponse> Report(NodeHealthReport request, ServerCallContext context)
@@ -37,7 +36,7 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
         _reports[nodeId] = kept;
         if (_reports.Count > _cleanAt)
         {
-            // Nodes come and go. Looking through them once in a while costs a new leader no more than their reports.
+            // Prune removed nodes only occasionally, so that it costs a new leader no more than the reports themselves.
             foreach (string gone in store.Read(view => _reports.Keys.Where(id => id != nodeId && view.Get<Node>(id) is null).ToList()))
             {
                 _reports.TryRemove(gone, out _);
@@ -94,7 +93,7 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
         });
     }
 
-    /// <summary>Tells the findings of any of the cluster's nodes, without looking through all nodes for each.</summary>
+    /// <summary>Returns a function that gives a node's findings without scanning all nodes each time.</summary>
     internal Func<Node, IReadOnlyList<CheckFinding>> FindingsAmong(IEnumerable<Node> all)
     {
         ILookup<string?, Node> down =
@@ -108,8 +107,8 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
     }
 
     /// <summary>
-    /// Finds the former self of a machine that was installed anew: a node of its name that is down. Only managers can tell, since who joins
-    /// sees no nodes.
+    /// Finds the old node of a reinstalled machine: one with the same name that is down. Only managers can do this, since a joining node
+    /// cannot list nodes.
     /// </summary>
     internal static CheckFinding? SameName(Node node, IEnumerable<Node> all)
     {

@@ -9,10 +9,10 @@ using Skep.V1;
 
 namespace Skep.Manager.History;
 
-/// <summary>What has changed in the cluster. It follows the store on every manager, so that a new leader knows it, too.</summary>
+/// <summary>The cluster's change history. It follows the store on every manager, so that a new leader has it too.</summary>
 internal sealed class ChangeHistory : ManagerLoop
 {
-    // Commits gather for so long, so that each of them does not wake a thread.
+    // Commits are batched for this long, so that not every commit wakes a thread.
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
@@ -24,7 +24,7 @@ internal sealed class ChangeHistory : ManagerLoop
     private StoreSubscription? _subscription;
     private ulong _version;
 
-    /// <summary>A history that will begin with the commits that the store still keeps.</summary>
+    /// <summary>Creates a history that starts with the commits that the store still retains.</summary>
     public ChangeHistory(ClusterStore store, TimeProvider time, ILogger<ChangeHistory> logger)
         : base(time, logger)
     {
@@ -74,7 +74,7 @@ internal sealed class ChangeHistory : ManagerLoop
     private static bool Matches(HistoryRow row, Paging paging) => paging.Matches(
         row.ServiceName, row.NodeName, row.Summary, string.Join(' ', row.Changes.Select(static c => $"{c.Field} {c.From} {c.To}")));
 
-    // Null stands for no restriction.
+    // Null means no restriction.
     private HashSet<string>? ServicesIn(LabelScope scope) => scope.AllowsAll ? null
         : [.. _store.Read(static v => v.List<Service>().ToArray()).Where(s => scope.Allows(s.Spec?.Annotations)).Select(static s => s.Id)];
 
@@ -100,7 +100,7 @@ internal sealed class ChangeHistory : ManagerLoop
         }
     }
 
-    // Goes on after the last commit that was noted; if the store does not keep that many, with the oldest one that it keeps.
+    // Resumes after the last recorded commit, or at the oldest one that the store retains.
     private StoreSubscription Subscribe()
     {
         if (_store.SubscribeFrom(_version) is { } whole)

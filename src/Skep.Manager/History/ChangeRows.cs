@@ -8,12 +8,12 @@ using UpdateState = Docker.Swarmkit.V1.UpdateStatus.Types.UpdateState;
 
 namespace Skep.Manager.History;
 
-/// <summary>Says what a change of a service or a node means to people. The rows have no time and no subject yet. Pure.</summary>
+/// <summary>Describes a change of a service or a node for users. The rows have no time and no subject yet. Pure.</summary>
 internal static class ChangeRows
 {
     private const int MaxChanges = 20;
 
-    /// <summary>The row for a change of a service; null if there is nothing to tell.</summary>
+    /// <summary>The row for a change of a service; null if there is nothing to report.</summary>
     public static HistoryRow? Of(StoreChangeKind kind, Service? old, Service service)
     {
         if (old is null)
@@ -35,7 +35,7 @@ internal static class ChangeRows
         };
     }
 
-    /// <summary>The rows for a change of a node. A new leader's wait for the node's next heartbeat makes none.</summary>
+    /// <summary>The rows for a change of a node. A new leader's wait for the node's next heartbeat produces no row.</summary>
     public static IEnumerable<HistoryRow> Of(StoreChangeKind kind, Node? old, Node node)
     {
         if (Presence(kind, old, node) is { } presence)

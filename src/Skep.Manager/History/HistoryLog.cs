@@ -3,18 +3,18 @@ using Skep.V1;
 namespace Skep.Manager.History;
 
 /// <summary>
-/// The newest rows, within a bound on memory. Each subject, a service or a node, has a bound of its own, so that a restless one does not
-/// push out the others. For one thread.
+/// The newest rows, within a bound on memory. Each subject, a service or a node, has a bound of its own, so that a busy one does not evict
+/// the others. Not thread-safe.
 /// </summary>
 internal sealed class HistoryLog
 {
-    /// <summary>The most rows about one subject.</summary>
+    /// <summary>The maximum number of rows per subject.</summary>
     public const int MaxRowsOfSubject = 200;
 
-    /// <summary>About the most memory that all rows take.</summary>
+    /// <summary>The approximate memory limit for all rows.</summary>
     public const int MaxBytes = 16 << 20;
 
-    // A row's objects and links, and room for its summary to grow.
+    // A row's objects and links, and space for its summary to grow.
     private const int RowBytes = 1024;
 
     // Both have the newest row first.
@@ -49,7 +49,7 @@ internal sealed class HistoryLog
         }
     }
 
-    /// <summary>Makes a row the newest one, because it stands for one more event.</summary>
+    /// <summary>Makes a row the newest one, because it covers one more event.</summary>
     public void MoveToFront(string subjectId, HistoryRow row)
     {
         List<LinkedListNode<Entry>> rows = _bySubject[subjectId];

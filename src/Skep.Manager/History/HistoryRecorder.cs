@@ -9,10 +9,7 @@ using Kind = Skep.V1.HistoryRow.Types.Kind;
 
 namespace Skep.Manager.History;
 
-/// <summary>
-/// Turns commits into rows. Times come from the commits, so that a replayed log gives the rows that it gave at first. For one thread.
-/// </summary>
-/// <param name="log">Receives the rows.</param>
+/// <summary>Turns commits into rows. Times come from the commits, so that a replayed log produces the same rows. Not thread-safe.</summary>
 /// <param name="nodeOf">Finds a node by its id.</param>
 internal sealed class HistoryRecorder(HistoryLog log, Func<string, Node?> nodeOf)
 {
@@ -26,7 +23,7 @@ internal sealed class HistoryRecorder(HistoryLog log, Func<string, Node?> nodeOf
     private readonly List<HistoryRow> _undated = [];
     private Timestamp? _lastWrite;
 
-    /// <summary>Takes note of a commit. The usual changes of tasks allocate nothing.</summary>
+    /// <summary>Processes a commit. The usual changes of tasks allocate nothing.</summary>
     /// <param name="now">The current time; null if the commit is known to be an old one.</param>
     public void Note(StoreCommit commit, DateTimeOffset? now)
     {

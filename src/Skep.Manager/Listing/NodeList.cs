@@ -8,7 +8,6 @@ using State = Docker.Swarmkit.V1.NodeStatus.Types.State;
 
 namespace Skep.Manager.Listing;
 
-/// <summary>The list of nodes.</summary>
 internal static class NodeList
 {
     private enum Rank

@@ -9,7 +9,7 @@ namespace Skep.Manager.Listing;
 /// <summary>What the rows of several lists have in common. Pure.</summary>
 internal static class RowParts
 {
-    /// <summary>The image of a container, or the program of a process.</summary>
+    /// <summary>The image of a container, or the command of a process.</summary>
     public static string ImageOf(TaskSpec? spec) =>
         ServiceReferences.Process(spec) is { } process
             ? process.Command.Concat(process.Args).FirstOrDefault() ?? ""
@@ -22,7 +22,7 @@ internal static class RowParts
     public static string LabelText(Annotations? annotations) =>
         string.Join(' ', LabelsOf(annotations).Select(static l => $"{l.Key}={l.Value}"));
 
-    /// <summary>Removes the details of a reason that a row has no room for.</summary>
+    /// <summary>Removes the details of a reason that do not fit in a row.</summary>
     public static Reason? InShort(Reason? reason)
     {
         reason?.Filters.Clear();

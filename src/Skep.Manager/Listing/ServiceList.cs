@@ -4,7 +4,6 @@ using Skep.V1;
 
 namespace Skep.Manager.Listing;
 
-/// <summary>The list of services.</summary>
 internal static class ServiceList
 {
     /// <summary>One page. Only its services are explained.</summary>

@@ -69,7 +69,7 @@ internal sealed class FailureOutputs(LogHub hub, TimeProvider time)
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException)
         {
-            // This manager does not lead, has too many subscriptions, or the node is slow. The reason still names the command for logs.
+            // This manager is not the leader, has too many subscriptions, or the node is slow. The reason still names the command for logs.
             return [];
         }
         finally

@@ -27,7 +27,7 @@ public sealed class LogBrokerService(LogHub hub) : LogBroker.LogBrokerBase
         }
         catch (OperationCanceledException)
         {
-            // The agent has disconnected, or this manager does not lead any more; in both cases the agent listens again.
+            // The agent has disconnected, or this manager has lost leadership; in both cases the agent listens again.
         }
         finally
         {

@@ -9,10 +9,9 @@ using Skep.Store;
 namespace Skep.Manager.Logs;
 
 /// <summary>
-/// Connects clients that read logs with the agents that have them. It runs only on the leading manager; otherwise it refuses every call. It
-/// also watches the store, because a followed service gets new tasks, and nodes may go down.
+/// Connects clients that read logs with the agents that have them. It runs only on the leader; otherwise it rejects every call. It also
+/// watches the store, because a followed service gets new tasks, and nodes may go down.
 /// </summary>
-/// <param name="logger">Where it says what it does.</param>
 public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogger<LogHub> logger) : ManagerLoop(time, logger)
 {
     private const int MaxSubscriptions = 1_000;
@@ -54,7 +53,7 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
         {
             foreach (string nodeId in subscription.Nodes)
             {
-                // The stream of a node that is silent may stay open for a while, but nothing comes through it.
+                // The stream of an unresponsive node may stay open for a while, but nothing comes through it.
                 if (_listeners.ContainsKey(nodeId) && !IsSilent(NodeOf(nodeId)))
                 {
                     Wake(nodeId);
@@ -205,7 +204,7 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
         }
     }
 
-    // A node that fell silent with most others stays UNKNOWN for minutes.
+    // A node that became unresponsive with most others stays UNKNOWN for minutes.
     private static bool IsSilent(Node? node) => LostTasks.IsDown(node) || node?.Status?.Message == NodeMessages.Held;
 
     private Node? NodeOf(string nodeId) => store.Read(view => view.Get<Node>(nodeId));

@@ -20,7 +20,7 @@ internal sealed class LogSubscription(SubscriptionMessage message)
     private readonly HashSet<string> _serviceIds = [.. message.Selector.ServiceIds];
     private readonly Channel<PublishLogsMessage> _published = Channel.CreateBounded<PublishLogsMessage>(Backlog);
 
-    /// <summary>The message that tells agents of this subscription.</summary>
+    /// <summary>The message that announces to agents this subscription.</summary>
     public SubscriptionMessage Message => message;
 
     public string Id => message.Id;
@@ -117,7 +117,7 @@ internal sealed class LogSubscription(SubscriptionMessage message)
     }
 
     /// <summary>Passes on a message from an agent; waits if the client is slow.</summary>
-    /// <exception cref="ChannelClosedException">The client does not read any more.</exception>
+    /// <exception cref="ChannelClosedException">The client has stopped reading.</exception>
     public ValueTask PublishAsync(PublishLogsMessage logs, CancellationToken ct) => _published.Writer.WriteAsync(logs, ct);
 
     /// <summary>Closes the subscription: agents that still send get an error.</summary>

@@ -5,8 +5,8 @@ using Skep.Store;
 namespace Skep.Manager.Loops;
 
 /// <summary>
-/// One concern of the manager, as a loop over the store's commits and timers. It runs only while this manager leads; it can be
-/// stopped and started again, and builds what it knows from the store each time it starts.
+/// One concern of the manager, as a loop over the store's commits and timers. It runs only on the leader; it can be stopped and started
+/// again, and builds its state from the store each time it starts.
 /// </summary>
 public abstract partial class ManagerLoop : IAsyncDisposable
 {
@@ -17,20 +17,17 @@ public abstract partial class ManagerLoop : IAsyncDisposable
     private CancellationTokenSource? _stopping;
     private Task _running = Task.CompletedTask;
 
-    /// <summary>A loop that is not started yet.</summary>
     protected ManagerLoop(TimeProvider time, ILogger logger)
     {
         Time = time;
         Logger = logger;
     }
 
-    /// <summary>The clock of every timer of the loop.</summary>
     protected TimeProvider Time { get; }
 
-    /// <summary>Where the loop says what it does.</summary>
     protected ILogger Logger { get; }
 
-    /// <summary>Starts the loop; nothing happens where it runs already.</summary>
+    /// <summary>Starts the loop; does nothing if it is already running.</summary>
     public void Start()
     {
         lock (_gate)
@@ -70,8 +67,8 @@ public abstract partial class ManagerLoop : IAsyncDisposable
     }
 
     /// <summary>
-    /// Builds the loop's state from the store and works until it is cancelled. Called again, after a pause that grows, when it
-    /// fell behind the store or failed.
+    /// Builds the loop's state from the store and works until it is cancelled. Called again, with back-off, if it falls behind the store or
+    /// fails.
     /// </summary>
     protected abstract Task RunAsync(CancellationToken ct);
 

@@ -3,20 +3,20 @@ using Skep.Store;
 namespace Skep.Manager.Loops;
 
 /// <summary>
-/// Work that follows the store: it is told what was committed, says when it next has something to do, and does it. It has no
-/// thread and no clock that runs, so a simulation can drive it as well as <see cref="StoreWorkerLoop"/> does.
+/// Work driven by the store: it receives commits, reports when it is next due, and then runs. It has no thread or timer of its own, so a
+/// simulation can drive it just like <see cref="StoreWorkerLoop"/>.
 /// </summary>
 internal abstract class StoreWorker
 {
-    /// <summary>When there is something to do even if nothing is committed; in the past when there is now, null for never.</summary>
+    /// <summary>When work is due even without a commit; in the past if it is due now, null for never.</summary>
     public abstract DateTimeOffset? NextWake { get; }
 
-    /// <summary>Forgets everything and starts from what the store holds.</summary>
+    /// <summary>Discards all state and reloads it from the store.</summary>
     public abstract void Load(IStoreLists view);
 
-    /// <summary>Takes note of a commit.</summary>
+    /// <summary>Processes a commit.</summary>
     public abstract void Observe(StoreCommit commit);
 
-    /// <summary>Does what there is to do.</summary>
+    /// <summary>Does the work that is due.</summary>
     public abstract Task StepAsync(CancellationToken ct);
 }

@@ -7,7 +7,7 @@ namespace Skep.Manager.Loops;
 internal abstract class StoreWorkerLoop(ClusterStore store, StoreWorker worker, TimeProvider time, ILogger logger)
     : ManagerLoop(time, logger)
 {
-    // Longer waits are made of several; timers cannot be set for years.
+    // Longer waits are split, because timers have a maximum duration.
     private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
     protected override async Task RunAsync(CancellationToken ct)

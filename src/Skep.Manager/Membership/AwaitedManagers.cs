@@ -4,17 +4,16 @@ using NodeHealth = Docker.Swarmkit.V1.NodeStatus.Types.State;
 
 namespace Skep.Manager.Membership;
 
-/// <summary>What keeps nodes from managing that are to: as they told it, or as the leader refused them.</summary>
-/// <param name="time">Tells what is out of date.</param>
+/// <summary>Why nodes with the manager role are not managers yet: as they reported it, or as the leader rejected them.</summary>
 public sealed class AwaitedManagers(TimeProvider time)
 {
-    // Who cannot manage tries again, and tells it again, each half a minute at the latest.
+    // A node that cannot start its manager retries and reports again at least every 30 s.
     private static readonly TimeSpan HoldsFor = TimeSpan.FromMinutes(2);
     private const int MaxReasonLength = 1000;
 
     private readonly ConcurrentDictionary<string, (string Why, long At)> _notified = [];
 
-    /// <summary>Keeps what was said last of a node; what is out of date goes.</summary>
+    /// <summary>Records a node's latest problem, and drops expired ones.</summary>
     public void Note(string nodeId, string why)
     {
         foreach ((string id, (string _, long at)) in _notified)
@@ -27,7 +26,7 @@ public sealed class AwaitedManagers(TimeProvider time)
         _notified[nodeId] = (why.Length <= MaxReasonLength ? why : why[..MaxReasonLength] + "…", time.GetTimestamp());
     }
 
-    /// <summary>Why a node that is no member of the managers' group is none; null where it is not to be one.</summary>
+    /// <summary>Why a node has not joined the managers' group; null if it is not meant to.</summary>
     public string? WhyNot(Node node)
     {
         if (node.Spec?.DesiredRole != NodeRole.Manager)

@@ -4,22 +4,20 @@ using Skep.V1;
 
 namespace Skep.Manager.Membership;
 
-/// <summary>Who the managers are, and how they fare as far as this one knows.</summary>
-/// <param name="members">The managers' group.</param>
-/// <param name="votedIn">The services' groups in which a member has a vote once it takes part fully.</param>
-/// <param name="time">Tells since when a member has not answered.</param>
+/// <summary>The managers and their health, as far as this manager knows.</summary>
+/// <param name="votedIn">The service groups in which a full member is a voter.</param>
 public sealed class ManagerRoster(
     GroupMembers members, Func<ulong, IEnumerable<MembersView>> votedIn, TimeProvider time) : IManagerMembers
 {
-    /// <summary>The most managers that vote. More would slow down each write, and hardly make it safer.</summary>
+    /// <summary>The maximum number of voting managers. More would slow down every write and add little safety.</summary>
     public const int MaxManagers = 7;
 
-    /// <summary>A member that has not answered its leader for this long is taken for unreachable.</summary>
+    /// <summary>A member that has not responded to its leader for this long is considered unreachable.</summary>
     internal static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
 
     private volatile Dictionary<ulong, MemberProgress> _progress = [];
 
-    /// <summary>What the leader knew of each member when it last looked; empty elsewhere.</summary>
+    /// <summary>The progress of each member at the last refresh; empty on followers.</summary>
     internal IReadOnlyDictionary<ulong, MemberProgress> Progress => _progress;
 
     public string? FullReason => members.View.Members.Count(static m => m.Kind != MemberKind.Leaving) >= MaxManagers
@@ -57,14 +55,14 @@ public sealed class ManagerRoster(
         return ManagersReport.Of(view, _progress, id => IsReachable(view, id), time.GetUtcNow());
     }
 
-    /// <summary>Whether a member answers, as far as this manager knows.</summary>
+    /// <summary>Whether a member is responding, as far as this manager knows.</summary>
     internal bool IsReachable(MembersView view, ulong id) =>
         id == view.SelfId
         || (view.IsLeading && _progress.TryGetValue(id, out MemberProgress? known)
             ? known.Silence < MaxSilence
             : members.IsConnected(id));
 
-    /// <summary>Asks the group anew how its members fare.</summary>
+    /// <summary>Refreshes the members' progress from the group.</summary>
     internal async Task RefreshAsync(CancellationToken ct) =>
         _progress = (await members.ReadProgressAsync(ct)).ToDictionary(static s => s.Id);
 }

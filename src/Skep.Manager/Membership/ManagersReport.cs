@@ -5,13 +5,12 @@ using Skep.V1;
 
 namespace Skep.Manager.Membership;
 
-/// <summary>What one manager reports of all managers; a pure function of what it sees.</summary>
+/// <summary>One manager's report on all managers. Pure.</summary>
 internal static class ManagersReport
 {
     /// <param name="view">The group as this manager sees it.</param>
-    /// <param name="progress">What it knows of the members while it leads.</param>
-    /// <param name="isReachable">Whether a member answers.</param>
-    /// <param name="now">From when silence is counted back.</param>
+    /// <param name="progress">The members' progress; known only on the leader.</param>
+    /// <param name="isReachable">Whether a member is responding.</param>
     public static ManagersStatus Of(
         MembersView view, IReadOnlyDictionary<ulong, MemberProgress> progress, Func<ulong, bool> isReachable, DateTimeOffset now)
     {
@@ -49,12 +48,10 @@ internal static class ManagersReport
     }
 
     /// <summary>
-    /// How a manager is shown among the nodes. One that answers and does not vote yet is UNKNOWN: people who replace managers one by one
-    /// wait for REACHABLE, and must not take down the next one while the majority depends on it.
+    /// The status shown for a manager in the node list. A responsive learner is UNKNOWN: operators who replace managers one by one wait for
+    /// REACHABLE, and must not stop the next one while the quorum depends on it.
     /// </summary>
-    /// <param name="id">The manager.</param>
-    /// <param name="responses">Whether it answers.</param>
-    /// <param name="groups">The groups in which it has a vote once it takes part fully.</param>
+    /// <param name="groups">The groups in which a full member is a voter.</param>
     public static RaftMemberStatus.Types.Reachability ReachabilityOf(ulong id, bool responses, params ReadOnlySpan<MembersView> groups)
     {
         if (!responses)

@@ -15,24 +15,22 @@ using Skep.V1;
 
 namespace Skep.Manager.Membership;
 
-/// <summary>How the managers fare, and a copy of what they hold.</summary>
-/// <param name="store">The cluster.</param>
-/// <param name="awaited">Who is to be one and is not yet.</param>
-/// <param name="ownNodeId">The manager that answers.</param>
-/// <param name="time">Tells when a copy was taken.</param>
+/// <summary>Reports the managers' status and takes backups.</summary>
+/// <param name="awaited">The nodes that should be managers and are not yet.</param>
+/// <param name="ownNodeId">The responding manager.</param>
 public sealed class ManagersService(
     ClusterStore store, IManagerMembers members, AwaitedManagers awaited, string ownNodeId, TimeProvider time) : Managers.ManagersBase
 {
     private readonly ClusterBackup _backup = new(store, ownNodeId, time);
     private int _backups;
 
-    /// <summary>Makes what services add to a backup.</summary>
+    /// <summary>Produces the services' part of a backup.</summary>
     public Func<CancellationToken, Task<ServicesBackup>> ServicesBackup
     {
         set => _backup.Services = value;
     }
 
-    /// <summary>The dispatcher, which knows the silent nodes.</summary>
+    /// <summary>Knows the unresponsive nodes.</summary>
     public NodeDispatcher? Dispatcher { private get; init; }
 
     public override Task<MarkSilentNodesDownResponse> MarkSilentNodesDown(MarkSilentNodesDownRequest request, ServerCallContext context) =>

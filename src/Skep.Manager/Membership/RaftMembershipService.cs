@@ -8,14 +8,12 @@ using Skep.Store.Members;
 
 namespace Skep.Manager.Membership;
 
-/// <summary>Reaches a member that wants to join, as the leader would; throws when it cannot.</summary>
-/// <param name="memberId">The member.</param>
-/// <param name="address">Where it says it is reached, host:port.</param>
+/// <summary>Connects to a joining member as the leader would; throws on failure.</summary>
+/// <param name="address">Its advertised host:port.</param>
 public delegate Task ReachMember(ulong memberId, string address, CancellationToken ct);
 
 /// <summary>
-/// Takes managers into the group. A joiner becomes a learner at once, if it can be reached; the leader lets it vote when it has
-/// caught up. Served by the leader.
+/// Adds managers to the group. A reachable joiner becomes a learner immediately, and a voter once it has caught up. Served by the leader.
 /// </summary>
 public sealed partial class RaftMembershipService(
     ClusterStore store,
@@ -114,7 +112,7 @@ public sealed partial class RaftMembershipService(
             throw Refusal.Precondition(full);
         }
 
-        // A node that lost its log comes as another member; what it was before has no log and no voice any more.
+        // A node that lost its log rejoins with a new member id; its old member has no log and can never vote again.
         IEnumerable<ClusterMember> others = view.Members.Where(m => m.Kind != MemberKind.Leaving && !MemberIds.IsOf(m.Id, nodeId));
         ClusterMember added = known?.Id == joiner.Id ? joiner with { Kind = known.Kind } : joiner;
         try

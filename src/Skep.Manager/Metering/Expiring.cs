@@ -1,6 +1,6 @@
 namespace Skep.Manager.Metering;
 
-/// <summary>Values by id that count for a limited time. Replacing one allocates nothing.</summary>
+/// <summary>Values by id that expire. Replacing one allocates nothing.</summary>
 internal sealed class Expiring<T>(TimeSpan lifetime, TimeProvider time)
 {
     private readonly Lock _gate = new();

@@ -4,7 +4,7 @@ using Skep.V1;
 
 namespace Skep.Manager.Metering;
 
-/// <summary>The last hour and the last day of objects of one kind, in bounded memory. Times are seconds since 1970.</summary>
+/// <summary>The last hour and the last day of objects of one kind, in bounded memory. Times are Unix seconds.</summary>
 /// <param name="maxDetailed">How many objects get short steps. Further objects get long steps, which take a ninth of the memory.</param>
 /// <param name="maxObjects">How many objects get a history at all.</param>
 internal sealed class HistoryTable(int maxDetailed, int maxObjects)
@@ -41,8 +41,8 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
     }
 
     /// <summary>
-    /// Looks at the objects that got no figures at this time, the most recent first. It forgets those that have been silent for a day, and
-    /// those that the caller does not keep.
+    /// Visits the objects without a sample at this time, most recent first. Removes those without samples for a day, and those that the
+    /// caller does not keep.
     /// </summary>
     public void Sweep(long now, Func<string, bool> keep)
     {
@@ -63,7 +63,7 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
         }
     }
 
-    /// <summary>The sum of some objects, from the first step that has figures to the last.</summary>
+    /// <summary>The sum over some objects, from the first step with a sample to the last.</summary>
     public UsageSeries Series(IEnumerable<string> ids, UsageSeriesRequest.Types.Range range, long now)
     {
         bool isDay = range == UsageSeriesRequest.Types.Range.Day;

@@ -4,7 +4,7 @@ using Skep.V1;
 
 namespace Skep.Manager.Metering;
 
-/// <summary>All that a manager knows about usage during one leadership.</summary>
+/// <summary>All that a manager knows about usage during one term as leader.</summary>
 internal sealed class KeptUsage
 {
     private readonly ConcurrentDictionary<UsageTopRequest.Types.By, List<UsageRow>> _rows = new();

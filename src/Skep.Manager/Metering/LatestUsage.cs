@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Skep.Manager.Metering;
 
-/// <summary>What nodes reported last. It takes figures only for objects of the store, which bounds its memory.</summary>
+/// <summary>The nodes' latest reports. Accepts metrics only for objects in the store, which bounds its memory.</summary>
 internal sealed class LatestUsage(ClusterStore store, TimeProvider time)
 {
     public const int MaxDataPlanes = 256;

@@ -4,15 +4,15 @@ using Skep.Api;
 namespace Skep.Manager.Metering;
 
 /// <summary>
-/// The means of figures in the last steps of time. A mean takes two bytes, on a logarithmic scale that is off by at most 0.05 %. Times are
-/// seconds since 1970.
+/// A ring buffer of per-step means. Each mean takes two bytes, on a logarithmic scale with an error of at most 0.05%. Times are Unix
+/// seconds.
 /// </summary>
 internal sealed class SampleRing(int stepSeconds, int spanSeconds)
 {
     private const ushort NotMeasured = 0;
     private const ushort Zero = 1;
 
-    // The scale reaches from 2^-20, a millionth of a core, to above 2^61.
+    // The scale ranges from 2^-20, a millionth of a core, to above 2^61.
     private const int LowestExponent = -20;
     private const double CodesPerDoubling = 800;
 
@@ -62,7 +62,7 @@ internal sealed class SampleRing(int stepSeconds, int spanSeconds)
         _ => double.Exp2((code / CodesPerDoubling) + LowestExponent),
     };
 
-    // Clears the steps that were skipped or, if the clock was set back, those that lie in the future.
+    // Clears the steps that were skipped or, if the clock was set back, those in the future.
     private void MoveTo(long step)
     {
         if (step == _newest)

@@ -8,12 +8,12 @@ using Of = Skep.V1.UsageSeriesRequest.Types.Of;
 namespace Skep.Manager.Metering;
 
 /// <summary>
-/// The history of the cluster, its nodes, services and tasks. Nodes report at different moments, so it samples their latest figures all at
-/// once: each task then counts exactly once in a sum.
+/// The history of the cluster, its nodes, services and tasks. Nodes report at different moments, so it samples their latest metrics
+/// together, so that each task counts exactly once in a sum.
 /// </summary>
 internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, TimeProvider time)
 {
-    /// <summary>How many tasks keep their history after their end, which may show why they ended.</summary>
+    /// <summary>How many ended tasks keep their history, which may show why they ended.</summary>
     public const int MaxEndedTasks = 2_000;
 
     private const string ClusterId = "";
@@ -27,7 +27,7 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, TimeP
     // Reused, because the list of a large cluster would go to the large object heap in every period.
     private readonly List<SwarmTask> _scratch = [];
 
-    /// <summary>Adds the latest figures, and forgets what is gone. Calls must not overlap.</summary>
+    /// <summary>Adds the latest metrics and drops removed objects. Calls must not overlap.</summary>
     public void Sample()
     {
         long now = time.GetUtcNow().ToUnixTimeSeconds();

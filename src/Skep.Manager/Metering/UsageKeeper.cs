@@ -6,8 +6,8 @@ using Skep.Store;
 namespace Skep.Manager.Metering;
 
 /// <summary>
-/// Keeps usage while this manager leads, and frees it afterwards. None of it goes through consensus, where a large cluster's reports would
-/// outweigh all other writes. So a new leader starts with an empty history.
+/// Keeps usage data while this manager is the leader, and frees it afterwards. None of it goes through consensus, where a large cluster's
+/// reports would outweigh all other writes. So a new leader starts with an empty history.
 /// </summary>
 internal sealed class UsageKeeper(ClusterStore store, TimeProvider time, ILogger<UsageKeeper> logger) : ManagerLoop(time, logger)
 {
@@ -15,7 +15,7 @@ internal sealed class UsageKeeper(ClusterStore store, TimeProvider time, ILogger
 
     private volatile KeptUsage? _kept;
 
-    /// <summary>Null while this manager does not lead.</summary>
+    /// <summary>Null unless this manager is the leader.</summary>
     public KeptUsage? Kept => _kept;
 
     protected override async Task RunAsync(CancellationToken ct)

@@ -7,10 +7,10 @@ using Skep.V1;
 
 namespace Skep.Manager.Metering;
 
-/// <summary>Takes the nodes' reports of what they and their tasks use, and answers questions about it.</summary>
+/// <summary>Receives usage reports from nodes and serves usage queries.</summary>
 public sealed class UsageService : Usage.UsageBase
 {
-    // Clients take messages of up to 4 MiB.
+    // Clients accept messages of up to 4 MiB.
     private const int MaxPageBytes = 3 * 1024 * 1024;
 
     private readonly ClusterStore _store;
@@ -21,7 +21,7 @@ public sealed class UsageService : Usage.UsageBase
     private KeptUsage Kept => _kept()
         ?? throw new RpcException(new Status(StatusCode.Unavailable, "the leader is changing; try again in a moment"));
 
-    /// <summary>All rows of a kind, for metrics; none while this manager does not lead.</summary>
+    /// <summary>All rows of a kind, for metrics; empty unless this manager is the leader.</summary>
     public IReadOnlyList<UsageRow> Rows(UsageTopRequest.Types.By by) => _kept()?.Rows(by) ?? [];
 
     public override Task<UsageReportResponse> Report(UsageReport request, ServerCallContext context)

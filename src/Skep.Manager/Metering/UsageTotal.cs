@@ -35,7 +35,7 @@ internal readonly record struct UsageTotal(Figures Used, Amounts Reserved, Amoun
     };
 }
 
-/// <summary>CPU and memory. Infinity stands for no limit, so that a sum has none if one of its parts has none.</summary>
+/// <summary>CPU and memory. Infinity means no limit, so that a sum has none if one of its parts has none.</summary>
 internal readonly record struct Amounts(double NanoCpus, double MemoryBytes)
 {
     public static Amounts Of(Resources? resources, double unset) =>

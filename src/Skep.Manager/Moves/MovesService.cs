@@ -12,7 +12,7 @@ using UpdateState = Docker.Swarmkit.V1.UpdateStatus.Types.UpdateState;
 
 namespace Skep.Manager.Moves;
 
-/// <summary>Begins drains and rebalances.</summary>
+/// <summary>Starts drains and rebalances.</summary>
 public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, TimeProvider time, ILogger<MovesService> logger)
     : V1.Moves.MovesBase
 {

@@ -15,7 +15,6 @@ internal static class RebalancePlanner
     /// <summary>The maximum number of moves in one plan, which is stored as one object.</summary>
     public const int MaxMoves = 1_000;
 
-    /// <summary>Plans the moves.</summary>
     /// <param name="running">Its running tasks.</param>
     /// <param name="nodes">All nodes, with what their tasks use.</param>
     public static List<PlannedMove> Plan(ServiceSpec spec, IReadOnlyList<SwarmTask> running, IEnumerable<NodeState> nodes)

@@ -5,7 +5,7 @@ using Skep.Store;
 
 namespace Skep.Manager.Orchestration;
 
-/// <summary>The loops that keep the tasks of all services as their specs say. They run only on the leader.</summary>
+/// <summary>The loops that keep the tasks of all services in line with their specs. They run only on the leader.</summary>
 internal static class OrchestrationLoops
 {
     /// <summary>Creates all loops without starting them.</summary>

@@ -10,7 +10,7 @@ namespace Skep.Manager.Orchestration;
 /// </summary>
 internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<string> newId, WaitingTasks waiting) : StoreWorker
 {
-    /// <summary>A service with more tasks than this rests between two plans.</summary>
+    /// <summary>A service with more tasks than this has a cooldown between plans.</summary>
     public const int LargeService = 1_000;
 
     private static readonly TimeSpan RestPerTask = TimeSpan.FromMicroseconds(20);
@@ -54,7 +54,7 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         {
             if (change.Object is Service && _memories.TryGetValue(change.Object.Id, out ServiceMemory? memory))
             {
-                // What a user asks for does not wait.
+                // Changes requested by a user skip the cooldown.
                 memory.Rest = null;
             }
             switch (change.Object)
@@ -102,7 +102,7 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         }
         MarkServicesOfNodes();
 
-        // One read for each service, because a read holds off writers.
+        // One read for each service, because a read blocks writers.
         var steps = new List<PlanStep>();
         Cluster? cluster = store.Read(static view => view.List<Cluster>().FirstOrDefault());
         foreach (string id in _dirtyServices.Order(StringComparer.Ordinal))
@@ -137,7 +137,8 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         _dirtyNodes.Clear();
     }
 
-    // A plan walks all tasks of its service. So a large service rests after each, and the next plan serves all changes of that time.
+    // A plan walks all tasks of its service. So a large service has a cooldown after each, and the next plan covers all changes made
+    // meanwhile.
     private bool TryPostpone(string id, DateTimeOffset now)
     {
         DateTimeOffset wake = _wakes.GetValueOrDefault(id, DateTimeOffset.MaxValue);

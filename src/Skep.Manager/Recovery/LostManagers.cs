@@ -7,26 +7,23 @@ using Skep.Store.Members;
 namespace Skep.Manager.Recovery;
 
 /// <summary>
-/// Takes the nodes of managers that were given up out of the cluster. They are removed and their certificates count no more, rather than
-/// demoted: one that came back with its old log would speak for the old group, and so it is not let in at all.
+/// Removes the nodes of managers that a recovery dropped. Their certificates are revoked; they are not just demoted, because one that
+/// returned with its old log would act for the old group.
 /// </summary>
 public static class LostManagers
 {
-    /// <summary>The nodes that took part as managers and do not any more.</summary>
-    /// <param name="nodes">All nodes.</param>
-    /// <param name="isMember">Whether a node is a member of the group of managers now.</param>
-    /// <param name="ownNodeId">The manager that is left.</param>
+    /// <summary>The nodes that were managers and no longer are.</summary>
+    /// <param name="isMember">Whether a node is currently a member of the managers' group.</param>
+    /// <param name="ownNodeId">The surviving manager.</param>
     public static IEnumerable<Node> Among(IEnumerable<Node> nodes, Func<string, bool> isMember, string ownNodeId) =>
         nodes.Where(n => n.Id != ownNodeId && (n.Role == NodeRole.Manager || n.ManagerStatus is not null) && !isMember(n.Id));
 
-    /// <summary>Removes the nodes of the members given up; does nothing, and so can be repeated, where that is done.</summary>
-    /// <param name="store">The store of the manager that is left; it must lead.</param>
-    /// <param name="view">The group as it sees it.</param>
-    /// <param name="ownNodeId">Its node.</param>
-    /// <param name="givenUp">Members that were given up.</param>
-    /// <param name="time">Stamps what is written.</param>
-    /// <param name="ct">Stops between writes.</param>
-    /// <returns>The nodes that are gone; none where a member given up is one still, since then the recovery did not take place.</returns>
+    /// <summary>Removes the nodes of the dropped members. Idempotent.</summary>
+    /// <param name="store">The surviving manager's store; it must be the leader.</param>
+    /// <param name="view">The group as that manager sees it.</param>
+    /// <param name="ownNodeId">That manager's node.</param>
+    /// <param name="givenUp">The members that were dropped.</param>
+    /// <returns>The removed nodes; none if a dropped member is still in the group, because then the recovery did not happen.</returns>
     public static async Task<IReadOnlyList<Node>> DropAsync(
         ClusterStore store, MembersView view, string ownNodeId, IReadOnlyCollection<ulong> givenUp, TimeProvider time, CancellationToken ct)
     {
@@ -39,7 +36,7 @@ public static class LostManagers
             .DistinctBy(static n => n.Id).ToList());
         foreach (Node node in lost)
         {
-            // Tasks first: once the node is gone nothing would lead back to those that a stop in between left over.
+            // Tasks first: after the node is removed, tasks left behind by a crash in between could not be found.
             await OrphanTasksAsync(store, node.Id, time, ct);
             await store.UpdateAsync(
                 tx =>
@@ -68,10 +65,10 @@ public static class LostManagers
             },
             ct);
 
-    /// <summary>Whether a task may still run, for all that is known.</summary>
+    /// <summary>Whether a task may still be running.</summary>
     internal static bool IsUnderWay(SwarmTask task) => (task.Status?.State ?? TaskState.New) < TaskState.Complete;
 
-    /// <summary>The task as nobody is left to tell of it.</summary>
+    /// <summary>The task as orphaned: no node will report on it again.</summary>
     internal static SwarmTask Orphaned(SwarmTask stored, DateTimeOffset now)
     {
         SwarmTask task = stored.Clone();

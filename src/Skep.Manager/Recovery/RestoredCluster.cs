@@ -8,20 +8,19 @@ using Skep.Manager.Certificates;
 
 namespace Skep.Manager.Recovery;
 
-/// <summary>What a backup becomes in the hands of the one new manager that goes on with it.</summary>
-/// <param name="Content">All objects, as the new manager's log begins with them.</param>
-/// <param name="Cluster">The cluster object among them.</param>
+/// <summary>The cluster state that a new manager restores from a backup.</summary>
+/// <param name="Content">All objects; the new manager's log starts with them.</param>
 /// <param name="Root">Its root CA, which can sign.</param>
 /// <param name="NodeId">The new manager's node.</param>
-/// <param name="Dropped">Nodes that are in the cluster no more.</param>
-/// <param name="Kept">How many nodes come back by their certificates.</param>
-/// <param name="TasksGivenUp">Tasks of which nobody is left to tell.</param>
+/// <param name="Dropped">Nodes that are no longer in the cluster.</param>
+/// <param name="Kept">How many nodes can rejoin with their certificates.</param>
+/// <param name="TasksGivenUp">Tasks that no node will report on again.</param>
 public sealed record RestoredCluster(
     Snapshot Content, Cluster Cluster, RootCa Root, string NodeId, IReadOnlyList<Node> Dropped, int Kept, int TasksGivenUp)
 {
     /// <summary>The same cluster: its id, CA, tokens and workers; the old managers' nodes are dropped.</summary>
-    /// <param name="content">The backup's objects; changed.</param>
-    /// <param name="index">The version of the store that they are.</param>
+    /// <param name="content">The backup's objects; modified in place.</param>
+    /// <param name="index">The store version of the backup.</param>
     /// <param name="nodeId">The new manager's node.</param>
     /// <param name="now">Now.</param>
     /// <exception cref="InvalidDataException">The backup lacks what a cluster needs.</exception>
@@ -54,14 +53,14 @@ public sealed record RestoredCluster(
     }
 
     /// <summary>
-    /// Another cluster with the same services, networks, secrets and configs: its id, CA and tokens are new, and it has no node
-    /// but the manager.
+    /// A new cluster with the same services, networks, secrets and configs. Its id, CA and tokens are new, and the manager is its only
+    /// node.
     /// </summary>
     /// <inheritdoc cref="Same"/>
-    /// <param name="content">The backup's objects; changed.</param>
-    /// <param name="index">The version of the store that they are.</param>
+    /// <param name="content">The backup's objects; modified in place.</param>
+    /// <param name="index">The store version of the backup.</param>
     /// <param name="nodeId">The new manager's node.</param>
-    /// <param name="time">Now, and from when the CA counts.</param>
+    /// <param name="time">The current time; the CA is valid from then.</param>
     public static RestoredCluster AsNew(Snapshot content, ulong index, string nodeId, TimeProvider time)
     {
         Cluster cluster = Find(content);
@@ -85,7 +84,7 @@ public sealed record RestoredCluster(
             },
         };
 
-        // Engines of the old cluster must not read what those of the new one say.
+        // Engines of the old cluster must not be able to decrypt the new cluster's traffic.
         cluster.NetworkBootstrapKeys.Clear();
         NetworkKeys.Fill(cluster);
         AddManager(content, cluster, nodeId, index, time.GetUtcNow());

@@ -9,15 +9,15 @@ using Skep.Manager.Certificates;
 
 namespace Skep.Manager.Recovery;
 
-/// <summary>The identity of the manager that goes on with a restored cluster.</summary>
+/// <summary>The identity of the first manager of a restored cluster.</summary>
 public static class RestoredManager
 {
     /// <summary>Signs the new manager's certificate with the cluster's CA and saves it, its key, and new keys for its log.</summary>
     /// <param name="state">A state directory without an identity.</param>
-    /// <returns>The log's data key, and what the key file is locked with; null where managers are not locked.</returns>
+    /// <returns>The log's data key, and the key that locks the key file; null if autolock is off.</returns>
     public static (byte[] DataKey, byte[]? UnlockKey) Write(StateDirectory state, RestoredCluster cluster, TimeProvider time)
     {
-        // Locked from the first byte on, where managers are.
+        // With autolock on, the key file is never written unlocked.
         byte[]? unlockKey = ManagerLock.KeyOf(cluster.Cluster).Key;
         var keys = new NodeKeyFile(state, time, unlockKey);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -3,14 +3,16 @@ using Skep.Store.Members;
 
 namespace Skep.Manager.Roles;
 
-/// <summary>Transfers all that one manager leads: the managers' group and those of the services.</summary>
+/// <summary>Transfers all of one manager's leaderships: of the managers' group and of the service groups.</summary>
 public static class LeadershipTransfer
 {
     /// <summary>
-    /// Transfers every leadership to one member; returns when it leads the managers. The services' groups go first. One that cannot go
-    /// keeps nothing back: <see cref="ServiceGroupMembers"/> transfers it once the other leads the managers.
+    /// Transfers every leadership to one member, and returns when it leads the managers. Service groups go first. A failed transfer of one
+    /// blocks nothing: <see cref="ServiceGroupMembers"/> retries it once the target leads the managers.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The other does not lead the managers; the message says why.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The target did not become the managers' leader; the message gives the reason.
+    /// </exception>
     public static async Task RunAsync(GroupMembers managers, IEnumerable<ServiceGroup> services, ulong to, CancellationToken ct)
     {
         foreach (GroupMembers service in services.Select(static s => s.Members))
@@ -24,7 +26,7 @@ public static class LeadershipTransfer
             }
             catch (InvalidOperationException)
             {
-                // The next one may go.
+                // Continue with the next group.
             }
         }
         await managers.TransferAsync(to, ct);

@@ -9,9 +9,9 @@ using Skep.Store.Members;
 namespace Skep.Manager.Roles;
 
 /// <summary>
-/// Makes the nodes managers that are to be managers, step by step. Learners that have caught up get a vote. A manager that is to be a
-/// worker leaves the group first, and then loses the role; if it leads, it transfers the leadership before. <see cref="RoleStep"/> decides
-/// each step from the present state, so any leader goes on where another stopped.
+/// Reconciles the managers' group with the nodes' desired roles, step by step. Learners that have caught up become voters. A demoted
+/// manager transfers its leadership, leaves the group, and then loses the role. <see cref="RoleStep"/> derives each step from the current
+/// state, so any leader can resume where another stopped.
 /// </summary>
 public sealed partial class ManagerRoles(
     ClusterStore store,
@@ -22,10 +22,10 @@ public sealed partial class ManagerRoles(
     ILogger<ManagerRoles> logger)
     : ManagerLoop(time, logger)
 {
-    /// <summary>How long a manager that is to leave waits for a service's group that has no leader.</summary>
+    /// <summary>How long a departing manager waits for a service group that has no leader.</summary>
     private static readonly TimeSpan TimeoutWithoutLeader = TimeSpan.FromSeconds(30);
 
-    /// <summary>After so many looks without anything to do the loop looks less often.</summary>
+    /// <summary>After this many idle polls, the loop polls less often.</summary>
     internal const int IdlePolls = 20;
 
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
@@ -36,7 +36,7 @@ public sealed partial class ManagerRoles(
     private static readonly TimeSpan FirstTransferPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxTransferPause = TimeSpan.FromSeconds(30);
 
-    // Since when a manager that is to leave has waited for a group without a leader.
+    // Since when a departing manager has been waiting for a leaderless group.
     private readonly Dictionary<string, long> _waitsSince = [];
     private TimeSpan _transferPause = FirstTransferPause;
     private long _transferredAt;
@@ -51,7 +51,7 @@ public sealed partial class ManagerRoles(
         {
             await StepsAsync(ct);
 
-            // No commit tells how members fare, so the loop also looks at intervals. The only manager waits for another to come.
+            // Members' progress causes no commits, so the loop also polls. A single manager waits until another joins.
             commits ??= UntilManagerChangesAsync(subscription, ct);
             bool isAlone = members.View.Members.Count == 1;
             using var pace = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -69,7 +69,7 @@ public sealed partial class ManagerRoles(
         }
     }
 
-    // A look walks all nodes, so commits about tasks and workers cause none. They only keep the interval short.
+    // A poll walks all nodes, so commits about tasks and workers trigger none. They only keep the interval short.
     private async Task UntilManagerChangesAsync(StoreSubscription subscription, CancellationToken ct)
     {
         await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(ct))
@@ -153,7 +153,7 @@ public sealed partial class ManagerRoles(
         }
         catch (InvalidOperationException e)
         {
-            // Mostly another change is under way. The next look decides anew.
+            // Usually another change is in progress. The next poll decides again.
             Refused(e.Message);
         }
     }

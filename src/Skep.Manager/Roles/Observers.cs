@@ -4,8 +4,8 @@ using Skep.Store.Members;
 namespace Skep.Manager.Roles;
 
 /// <summary>
-/// Managers that observe coordination: they hold all of its data and serve its clients, but do not vote on it. So more servers make no
-/// write slower. A label of the node says so, which any client of the control API can set. No other service has observers.
+/// Coordination observers: managers that hold all of its data and serve its clients but do not vote, so adding them does not slow down
+/// writes. A node label selects them, and any control API client can set it. No other service has observers.
 /// </summary>
 internal static class Observers
 {
@@ -14,8 +14,8 @@ internal static class Observers
     private const string Observer = "observer";
 
     /// <summary>
-    /// Whether a member only observes a service's group. The label counts for as long as another manager that is to stay has none:
-    /// somebody must vote.
+    /// Whether a member is an observer of a service group. The label applies only while another remaining manager lacks it, because the
+    /// group needs a voter.
     /// </summary>
     public static bool Has(string group, ulong memberId, MembersView managers, IReadOnlyCollection<Node> nodes) =>
         group == Group && IsLabelled(memberId, nodes)

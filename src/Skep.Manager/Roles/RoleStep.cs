@@ -4,23 +4,20 @@ using Skep.Store.Members;
 namespace Skep.Manager.Roles;
 
 /// <summary>A service's group as the managers' leader sees it.</summary>
-/// <param name="Name">The group.</param>
-/// <param name="View">Its members.</param>
-/// <param name="IsWaitedFor">Whether a manager that is to leave waits until it has left this group.</param>
+/// <param name="IsWaitedFor">Whether a departing manager must leave this group first.</param>
 internal sealed record ServiceGroupView(string Name, MembersView View, bool IsWaitedFor = true);
 
-/// <summary>The next step that the managers' leader takes about who manages; a pure function of what the leader sees.</summary>
+/// <summary>The leader's next step in reconciling the managers' membership. Pure.</summary>
 internal abstract record RoleStep
 {
     private static readonly TimeSpan MaxSilenceOfVoters = TimeSpan.FromMilliseconds(500);
 
     /// <param name="view">The managers' group as its leader sees it.</param>
-    /// <param name="progress">What the leader knows of the members.</param>
-    /// <param name="nodes">The nodes that are, are to be, or were managers.</param>
-    /// <param name="isReachable">Whether a member answers.</param>
-    /// <param name="services">The services' groups.</param>
+    /// <param name="progress">The members' progress.</param>
+    /// <param name="nodes">The current, future and former managers' nodes.</param>
+    /// <param name="isReachable">Whether a member is responding.</param>
     /// <param name="isDiskFull">Whether the leader's own disk is full.</param>
-    /// <returns>null when the managers are as wanted, or only time helps.</returns>
+    /// <returns>Null if the membership is as desired, or the leader can only wait.</returns>
     public static RoleStep? Next(
         MembersView view,
         IReadOnlyDictionary<ulong, MemberProgress> progress,
@@ -29,7 +26,7 @@ internal abstract record RoleStep
         IReadOnlyCollection<ServiceGroupView> services,
         bool isDiskFull = false)
     {
-        // While a change is under way the group refuses another.
+        // The group accepts one membership change at a time.
         if (!view.IsLeading || view.Members.Any(static m => m.Kind == MemberKind.Leaving))
         {
             return null;
@@ -56,8 +53,8 @@ internal abstract record RoleStep
             ? new(node.Id, NodeRole.Manager, $"Promoting node {node.Id}: it gets a manager certificate and joins the managers")
             : null;
 
-    // A learner that has gone silent since it caught up would count in the majority, and not answer. The leader hears from members several
-    // times a second.
+    // A learner that stopped responding after it caught up would count toward the quorum without voting. Healthy members respond several
+    // times per second.
     private static ChangeMembers? NewVoter(
         MembersView view, IReadOnlyDictionary<ulong, MemberProgress> progress, IReadOnlyCollection<Node> nodes) =>
         view.Members.FirstOrDefault(m => m.Kind == MemberKind.Learner && IsWanted(m, nodes)
@@ -96,8 +93,8 @@ internal abstract record RoleStep
         return new Transfer(next.Id, $"This manager is being removed: transferring leadership to {next.Id:x} at {next.Address}");
     }
 
-    // A member that leaves the managers stops, and its vote in the service's group is lost. Only that group's leader knows for sure who is
-    // in it. But a learner of the managers was never taken in there.
+    // A member that leaves the managers stops, and its vote in the service group is lost. Only that group's leader knows its membership for
+    // certain, but a learner of the managers was never added to it.
     private static Wait? Blocker(ServiceGroupView service, ClusterMember leaver)
     {
         (string name, MembersView view, _) = service;
@@ -110,7 +107,7 @@ internal abstract record RoleStep
                 : $"the {name} group has no known leader");
     }
 
-    /// <summary>Whether a member's node is to be a manager.</summary>
+    /// <summary>Whether a member's node has the desired role manager.</summary>
     public static bool IsWanted(ClusterMember member, IEnumerable<Node> nodes) =>
         nodes.Any(n => n.Spec?.DesiredRole == NodeRole.Manager && MemberIds.IsOf(member.Id, n.Id));
 
@@ -149,7 +146,8 @@ internal abstract record RoleStep
             ? new(node.Id, NodeRole.Worker, $"Demoted node {node.Id}: it has left the managers and gets a worker certificate")
             : null;
 
-    // Nodes and watchers read the managers' addresses from the store. Who leads and who answers is not stored but told at each call.
+    // Nodes and watchers read the managers' addresses from the store. Leadership and reachability are not stored, but computed for each
+    // call.
     private static NoteManager? Note(MembersView view, IEnumerable<Node> nodes)
     {
         foreach (Node node in nodes)
@@ -164,22 +162,22 @@ internal abstract record RoleStep
         return null;
     }
 
-    /// <summary>The managers' group gets these members.</summary>
+    /// <summary>Sets the members of the managers' group.</summary>
     internal sealed record ChangeMembers(IReadOnlyList<ClusterMember> Members, string Why) : RoleStep;
 
-    /// <summary>Another manager gets the leadership.</summary>
+    /// <summary>Transfers leadership to another manager.</summary>
     internal sealed record Transfer(ulong To, string Why) : RoleStep
     {
-        /// <summary>Whether the leader may try it less and less often: all works until then.</summary>
+        /// <summary>Whether the leader may back off between attempts, because the cluster works meanwhile.</summary>
         public bool CanWait { get; init; }
     }
 
-    /// <summary>A manager is to leave, and must first leave a service's group.</summary>
+    /// <summary>A departing manager must first leave a service group.</summary>
     internal sealed record Wait(string Group, string Why) : RoleStep;
 
-    /// <summary>A node gets this role, which its certificate says from its next renewal on.</summary>
+    /// <summary>Sets a node's role; its certificate carries the role after the next renewal.</summary>
     internal sealed record SetRole(string NodeId, NodeRole Role, string Why) : RoleStep;
 
-    /// <summary>A node's object says that it is a manager, and where; or nothing.</summary>
+    /// <summary>Sets or clears the manager status and address in a node's object.</summary>
     internal sealed record NoteManager(string NodeId, ManagerStatus? Status) : RoleStep;
 }

@@ -8,20 +8,20 @@ using Skep.Store.Members;
 namespace Skep.Manager.Roles;
 
 /// <summary>
-/// Keeps the managers as the members of each service's group, and all leaderships with one manager. Runs at every manager and acts on the
-/// groups that this one leads. <see cref="ServiceGroupStep"/> decides each step.
+/// Keeps each service group's membership equal to the managers, and all leaderships on one manager. Runs on every manager and acts on the
+/// groups that it leads. <see cref="ServiceGroupStep"/> decides each step.
 /// </summary>
 public sealed partial class ServiceGroupMembers(
     ClusterStore store, GroupMembers managers, ServiceGroups services, TimeProvider time, ILogger<ServiceGroupMembers> logger)
     : ManagerLoop(time, logger)
 {
     /// <summary>
-    /// A leader that stops hands its services' groups over before the managers' own. So a leadership that came from the managers' leader
-    /// goes back only after this time. One that an election brought is transferred at once.
+    /// A leader that shuts down transfers its service groups before the managers' group. So a leadership received from the managers' leader
+    /// is transferred back only after this time. One won in an election is transferred immediately.
     /// </summary>
     private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>For how long after a change of the managers' leader the services' groups are watched, as they elect theirs too.</summary>
+    /// <summary>How long the service groups are watched after the managers' leader changes, because they hold elections too.</summary>
     private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan CatchUpPace = TimeSpan.FromMilliseconds(20);
@@ -46,7 +46,7 @@ public sealed partial class ServiceGroupMembers(
             }
             (ServiceGroup Service, MembersView View)[] groups = [.. services.Open.Select(static s => (s, s.Members.View))];
 
-            // The only manager has nothing to do until another comes.
+            // A single manager has nothing to do until another joins.
             if (IsAlone(seen) && groups.All(static g => IsAlone(g.View)))
             {
                 await managers.WaitForAsync(static v => !IsAlone(v), ct);
@@ -57,7 +57,7 @@ public sealed partial class ServiceGroupMembers(
         }
     }
 
-    // A watcher costs something at every command of its group, so the services' groups have one only around an election.
+    // A watcher adds a cost to every command of its group, so service groups are watched only around an election.
     private async Task WaitAsync(MembersView seen, (ServiceGroup Service, MembersView View)[] groups, CancellationToken ct)
     {
         TimeSpan pace = IsElecting && !seen.IsLeading && groups.Any(static g => g.View.IsLeading) ? CatchUpPace
@@ -140,7 +140,7 @@ public sealed partial class ServiceGroupMembers(
         }
         catch (InvalidOperationException e) when (e is not ObjectDisposedException)
         {
-            // Mostly another change is under way. The next look decides anew.
+            // Usually another change is in progress. The next poll decides again.
             if (its.LastRefusal != e.Message)
             {
                 its.LastRefusal = e.Message;
@@ -156,7 +156,7 @@ public sealed partial class ServiceGroupMembers(
         EventId = 1222, Level = LogLevel.Information, Message = "Membership change of the {Group} group is pending: {Reason}")]
     private static partial void LogRefused(ILogger logger, string group, string reason);
 
-    /// <summary>What the loop remembers of a group between two looks.</summary>
+    /// <summary>The loop's state for a group between two polls.</summary>
     private sealed class Progress
     {
         /// <summary>Who led the managers, and in which term this member led the group.</summary>

@@ -5,20 +5,18 @@ using Skep.Store.Members;
 namespace Skep.Manager.Roles;
 
 /// <summary>
-/// The next step that the leader of a service's group takes to have the managers as its members; a pure function of what the leader sees.
-/// A leader that also leads the managers decides about all members. Another one only brings the managers' leader in and transfers the
-/// leadership to it.
+/// A service group leader's next step in making the managers its members. Pure. If it also leads the managers, it decides about all
+/// members. Otherwise it only adds the managers' leader and transfers leadership to it.
 /// </summary>
 internal abstract record ServiceGroupStep
 {
     private static readonly TimeSpan MaxSilenceOfVoters = TimeSpan.FromMilliseconds(500);
 
-    /// <param name="name">The service's group.</param>
     /// <param name="managers">The managers' group as this member sees it.</param>
     /// <param name="view">The service's group as its leader sees it.</param>
-    /// <param name="progress">What that leader knows of its members.</param>
-    /// <param name="nodes">The nodes that are, are to be, or were managers.</param>
-    /// <returns>null when the members are as wanted, or only time helps.</returns>
+    /// <param name="progress">The progress of its members.</param>
+    /// <param name="nodes">The current, future and former managers' nodes.</param>
+    /// <returns>Null if the membership is as desired, or the leader can only wait.</returns>
     public static ServiceGroupStep? Next(
         string name,
         MembersView managers,
@@ -26,7 +24,7 @@ internal abstract record ServiceGroupStep
         IReadOnlyDictionary<ulong, MemberProgress> progress,
         IReadOnlyCollection<Node> nodes)
     {
-        // While a change is under way the group refuses another.
+        // The group accepts one membership change at a time.
         if (!view.IsLeading || view.Members.Any(static m => m.Kind == MemberKind.Leaving))
         {
             return null;
@@ -46,7 +44,7 @@ internal abstract record ServiceGroupStep
             : NewVoter(name, view, progress, m => m.Id == leader.Id) ?? Joining(name, view, [leader]);
     }
 
-    // A member that is gone for good leaves first: the rest then has a majority more easily.
+    // A permanently lost member is removed first, which makes a quorum easier to reach.
     private static ChangeMembers? Removal(
         string name,
         MembersView managers,
@@ -114,15 +112,15 @@ internal abstract record ServiceGroupStep
                 $"Updating the address of manager {moved.Id:x} in the {name} group to {managers.Find(moved.Id)!.Address}")
             : null;
 
-    // Commands wait during a transfer, so only a member that can take over at once gets it.
+    // Commands wait during a transfer, so only a member that can take over immediately gets it.
     private static Transfer? TransferTo(string name, ClusterMember leader, IReadOnlyDictionary<ulong, MemberProgress> progress) =>
         MayVote(progress, leader.Id)
             ? new(leader.Id, $"Transferring leadership of the {name} group to the managers' leader, {leader.Id:x} at {leader.Address}")
             : null;
 
-    /// <summary>The group gets these members.</summary>
+    /// <summary>Sets the group's members.</summary>
     internal sealed record ChangeMembers(IReadOnlyList<ClusterMember> Members, string Why) : ServiceGroupStep;
 
-    /// <summary>Another member gets the leadership.</summary>
+    /// <summary>Transfers leadership to another member.</summary>
     internal sealed record Transfer(ulong To, string Why) : ServiceGroupStep;
 }

@@ -1,16 +1,15 @@
 namespace Skep.Manager.Scheduling;
 
 /// <summary>
-/// Waits until changes come no more for a while, so that one round serves many of them, but never longer than a bound
-/// (50 ms and 1 s: moby/swarmkit manager/scheduler/scheduler.go). The bound is shorter while rounds are cheap, so that tasks
-/// in a steady stream do not wait for a second.
+/// Waits for a quiet period so that one round covers many changes, up to a maximum delay (50 ms and 1 s: moby/swarmkit
+/// manager/scheduler/scheduler.go). The maximum is shorter while rounds are cheap, so that a steady stream of tasks is not delayed by 1 s.
 /// </summary>
 internal sealed class Debounce(TimeProvider time)
 {
-    /// <summary>How long it must be quiet.</summary>
+    /// <summary>The quiet period.</summary>
     public static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>How long the first change waits at most.</summary>
+    /// <summary>The maximum delay of the first change.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan WaitPerUnplaced = TimeSpan.FromMicroseconds(500);
@@ -24,7 +23,7 @@ internal sealed class Debounce(TimeProvider time)
     /// <summary>How many tasks the last round could not place; each round tries them again.</summary>
     public int Unplaced { get; set; }
 
-    /// <summary>How long until the round is due; not above zero when it is due now.</summary>
+    /// <summary>The time until the next round; zero or less if it is due.</summary>
     public TimeSpan Left
     {
         get
@@ -36,7 +35,7 @@ internal sealed class Debounce(TimeProvider time)
         }
     }
 
-    /// <summary>A change that calls for a round.</summary>
+    /// <summary>Records a change that requires a round.</summary>
     public void Touch()
     {
         _last = time.GetTimestamp();
@@ -47,6 +46,6 @@ internal sealed class Debounce(TimeProvider time)
         }
     }
 
-    /// <summary>The round has begun.</summary>
+    /// <summary>Records the start of a round.</summary>
     public void Clear() => IsPending = false;
 }

@@ -3,12 +3,12 @@ using Skep.Scheduling;
 namespace Skep.Manager.Scheduling;
 
 /// <summary>
-/// Places the groups of one round of the scheduler. The role with the lowest share goes next, and no role goes beyond its room. Within a
-/// role, the groups keep their order. Pure.
+/// Places the task groups of one scheduling round. The share with the lowest dominant usage goes next, and none exceeds its capacity.
+/// Within a share, groups keep their order. Pure.
 /// </summary>
 internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement volumes, Successors successors, DateTimeOffset now)
 {
-    // A turn gives a role this part of the cluster, or one task. Each turn looks at all nodes, so turns cannot be single tasks.
+    // A turn gives a share this fraction of the cluster, or one task. Each turn visits all nodes, so turns cannot be single tasks.
     private const double SharePerTurn = 0.005;
 
     // So that the slots of a service, each with a volume of its own, do not all search a full cluster.
@@ -17,10 +17,10 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
     /// <summary>The tasks that got a node.</summary>
     public List<Placed> Placed { get; } = [];
 
-    /// <summary>The rest of each group that did not, with the reason if it is the role's.</summary>
+    /// <summary>The unplaced tasks of each group, with the reason if their share held them back.</summary>
     public List<(TaskRequirements Asked, List<SwarmTask> Tasks, RoleShortage? Shortage)> Left { get; } = [];
 
-    /// <summary>Places groups of tasks that ask the same.</summary>
+    /// <summary>Places groups of tasks with identical requirements.</summary>
     public void Run(IEnumerable<List<SwarmTask>> groups)
     {
         RoleLedger roles = fleet.Roles;
@@ -61,7 +61,7 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
         return placed == wanted && placed < waiting;
     }
 
-    // A task that volumes concern is alone in its group.
+    // A task with volume constraints is alone in its group.
     private int Place(TaskRequirements requested, List<SwarmTask> tasks)
     {
         if (tasks is not [var task] || !volumes.Concerns(task))

@@ -5,7 +5,7 @@ using State = Docker.Swarmkit.V1.NodeStatus.Types.State;
 namespace Skep.Manager.Scheduling;
 
 /// <summary>
-/// Delays the news that a node is back while tasks are pending and others that left for the same reason are still away. Otherwise the
+/// Delays a node's return to the scheduler while tasks are pending and others that left for the same reason are still down. Otherwise the
 /// first node to return from a partition would get all pending tasks. Nodes that never left get tasks meanwhile. Pure.
 /// </summary>
 internal sealed class ReturningNodes
@@ -17,7 +17,7 @@ internal sealed class ReturningNodes
     private readonly Dictionary<string, StoreChange> _delayed = new(StringComparer.Ordinal);
     private TimeSpan _until;
 
-    /// <summary>Begins with the nodes in the store.</summary>
+    /// <summary>Starts with the nodes in the store.</summary>
     public ReturningNodes(IEnumerable<Node> nodes)
     {
         foreach (Node node in nodes)
@@ -29,7 +29,7 @@ internal sealed class ReturningNodes
     /// <summary>When <see cref="TakeDue"/> has changes to return; null if none is delayed.</summary>
     public TimeSpan? DueAt => _delayed.Count > 0 ? _until : null;
 
-    /// <summary>Takes note of a change.</summary>
+    /// <summary>Processes a change.</summary>
     /// <returns>Whether it is delayed; then <see cref="TakeDue"/> returns it later.</returns>
     public bool Delay(StoreChange change, bool areTasksPending, TimeSpan now)
     {

@@ -10,7 +10,9 @@ using Skep.V1;
 
 namespace Skep.Manager.Scheduling;
 
-/// <summary>The loop around <see cref="SchedulerCore"/>: hears of changes, waits for quiet, writes decisions that still hold.</summary>
+/// <summary>
+/// The loop around <see cref="SchedulerCore"/>: receives changes, debounces them, and writes the decisions that are still valid.
+/// </summary>
 internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, TimeProvider time, ILogger<Scheduler> logger)
     : ManagerLoop(time, logger)
 {
@@ -47,7 +49,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
         }
     }
 
-    // Notes changes until a round is due. False when the subscription has ended.
+    // Processes changes until a round is due. False when the subscription has ended.
     private async Task<bool> NextRoundAsync(
         SchedulerCore core,
         VolumeAdopter adopter,
@@ -172,7 +174,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
             {
                 stale.ForEach(core.TakeBack);
             }
-            // What made them stale is among the changes that wait to be noted.
+            // The change that made them stale is still in the queue.
             debounce.Touch();
         }
         forVolumes.ForEach(d => LogWaitsForVolume(Logger, ObjectNames.ServiceAndSlot(d.Task), d.Volume!.Summary, d.Volume.Mend));

@@ -9,8 +9,7 @@ using Skep.V1;
 namespace Skep.Manager.Scheduling;
 
 /// <summary>
-/// All that the scheduler knows and how it decides: fed with what changes in the store, asked for decisions. Pure; it has
-/// neither clock nor store.
+/// The scheduler's state and decisions. It receives store changes and returns decisions. Pure: it has no clock and no store.
 /// </summary>
 internal sealed class SchedulerCore
 {
@@ -20,14 +19,13 @@ internal sealed class SchedulerCore
     private readonly Placer _placer;
     private readonly Successors _successors;
 
-    /// <summary>Knows nothing yet.</summary>
     public SchedulerCore()
     {
         _placer = new(Fleet, _failures);
         _successors = new(Fleet, _placer);
     }
 
-    /// <summary>The nodes and what is on them.</summary>
+    /// <summary>The nodes and their tasks.</summary>
     public Fleet Fleet { get; } = new();
 
     /// <summary>The records of volumes.</summary>
@@ -36,10 +34,10 @@ internal sealed class SchedulerCore
     /// <summary>How many tasks the last round left waiting for the node of a volume.</summary>
     public int WaitingForVolumes { get; private set; }
 
-    /// <summary>How many tasks wait.</summary>
+    /// <summary>The number of pending tasks.</summary>
     public int Waiting => _unassigned.Count + _preassigned.Count;
 
-    /// <summary>Everything there is at the start.</summary>
+    /// <summary>Loads the initial state.</summary>
     public static SchedulerCore From(IStoreLists view)
     {
         var core = new SchedulerCore();
@@ -58,8 +56,8 @@ internal sealed class SchedulerCore
         return core;
     }
 
-    /// <summary>Takes note of a change.</summary>
-    /// <returns>Whether tasks that wait should be looked at again.</returns>
+    /// <summary>Processes a change.</summary>
+    /// <returns>Whether pending tasks should be retried.</returns>
     public bool Note(StoreChange change, DateTimeOffset now)
     {
         bool matters = Apply(change, now);
@@ -71,7 +69,7 @@ internal sealed class SchedulerCore
         return matters && Waiting > 0;
     }
 
-    /// <summary>Decides on every task that waits. What was decided counts at once; see <see cref="TakeBack"/>.</summary>
+    /// <summary>Decides on every pending task. Decisions take effect in memory immediately; see <see cref="TakeBack"/>.</summary>
     public List<Decision> Decide(DateTimeOffset now) => _successors.WhileRetired(() => Round(now));
 
     private List<Decision> Round(DateTimeOffset now)
@@ -110,14 +108,14 @@ internal sealed class SchedulerCore
         return decisions;
     }
 
-    /// <summary>A decision did not come to be written: the task waits again.</summary>
+    /// <summary>Reverts a decision that was not written: the task is pending again.</summary>
     public void TakeBack(Decision decision)
     {
         Fleet.Remove(decision.Task.Id);
         Enqueue(decision.Task);
     }
 
-    /// <summary>The task of a decision is gone.</summary>
+    /// <summary>Forgets a decision whose task was removed.</summary>
     public bool Forget(string taskId)
     {
         _successors.Forget(taskId);
@@ -180,7 +178,7 @@ internal sealed class SchedulerCore
             _unassigned.Remove(task.Id);
             _preassigned.Remove(task.Id);
             Fleet.Put(task);
-            // One that is no longer wanted makes room under the most replicas per node.
+            // A task that is no longer wanted stops counting toward the maximum replicas per node.
             return old is not null && NodeState.IsActive(old) != NodeState.IsActive(task);
         }
         bool onlyTheReasonChanged = IsWaiting(task.Id) && old is not null
@@ -189,7 +187,7 @@ internal sealed class SchedulerCore
         return !onlyTheReasonChanged;
     }
 
-    // Tasks with volumes are alone in their groups, and those whose volumes are nowhere yet have the same reason.
+    // Tasks with volumes are alone in their groups, and those whose volumes have no node yet have the same reason.
     private string WhyNoNode(TaskRequirements requested, SwarmTask task, Dictionary<SpecKey, string> known) =>
         !requested.Volumes.IsEmpty || task.SpecVersion is null ? NoSuitableNode.Of(requested, Fleet.Nodes).ToString()
         : known.TryGetValue(SpecKey.Of(task), out string? reason) ? reason
@@ -203,7 +201,7 @@ internal sealed class SchedulerCore
     {
         _unassigned.Remove(task.Id);
         _preassigned.Remove(task.Id);
-        // What is only to be removed is the reaper's.
+        // Tasks that only await removal are left to the reaper.
         if (task.DesiredState < TaskState.Remove)
         {
             (task.NodeId.Length == 0 ? _unassigned : _preassigned)[task.Id] = task;
@@ -221,7 +219,7 @@ internal sealed class SchedulerCore
         int number = Fleet.NumberOf(task.NodeId);
         if (number < 0)
         {
-            // The node is gone; the orchestrator will see to the task.
+            // The node is gone; the orchestrator will handle the task.
             return;
         }
         var requested = TaskRequirements.Of(task);
@@ -241,9 +239,9 @@ internal sealed class SchedulerCore
         }
     }
 
-    // Groups of tasks that ask the same; tasks without a spec version are compared by spec. The service that has waited longest comes
-    // first. Within it, the newest group and the lowest slots do: otherwise outdated tasks would take the room that an update frees, and
-    // the update would wait for ever.
+    // Groups of tasks with identical requirements; tasks without a spec version are compared by spec. The service that has waited longest
+    // comes first. Within it, the newest group and the lowest slots come first: otherwise outdated tasks would take the capacity that an
+    // update frees, and the update would never finish.
     private IEnumerable<List<SwarmTask>> Groups(List<Decision> decisions)
     {
         var groups = new Dictionary<(SpecKey Key, TaskSpec? Spec, string? Alone), List<SwarmTask>>();

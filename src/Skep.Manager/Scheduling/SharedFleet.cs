@@ -5,8 +5,8 @@ using Skep.Store;
 namespace Skep.Manager.Scheduling;
 
 /// <summary>
-/// The fleet as the leader's scheduler knows it. Others read it, so they see what the scheduler sees and need not add up all tasks of the
-/// cluster. One of them, the loop that serves frameworks, also joins it and claims room in it. Thread-safe.
+/// The fleet as the leader's scheduler knows it. Others read it, so they see what the scheduler sees and need not sum all tasks of the
+/// cluster. One of them, the loop that serves frameworks, also joins it and claims capacity in it. Thread-safe.
 /// </summary>
 public sealed class SharedFleet
 {
@@ -15,7 +15,7 @@ public sealed class SharedFleet
     private bool _isLoading;
     private Fleet? _fleet;
 
-    // It outlasts a restart of the scheduler, so that frameworks keep their streams.
+    // It survives a restart of the scheduler, so that frameworks keep their streams.
     private Fleet? _joined;
     private volatile Action? _changed;
 
@@ -23,7 +23,7 @@ public sealed class SharedFleet
     internal Lock Gate { get; } = new();
 
     /// <summary>
-    /// Whether the scheduler, which holds the gate, must wait. Room that is released but not stored as such would be given out twice if the
+    /// Whether the scheduler, which holds the gate, must wait. Capacity whose release is not stored yet would be allocated twice if the
     /// leader died between the scheduler's write and the other.
     /// </summary>
     internal bool AwaitsRelease => _claims.Skip(_confirmed).Any(static claim => claim.IsRelease);
@@ -39,7 +39,7 @@ public sealed class SharedFleet
         }
     }
 
-    /// <summary>Leaves the fleet. Of the claims and releases that are not confirmed, only those stay that the store has.</summary>
+    /// <summary>Leaves the fleet. Unconfirmed claims and releases are kept only if they are in the store.</summary>
     public void Leave(ClusterStore store)
     {
         lock (Gate)
@@ -56,7 +56,7 @@ public sealed class SharedFleet
         }
     }
 
-    /// <summary>For who has joined: uses the fleet while the scheduler does not.</summary>
+    /// <summary>For the joined party: uses the fleet under the scheduler's lock.</summary>
     public T Use<T>(Func<Fleet, T> use)
     {
         lock (Gate)
@@ -65,13 +65,13 @@ public sealed class SharedFleet
         }
     }
 
-    /// <summary>For who has joined: counts a task on its node before it is stored, so that no other gets its room.</summary>
+    /// <summary>For the joined party: counts a task on its node before it is stored, so that no other task takes its resources.</summary>
     public void Claim(SwarmTask task) => Note(task, isRelease: false);
 
-    /// <summary>For who has joined: frees what a task holds before its removal is stored.</summary>
+    /// <summary>For the joined party: frees a task's resources before its removal is stored.</summary>
     public void Release(SwarmTask task) => Note(task, isRelease: true);
 
-    /// <summary>Notes that all claims and releases are stored.</summary>
+    /// <summary>Records that all claims and releases are stored.</summary>
     public void ConfirmClaims()
     {
         lock (Gate)
@@ -85,7 +85,7 @@ public sealed class SharedFleet
         }
     }
 
-    /// <summary>Notes that the scheduler is about to read the store for a new fleet.</summary>
+    /// <summary>Records that the scheduler is about to read the store for a new fleet.</summary>
     internal void BeginLoading()
     {
         lock (Gate)
@@ -94,7 +94,7 @@ public sealed class SharedFleet
         }
     }
 
-    /// <summary>Begins to share a fleet; null ends it.</summary>
+    /// <summary>Starts sharing a fleet; null stops sharing.</summary>
     internal void Set(Fleet? fleet)
     {
         lock (Gate)
@@ -111,7 +111,7 @@ public sealed class SharedFleet
         NoteChange();
     }
 
-    /// <summary>Tells who has joined that the scheduler has changed the fleet.</summary>
+    /// <summary>Notifies the joined party that the scheduler has changed the fleet.</summary>
     internal void NoteChange() => _changed?.Invoke();
 
     /// <summary>Copies something from the fleet.</summary>
@@ -126,7 +126,7 @@ public sealed class SharedFleet
         }
     }
 
-    /// <summary>As <see cref="Read"/>, but null where no scheduler runs.</summary>
+    /// <summary>Like <see cref="Read"/>, but returns null if no scheduler is running.</summary>
     internal T? TryRead<T>(Func<Fleet, T?> copy)
         where T : class
     {

@@ -12,7 +12,7 @@ internal sealed class Successors(Fleet fleet, Placer placer)
 {
     private readonly Dictionary<string, (string Id, bool IsLimited)> _predecessors = new(StringComparer.Ordinal);
 
-    /// <summary>Takes note of a task's current state.</summary>
+    /// <summary>Records a task's current state.</summary>
     public void Note(SwarmTask task)
     {
         if (!task.HasEnded() && Succession.InheritsFrom(task) is { } predecessor)
@@ -25,7 +25,7 @@ internal sealed class Successors(Fleet fleet, Placer placer)
         }
     }
 
-    /// <summary>Takes note that a task is gone.</summary>
+    /// <summary>Records a task's removal.</summary>
     public void Forget(string taskId) => _predecessors.Remove(taskId);
 
     /// <summary>
@@ -56,7 +56,7 @@ internal sealed class Successors(Fleet fleet, Placer placer)
         return true;
     });
 
-    /// <summary>Places those of the tasks that a round has left which fit once their predecessor has stopped.</summary>
+    /// <summary>Places the tasks left over from a round that fit once their predecessor has stopped.</summary>
     public void PlaceLeft(FairPlacement placement, DateTimeOffset now)
     {
         if (_predecessors.Count == 0)
@@ -65,7 +65,7 @@ internal sealed class Successors(Fleet fleet, Placer placer)
         }
         foreach ((TaskRequirements requested, List<SwarmTask> tasks, RoleShortage? shortage) in placement.Left)
         {
-            // Unless only its role's limit held a task back, its predecessor's node is the only one that can have changed.
+            // Unless only its share's limit held a task back, its predecessor's node is the only one that can have changed.
             bool mayFitElsewhere = shortage is not null;
             tasks.RemoveAll(task => PredecessorOf(task) is { } predecessor && fleet.Without(predecessor, number =>
             {

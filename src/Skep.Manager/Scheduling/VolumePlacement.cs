@@ -14,7 +14,7 @@ internal sealed class VolumePlacement
     private readonly Dictionary<string, StoredVolume> _claimed = new(StringComparer.Ordinal);
     private ILookup<string, SwarmTask>? _waiting;
 
-    /// <summary>A service is new or changed; null if it is removed.</summary>
+    /// <summary>Records a new or changed service; null if it was removed.</summary>
     /// <returns>Whether its waiting tasks may be tied differently.</returns>
     public bool PutService(string id, ServiceSpec? spec)
     {
@@ -22,7 +22,7 @@ internal sealed class VolumePlacement
         return spec is not null && _specs.TryAdd(id, spec) && LocalVolumes.MountsAny(spec.Task);
     }
 
-    /// <summary>A record is new or changed; one without copies is removed.</summary>
+    /// <summary>Records a new or changed volume record; one without copies is removed.</summary>
     public void PutRecord(StoredVolume volume)
     {
         _records.Remove(volume.Name);
@@ -32,7 +32,7 @@ internal sealed class VolumePlacement
         }
     }
 
-    /// <summary>Begins a round for these tasks. The last round's claims that were written come back as records.</summary>
+    /// <summary>Starts a round for these tasks. The last round's claims that were written come back as records.</summary>
     public void BeginRound(IEnumerable<SwarmTask> waiting)
     {
         _claimed.Clear();

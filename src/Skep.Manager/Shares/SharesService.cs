@@ -6,9 +6,8 @@ using Skep.V1;
 
 namespace Skep.Manager.Shares;
 
-/// <summary>Shows and sets the roles' shares.</summary>
-/// <param name="store">Holds the settings.</param>
-/// <param name="ledger">Copies what the roles hold from the scheduler.</param>
+/// <summary>Shows and sets the settings of shares.</summary>
+/// <param name="ledger">Reads the shares' usage from the scheduler.</param>
 public sealed class SharesService(ClusterStore store, Func<RoleLedger> ledger) : V1.Shares.SharesBase
 {
     public override Task<ListSharesResponse> List(ListSharesRequest request, ServerCallContext context)

@@ -5,30 +5,29 @@ using Skep.V1;
 
 namespace Skep.Manager.Shares;
 
-/// <summary>The settings of roles, and the reservations, in the store.</summary>
+/// <summary>The share settings and reservations in the store.</summary>
 public static class StoredShares
 {
-    /// <summary>The most roles with settings.</summary>
+    /// <summary>The maximum number of shares with settings.</summary>
     public const int MaxRoles = 1_000;
 
-    // So that the sums over all roles cannot overflow.
+    // So that the sums over all shares cannot overflow.
     private const long MaxNanoCpus = 1_000_000_000_000_000;
     private const long MaxMemoryBytes = 1L << 52;
     private const double MinWeight = 0.001;
     private const double MaxWeight = 1_000_000;
 
-    /// <summary>The roles whose settings are not the usual ones.</summary>
+    /// <summary>The shares with non-default settings.</summary>
     public static StoredKind<RoleSetting> Roles { get; } = new("skep.role.v1", RoleSetting.Parser);
 
-    /// <summary>The reservations, by keys of their own.</summary>
+    /// <summary>The reservations, by generated keys.</summary>
     public static StoredKind<StoredReservation> Reservations { get; } = new("skep.reservation.v1", StoredReservation.Parser);
 
-    /// <summary>The settings of a role that nobody has set.</summary>
+    /// <summary>The default settings of a share.</summary>
     public static RoleSetting Usual(string role) => new() { Name = role, Weight = 1 };
 
-    /// <summary>What is wrong with settings; null if nothing is.</summary>
-    /// <param name="setting">The settings.</param>
-    /// <param name="roles">How many roles have settings, this one included.</param>
+    /// <summary>Validates settings; null if they are valid.</summary>
+    /// <param name="roles">How many shares have settings, this one included.</param>
     public static string? Fault(RoleSetting setting, int roles) => RolePaths.Fault(setting.Name) ?? setting switch
     {
         { Weight: not (>= MinWeight and <= MaxWeight) } => $"the weight is {setting.Weight}: expected {MinWeight} to {MaxWeight}",
@@ -42,10 +41,10 @@ public static class StoredShares
         _ => null,
     };
 
-    /// <summary>A role's settings.</summary>
+    /// <summary>A share's settings.</summary>
     public static RoleSetting Find(IStoreView view, string role) => Roles.Find(view, KeyOf(role)) ?? Usual(role);
 
-    /// <summary>Stores a role's settings; the usual ones take no place.</summary>
+    /// <summary>Stores a share's settings; defaults are not stored.</summary>
     public static void Put(WriteTransaction tx, RoleSetting setting)
     {
         if (setting.Equals(Usual(setting.Name)))
@@ -58,6 +57,6 @@ public static class StoredShares
         }
     }
 
-    // Names in the store are found in any letter case, and roles are not.
+    // Names in the store are case-insensitive, but share names are not.
     private static string KeyOf(string role) => Convert.ToHexStringLower(Encoding.UTF8.GetBytes(role));
 }

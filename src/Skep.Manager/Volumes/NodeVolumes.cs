@@ -10,10 +10,10 @@ using Skep.V1;
 
 namespace Skep.Manager.Volumes;
 
-/// <summary>Has agents delete volumes. Nobody calls an agent, so the request takes the way of a connection to a task.</summary>
+/// <summary>Deletes volumes through agents. Agents accept no calls, so the request travels like a connection to a task.</summary>
 internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
 {
-    // A gRPC message begins with a flag for compression and its length.
+    // A gRPC message starts with a compression flag and its length.
     private const int HeaderBytes = 5;
     private const int MaxResponseBytes = 16 * 1024;
 
@@ -23,7 +23,7 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
     private static readonly TimeSpan DeleteTimeout = TimeSpan.FromMinutes(3);
 
     /// <summary>Deletes a volume on a node.</summary>
-    /// <returns>Why it was not deleted; null if the node does not have it any more.</returns>
+    /// <returns>Why it was not deleted; null if the node no longer has it.</returns>
     public async Task<string?> DeleteAsync(Node node, string volume, CancellationToken ct)
     {
         if (!SkepMark.IsOn(node))

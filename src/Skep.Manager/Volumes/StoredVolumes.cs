@@ -11,7 +11,7 @@ namespace Skep.Manager.Volumes;
 /// <summary>The records of local volumes in the store.</summary>
 internal static class StoredVolumes
 {
-    // A batch leaves room for this many changes beside a task's own. The adopter records further volumes before the next placement.
+    // A batch reserves space for this many changes beside a task's own. The adopter records further volumes before the next placement.
     private const int MaxRecordsPerTask = 7;
 
     /// <summary>The records, by a hash of their names.</summary>
@@ -86,6 +86,6 @@ internal static class StoredVolumes
         }
     }
 
-    // Names in the store are found in any letter case, and volumes are not.
+    // Names in the store are case-insensitive, but volume names are not.
     private static string KeyOf(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
 }

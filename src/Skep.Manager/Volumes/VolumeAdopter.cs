@@ -22,7 +22,7 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
     public void Load(IStoreLists view) =>
         _services.UnionWith(view.List<SwarmTask>().Where(static t => LocalVolumes.MountsAny(t.Spec)).Select(static t => t.ServiceId));
 
-    /// <summary>Takes note of a change.</summary>
+    /// <summary>Processes a change.</summary>
     /// <returns>Whether a record may have to change.</returns>
     public bool Note(StoreChange change) => change.Object switch
     {

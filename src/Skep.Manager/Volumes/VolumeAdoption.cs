@@ -42,7 +42,7 @@ internal sealed class VolumeAdoption(Service service, IReadOnlyCollection<SwarmT
     /// <summary>Whether the tied tasks of a node are about to be stopped or replaced, so that their volumes may be released.</summary>
     public static bool IsAway(Node? node) => TaskFacts.IsUnreachable(node) || node!.Spec?.Availability == NodeSpec.Types.Availability.Drain;
 
-    /// <summary>Whether a newer task is on its way to replace this one.</summary>
+    /// <summary>Whether a newer task is about to replace this one.</summary>
     public static bool HasSuccessor(SwarmTask task, IEnumerable<SwarmTask> others) => others.Any(
         t => t.Id != task.Id && t.Slot == task.Slot && t.IsWanted() && !t.HasEnded() && t.CreatedAt() >= task.CreatedAt());
 

@@ -30,7 +30,7 @@ internal sealed class VolumeUses
             .ToLookup(static use => use.Volume, static use => use.Task);
     }
 
-    /// <summary>The tasks that mount a volume and have not ended, on any node or none.</summary>
+    /// <summary>The tasks that mount a volume and have not ended, assigned or not.</summary>
     public IEnumerable<SwarmTask> TasksOf(string volume) => _tasks[volume];
 
     /// <summary>The names of the services whose spec mounts a volume.</summary>

@@ -11,9 +11,7 @@ using Skep.V1;
 namespace Skep.Manager.Volumes;
 
 /// <summary>Lists, releases and removes local volumes.</summary>
-/// <param name="store">Holds the records.</param>
-/// <param name="deleteOnNode">Has a node delete a volume. Returns why it did not, or null.</param>
-/// <param name="logger">Notes each release and deletion.</param>
+/// <param name="deleteOnNode">Deletes a volume on a node. Returns the error, or null.</param>
 public sealed partial class VolumesService(
     ClusterStore store,
     Func<Node, string, CancellationToken, Task<string?>> deleteOnNode,

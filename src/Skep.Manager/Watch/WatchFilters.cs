@@ -6,7 +6,7 @@ using Extension = Docker.Swarmkit.V1.Extension;
 namespace Skep.Manager.Watch;
 
 /// <summary>
-/// Converts the filters of a watch entry into predicates. It refuses filters that do not apply to the entry's kind of object. Pure.
+/// Converts the filters of a watch entry into predicates. It rejects filters that do not apply to the entry's kind of object. Pure.
 /// </summary>
 internal static class WatchFilters
 {

@@ -9,8 +9,8 @@ using Skep.Store;
 namespace Skep.Manager.Why;
 
 /// <summary>
-/// What the tasks of each service and each node add up to, kept between calls. A call looks at the commits since the last call, and adds
-/// up again only what these have touched. So answers are current, and commits cost nothing while nobody asks. Thread-safe.
+/// Per-service and per-node task aggregates, cached between calls. A call reads the commits since the last call and recomputes only what
+/// they touched. So results are current, and commits cost nothing while there are no queries. Thread-safe.
 /// </summary>
 internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, SharedFleet fleet, TimeProvider time)
 {
@@ -41,7 +41,7 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
         }
     }
 
-    /// <summary>The services that a filter lets through, in no order.</summary>
+    /// <summary>The services that match a filter, unordered.</summary>
     public List<ServiceDigest> Services(Func<Service, bool> filter)
     {
         lock (_gate)
@@ -53,7 +53,7 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
         }
     }
 
-    /// <summary>The nodes with their used resources, in the order of their ids. Calls share them, so nobody may change them.</summary>
+    /// <summary>The nodes with their used resources, in the order of their ids. Calls share them, so they must not be modified.</summary>
     public IReadOnlyList<NodeState> Nodes()
     {
         lock (_gate)

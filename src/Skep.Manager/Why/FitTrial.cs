@@ -10,14 +10,14 @@ using Skep.V1;
 namespace Skep.Manager.Why;
 
 /// <summary>
-/// Tries a spec on a copy of the cluster, as the orchestrator and the scheduler would carry it out: how many tasks would have room?
+/// Simulates what the orchestrator and the scheduler would do with a spec, on a copy of the cluster, to count the tasks that would fit.
 /// </summary>
 /// <param name="service">The service with the spec to try. Its id is that of the stored service if there is one.</param>
 /// <param name="present">The service's tasks and their nodes.</param>
-/// <param name="task">What each new task asks.</param>
+/// <param name="task">The requirements of each new task.</param>
 internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskRequirements task, DateTimeOffset now)
 {
-    // Stands for the id that a new service will get.
+    // A placeholder for the id of a new service.
     private const string NewId = "new";
 
     private readonly DirtyCheck _check = new(service);
@@ -95,7 +95,7 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
         : service.Spec.ReplicatedJob is { } job ? Job(job, nodes)
         : Replicas((long)(service.Spec.Replicated?.Replicas ?? 0), nodes);
 
-    // Every update of a job starts it anew: its tasks are removed first.
+    // Every update of a job restarts it: its tasks are removed first.
     private Outcome Job(ReplicatedJob job, List<NodeState> nodes)
     {
         var trial = new Trial(task, nodes);
@@ -186,7 +186,7 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
 
     private static bool HasPlace(PlannedTask t, ServicePlan plan) => NodeState.Holds(t.Task) && !TaskFacts.IsLost(plan.NodeOf(t));
 
-    // Copies of the nodes that suit the task by themselves; if none does, of all, so that they can be explained.
+    // Copies of the nodes that suit the task regardless of their load; if none does, copies of all nodes, for the explanation.
     private List<NodeState> CopySuitable(Fleet fleet)
     {
         ReadOnlySpan<bool> suits = fleet.NodeOnly(task);
@@ -211,6 +211,6 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
 
     private NodeState Copy(NodeState node) => node.CopyFor(service.Id, _byNode[node.Node.Id]);
 
-    // Full gives the nodes that take no further task.
+    // Full returns the nodes that accept no more tasks.
     private sealed record Outcome(WillFitResponse Counts, Func<IReadOnlyCollection<NodeState>> Full);
 }

@@ -6,7 +6,7 @@ using State = Docker.Swarmkit.V1.UpdateStatus.Types.UpdateState;
 
 namespace Skep.Manager.Why;
 
-/// <summary>Finds the changes that would get a service going, from the reasons why it waits.</summary>
+/// <summary>Finds changes that would unblock a service, based on why it is pending.</summary>
 internal static class FixFinder
 {
     private const int MaxFixes = 6;
@@ -20,7 +20,7 @@ internal static class FixFinder
         Fix? moreMemory = MoreMemory(service, why, cluster);
         if (service is { UpdateStatus.State: State.Paused, PreviousSpec: not null })
         {
-            // Trying again would replace the previous spec, which is the way back.
+            // A forced update would overwrite the previous spec, which a rollback needs.
             fixes.Add(FixRequests.RollBack(service, "The service reverts to its previous spec."));
         }
         else if (moreMemory is null && reasons.Overlaps([Kind.GivenUp, Kind.UpdatePaused]))

@@ -25,7 +25,7 @@ internal static class FixRequests
 
     /// <summary>Activates a node.</summary>
     /// <param name="active">The node with its new spec.</param>
-    /// <param name="name">A name by which swarmctl finds this node alone.</param>
+    /// <param name="name">A name that identifies this node uniquely to swarmctl.</param>
     /// <param name="effect">What the change would do.</param>
     public static Fix Activate(Node active, string name, string effect) => new()
     {
@@ -35,7 +35,7 @@ internal static class FixRequests
         UpdateNode = new() { NodeId = active.Id, NodeVersion = active.Meta.Version, Spec = active.Spec },
     };
 
-    /// <summary>Whether a word means only itself to a shell.</summary>
+    /// <summary>Whether a word needs no quoting in a shell.</summary>
     public static bool IsPlain(string word) => word.Length > 0 && word.All(static c => char.IsAsciiLetterOrDigit(c) || "-_.".Contains(c));
 
     private static string Line(string[] words) =>

@@ -77,7 +77,7 @@ internal static class PlacementExplainer
         return new() { Kind = Reason.Types.Kind.NoNode, Summary = summary, Mend = advice, Filters = { filter } };
     }
 
-    /// <summary>Explains why a task's role may not have it.</summary>
+    /// <summary>Explains why a task's share cannot admit it.</summary>
     public static Reason Explain(RoleShortage shortage) =>
         new() { Kind = Reason.Types.Kind.NoShare, Summary = shortage.Summary, Mend = shortage.Mend };
 
@@ -88,7 +88,7 @@ internal static class PlacementExplainer
         _ => filter.ToString().ToLowerInvariant(),
     };
 
-    /// <summary>Explains why one filter refuses these nodes.</summary>
+    /// <summary>Explains why one filter rejects these nodes.</summary>
     public static FilterExplanation Explain(FeasibilityFilters filter, TaskRequirements task, List<NodeState> nodes)
     {
         FilterExplanation explanation = filter switch

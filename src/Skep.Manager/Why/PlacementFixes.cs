@@ -9,14 +9,14 @@ using Skep.V1;
 
 namespace Skep.Manager.Why;
 
-/// <summary>Finds changes that give a service's tasks room. It tries each on a copy of the cluster, and keeps those that help.</summary>
+/// <summary>Finds changes that make a service's tasks fit. It tries each on a copy of the cluster, and keeps those that help.</summary>
 internal sealed class PlacementFixes
 {
     private const int MaxNodesTried = 2;
     private const long MiB = 1 << 20;
     private const long CentiCpu = 10_000_000;
 
-    // Round amounts read well, and keep a fix the same while what is free changes a little.
+    // Round amounts read well, and keep a fix the same when free capacity changes slightly.
     private static readonly long[] MemorySteps = [.. Doublings(8 * MiB, 20)];
     private static readonly long[] CpuSteps =
         [CentiCpu, 5 * CentiCpu, 10 * CentiCpu, 25 * CentiCpu, .. Doublings(50 * CentiCpu, 12)];
@@ -102,8 +102,8 @@ internal sealed class PlacementFixes
         Offer(Try(spec), effect => FixRequests.Update(_service, spec, title, effect + warning, flags));
     }
 
-    // An update that starts new tasks first frees room while none of them waits, so a waiting task with the old spec takes it. The next
-    // new task then has none, and holds up the update. A trial does not see this.
+    // A start-first update frees capacity while none of its tasks is pending, so a pending task with the old spec takes it. The next new
+    // task then does not fit and blocks the update. A trial does not detect this.
     private bool CanStartFirstStall()
     {
         List<TaskRequirements> Asked(bool isPlaced) =>
@@ -124,7 +124,7 @@ internal sealed class PlacementFixes
         return changed;
     }
 
-    // A constraint that some node meets is meant, even if that node is full or down.
+    // A constraint that some node meets is intentional, even if that node is full or down.
     private void DropConstraints()
     {
         List<string> unmet = [.. (_service.Spec.Task.Placement?.Constraints ?? []).Where(IsMetByNoNode)];
@@ -225,12 +225,12 @@ internal sealed class PlacementFixes
         return FixRequests.IsPlain(name) && name[0] != '-' && !isShared ? name : node.Id;
     }
 
-    // With start-first, a slot can both lack room and hold its old task.
+    // With start-first, a slot can both lack capacity and hold its old task.
     private static ulong Placed(WillFitResponse outcome) => outcome.FittingTasks - Math.Min(outcome.FittingTasks, outcome.HeldTasks);
 
     private static ulong Missing(WillFitResponse outcome) => outcome.WantedTasks - Placed(outcome);
 
-    // The highest amount that is enough: the asked one, a step below it, or 0.
+    // The highest amount that is enough: the requested one, a step below it, or 0.
     private static long Highest(long[] steps, long requested, Func<long, bool> isEnough)
     {
         long[] falling = [.. steps.Where(s => s < requested).Append(requested).Append(0).Distinct().OrderDescending()];

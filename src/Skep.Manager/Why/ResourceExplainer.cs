@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Skep.Manager.Why;
 
-/// <summary>Explains which resource a task asks too much of, and how much of it the closest node has.</summary>
+/// <summary>Explains which resource is insufficient for a task, and how much of it the closest node has.</summary>
 internal static class ResourceExplainer
 {
     /// <summary>Explains why none of the nodes has enough resources.</summary>
@@ -21,7 +21,7 @@ internal static class ResourceExplainer
         };
     }
 
-    /// <summary>What each of several tasks wants, and what the closest node has of it.</summary>
+    /// <summary>What each of several tasks requires, and what the closest node has of it.</summary>
     public static string InShort(TaskRequirements task, List<NodeState> nodes)
     {
         (NodeState nearest, List<Demand> lacking) = Nearest(task, nodes);
@@ -106,14 +106,14 @@ internal static class ResourceExplainer
         (node.Description?.Resources?.Generic ?? []).Sum(g =>
             g.DiscreteResourceSpec?.Kind == kind ? g.DiscreteResourceSpec.Value : g.NamedResourceSpec?.Kind == kind ? 1 : 0);
 
-    /// <summary>An amount of CPU in words.</summary>
+    /// <summary>Formats an amount of CPU.</summary>
     public static string Cpus(long nano)
     {
         string number = (nano / 1e9).ToString("0.###", CultureInfo.InvariantCulture);
         return number == "1" ? "1 CPU" : $"{number} CPUs";
     }
 
-    /// <summary>An amount of memory in words.</summary>
+    /// <summary>Formats an amount of memory.</summary>
     public static string Size(long sizeBytes) => ByteSizes.Format(sizeBytes).Replace(".0 ", " ", StringComparison.Ordinal);
 
     private sealed record Demand(

@@ -4,7 +4,7 @@ using RowState = Skep.V1.ServiceRow.Types.State;
 
 namespace Skep.Manager.Why;
 
-/// <summary>What the tasks of a service add up to. It does not depend on the time.</summary>
+/// <summary>The aggregate state of a service's tasks. It does not depend on the time.</summary>
 /// <param name="State">Its state in one word.</param>
 /// <param name="Count">How many tasks it should have, and has.</param>
 /// <param name="Wanted">How many tasks should run; of a job, how many must complete.</param>

@@ -60,7 +60,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         return explanation;
     }
 
-    /// <summary>Adds up the tasks of a service.</summary>
+    /// <summary>Aggregates the tasks of a service.</summary>
     public ServiceDigest Digest(Service service)
     {
         (RowState state, SwarmTask? cause) = !HasConverged(service) ? TroubleOf(service)
@@ -111,7 +111,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             : (RowState.Starting, null);
     }
 
-    // The allocator or the scheduler has looked at the task, and has said what it lacks.
+    // The allocator or the scheduler has processed the task and reported what is missing.
     private static bool IsRefused(SwarmTask task) => task.IsWanted() && task.Status is { State: <= TaskState.Pending, Err.Length: > 0 };
 
     // The task has ended too early, has a problem, or is the next try after one of the same spec that failed.
@@ -138,7 +138,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         .OrderBy(static g => g.Key, StringComparer.Ordinal)
         .Select(g => TaskExplainer.Unavailable(g.First(), cluster.NodeOf(g.First()), $"has {UserText.Count(g.Count(), "lost task")}"));
 
-    // A lost task holds nothing up once another task has taken its slot, or if its slot is the node that is down.
+    // A lost task blocks nothing once another task has taken its slot, or if its slot is the node that is down.
     private static bool IsMissed(SwarmTask lost, Service service) => lost.IsWanted() && !IsGlobal(service);
 
     private static bool IsGlobal(Service service) =>

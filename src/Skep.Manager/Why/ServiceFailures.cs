@@ -16,7 +16,7 @@ internal static class ServiceFailures
     /// <summary>A series of crashes ends after this time without one.</summary>
     public static readonly TimeSpan QuietPeriod = TimeSpan.FromMinutes(10);
 
-    /// <summary>The failures by service id. They outlast the task history and the leader.</summary>
+    /// <summary>The failures by service id. They survive pruning of the task history and leader changes.</summary>
     public static StoredKind<StoredFailures> Stored { get; } = new("skep.failures.v1", StoredFailures.Parser);
 
     /// <summary>Whether a task counts as a failure.</summary>

@@ -4,12 +4,12 @@ using Skep.V1;
 
 namespace Skep.Manager.Why;
 
-/// <summary>Says in one sentence why some tasks of a service have no room, and what would mend it. Pure.</summary>
+/// <summary>Explains in one sentence why some tasks of a service do not fit, and how to fix it. Pure.</summary>
 internal static class ShortageExplainer
 {
-    /// <summary>Explains why none of the nodes takes another task.</summary>
-    /// <param name="task">What each task asks.</param>
-    /// <param name="nodes">The nodes, with the tasks that have found room on them.</param>
+    /// <summary>Explains why none of the nodes accepts another task.</summary>
+    /// <param name="task">The requirements of each task.</param>
+    /// <param name="nodes">The nodes, including the tasks that did fit.</param>
     public static Reason Explain(TaskRequirements task, IReadOnlyCollection<NodeState> nodes)
     {
         if (PlacementExplainer.ForVolume(task, nodes) is { } waiting)
@@ -21,7 +21,7 @@ internal static class ShortageExplainer
             return PlacementExplainer.Explain(task, []);
         }
 
-        // Nodes that suit the task and are full tell more than nodes that do not suit it, and these tell more than nodes that are away.
+        // Suitable but full nodes are more informative than unsuitable ones, which are more informative than unavailable ones.
         ILookup<FeasibilityFilters, NodeState> byFilter = nodes.ToLookup(n => FirstFailure(task, n));
         FeasibilityFilters filter = byFilter
             .OrderByDescending(static g => (g.Key & FeasibilityFilters.Usage) != 0)

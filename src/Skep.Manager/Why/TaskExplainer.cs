@@ -13,7 +13,6 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
 {
     private (SwarmTask Task, Reason Reason)? _lastUnplaced;
 
-    /// <summary>Explains a task.</summary>
     public TaskExplanation Explain(SwarmTask task)
     {
         Node? node = cluster.NodeOf(task);
@@ -50,7 +49,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     public static bool IsImpaired(SwarmTask task) =>
         task.IsWanted() && task.Status is { State: TaskState.Starting or TaskState.Running, Err.Length: > 0 };
 
-    /// <summary>The reason to show where there is room for one. A task that has no node gains nothing when its delay ends.</summary>
+    /// <summary>The reason to show if only one can be shown. A task that has no node gains nothing when its delay ends.</summary>
     public static Reason? MainReason(TaskExplanation task) =>
         task.Reasons.FirstOrDefault(static r => r.Kind is Kind.NoNode or Kind.NoShare) ?? task.Reasons.FirstOrDefault();
 
@@ -192,7 +191,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             NodeId = task.NodeId,
         };
 
-    /// <summary>Says that a task's node is down or was removed, and what follows from that.</summary>
+    /// <summary>Explains that a task's node is down or was removed, and what follows from that.</summary>
     public static Reason Unavailable(SwarmTask task, Node? node, string consequence)
     {
         string name = node is null ? task.NodeId : ObjectNames.Of(node);
@@ -299,7 +298,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         return reason;
     }
 
-    // The reason takes a look at every node, and the tasks of a service mostly ask the same.
+    // Computing the reason visits every node, and the tasks of a service usually have the same requirements.
     private Reason Unplaced(SwarmTask task)
     {
         if (task.NodeId.Length > 0)

@@ -4,8 +4,8 @@ using Skep.Scheduling;
 namespace Skep.Manager.Why;
 
 /// <summary>
-/// Tries an update on copies of nodes, in the order that its settings ask for. As in <see cref="Updater"/>, a new task without room keeps
-/// its place among those that are updated at the same time, so the update can stop before its end.
+/// Simulates an update on copies of nodes, in its configured order. As in <see cref="Updater"/>, a new task that does not fit keeps
+/// occupying one unit of parallelism, so the update can stall.
 /// </summary>
 /// <param name="trial">The places for new tasks.</param>
 /// <param name="hasPlace">Whether an old task runs or will run.</param>
@@ -16,7 +16,7 @@ internal sealed class UpdateTrial(Trial trial, UpdateSettings settings, Func<Pla
     /// <summary>Places the added tasks, then updates the slots one after another.</summary>
     /// <param name="added">How many tasks are new and replace none.</param>
     /// <param name="replaced">The slots to update, in order.</param>
-    /// <returns>How many new tasks have no room, and how many old ones go on because the update waits for these.</returns>
+    /// <returns>How many new tasks do not fit, and how many old ones keep running because the update waits for those.</returns>
     public (long Without, long Held) Run(long added, IReadOnlyList<Slot> replaced)
     {
         added -= trial.Place(added);
@@ -40,7 +40,7 @@ internal sealed class UpdateTrial(Trial trial, UpdateSettings settings, Func<Pla
         return (without, held + _waiting.Count(s => s.Wanted.Any(hasPlace)));
     }
 
-    // With stop-first the new task may use what the old one holds. Either way the old one runs on if the new one does not fit.
+    // With stop-first the new task may use what the old one holds. Either way the old one keeps running if the new one does not fit.
     private bool TryReplace(Slot slot)
     {
         if (settings.StartFirst && trial.Place(1) == 0)

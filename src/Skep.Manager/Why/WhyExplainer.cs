@@ -17,13 +17,13 @@ namespace Skep.Manager.Why;
 /// <param name="fleet">What the scheduler knows about the nodes.</param>
 public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, SharedFleet fleet, TimeProvider time) : Contract.WhyBase
 {
-    /// <summary>The sums that are kept between calls. The lists share them.</summary>
+    /// <summary>The aggregates that are cached between calls. The lists share them.</summary>
     internal ClusterDigest Digest { get; } = new(store, waiting, fleet, time);
 
-    /// <summary>Fetches the output of failed tasks; null where there are no agents to ask.</summary>
+    /// <summary>Fetches the output of failed tasks; null if there are no agents to query.</summary>
     internal FailureOutputs? Outputs { get; init; }
 
-    /// <summary>Explains why a task is not running. The task is given by its id, or by a unique beginning of it.</summary>
+    /// <summary>Explains why a task is not running. The task is specified by id or unique id prefix.</summary>
     public override async Task<WhyTaskResponse> WhyTask(WhyTaskRequest request, ServerCallContext context)
     {
         if (request.TaskId.Length == 0)
@@ -39,9 +39,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         return new() { Task = explanation };
     }
 
-    /// <summary>
-    /// Explains why a service does not match its spec. The service is given by its id, its name, or a unique beginning of its id.
-    /// </summary>
+    /// <summary>Explains why a service does not match its spec. The service is specified by id, name or unique id prefix.</summary>
     public override async Task<WhyServiceResponse> WhyService(WhyServiceRequest request, ServerCallContext context)
     {
         if (request.Service.Length == 0)
@@ -64,14 +62,14 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         return Task.FromResult(ClusterSummary.Of(Digest, clusterId, request.OnlyCounts));
     }
 
-    /// <summary>Tells how many tasks of a service would have room with what is free at this moment, and what the others lack.</summary>
+    /// <summary>Returns how many tasks of a service would fit the current free capacity, and what the others lack.</summary>
     public override Task<WillFitResponse> WillFit(WillFitRequest request, ServerCallContext context)
     {
         ServiceRules.Check(request.Spec);
         return Task.FromResult(FitTrial.Of(store, request, time.GetUtcNow()).Run(fleet));
     }
 
-    /// <summary>Returns the changes that would get a service going.</summary>
+    /// <summary>Returns the changes that would unblock a service.</summary>
     public override Task<FixesResponse> Fixes(FixesRequest request, ServerCallContext context)
     {
         if (request.ServiceId.Length == 0)

@@ -13,8 +13,8 @@ using ServiceStatus = Docker.Swarmkit.V1.ListServiceStatusesResponse.Types.Servi
 namespace Skep.Manager.Why;
 
 /// <summary>
-/// The cluster as one call sees it. It reads each part when an explanation first needs it, and holds the store only to copy references.
-/// So parts may be a few commits apart. For one thread.
+/// The cluster as one call sees it. It reads each part when an explanation first needs it, and holds the store only to copy references. So
+/// parts may be a few commits apart. Not thread-safe.
 /// </summary>
 internal sealed class WhySnapshot(
     ClusterStore store, WaitingTasks waiting, SharedFleet fleet, Func<IReadOnlyList<NodeState>> states, DateTimeOffset now)
@@ -34,10 +34,10 @@ internal sealed class WhySnapshot(
     /// <summary>All nodes.</summary>
     public IReadOnlyList<Node> Nodes => field ??= store.Read(static view => view.List<Node>().ToArray());
 
-    /// <summary>The nodes with their used resources, in the order of their ids. Calls share them, so nobody may change them.</summary>
+    /// <summary>The nodes with their used resources, in the order of their ids. Calls share them, so they must not be modified.</summary>
     public IReadOnlyList<NodeState> States => field ??= states();
 
-    /// <summary>Why a task's role may not have what it asks; null if it may, or if no scheduler runs here.</summary>
+    /// <summary>Why a task's share cannot admit it; null if it can, or if no scheduler runs here.</summary>
     public RoleShortage? ShortageOf(TaskRequirements task) =>
         fleet.TryRead(f => f.Roles.Shortage(f.Roles.RoleOf(task.ServiceId), task.Quantities));
 

@@ -81,7 +81,7 @@ public sealed class Services_of_processes(ThreeNodes nodes) : IClassFixture<Thre
         "exit 3",
         "--restart-max-attempts 1 --restart-delay 1s",
         "ended, and the restart policy does not allow another start: .*exit code 3")]
-    [InlineData(Sleep, "--memory-reservation 900g", "cannot be placed: .*asks 900 GiB of memory")]
+    [InlineData(Sleep, "--memory-reservation 900g", "cannot be placed: .*requires 900 GiB of memory")]
     [InlineData(Sleep, "--mode global --constraint node.labels.no==such", "no node is eligible")]
     [InlineData("exit 3", "--timeout 8s", "not converged after 8s, 0/1 running: ")]
     public async Task Waiting_ends_with_the_reason_when_a_service_will_not_run(string script, string flags, string reason)

@@ -144,7 +144,7 @@ public sealed class Releasing_and_removing_volumes : VolumeCluster
             "volume no?such not found", await RefusalAsync(StatusCode.NotFound, () => RemoveVolumeAsync(name: "no\nsuch")),
             StringComparison.Ordinal);
         Assert.Equal(
-            "volume data has no copy on node n2, but on n1", await RefusalAsync(StatusCode.NotFound, () => RemoveVolumeAsync(node: "n2")));
+            "volume data has no copy on node n2, only on n1", await RefusalAsync(StatusCode.NotFound, () => RemoveVolumeAsync(node: "n2")));
         Assert.Equal("node n9 not found", await RefusalAsync(StatusCode.NotFound, () => ReleaseAsync(to: "n9")));
     }
 

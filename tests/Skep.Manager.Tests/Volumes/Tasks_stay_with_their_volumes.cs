@@ -194,7 +194,7 @@ public sealed class Tasks_stay_with_their_volumes : VolumeCluster
 
         Assert.Equal(0UL, trial.FittingTasks);
         Assert.StartsWith(
-            "volume data is on node n1, which cannot run the task: asks 600 GiB", trial.Reason.Summary, StringComparison.Ordinal);
+            "volume data is on node n1, which cannot run the task: requires 600 GiB", trial.Reason.Summary, StringComparison.Ordinal);
     }
 
     [Fact]

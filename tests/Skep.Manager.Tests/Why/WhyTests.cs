@@ -33,7 +33,7 @@ public sealed class WhyTests : IDisposable
         AddTask(service, "t1", TaskState.Pending);
         Reason reason = await OnlyReason("t1");
         Assert.Equal(Kind.NoNode, reason.Kind);
-        Assert.Equal("asks 64 GiB of memory; the largest node has 24 GiB (node-2)", reason.Summary);
+        Assert.Equal("requires 64 GiB of memory; the largest node has 24 GiB (node-2)", reason.Summary);
         Assert.Equal("Lower --memory-reservation, or add a node with at least 64 GiB of memory.", reason.Mend);
         FilterExplanation filter = Assert.Single(reason.Filters);
         Assert.Equal(("resources", 2U, "node-2"), (filter.Filter, filter.Nodes, filter.NearestNode));
@@ -77,7 +77,8 @@ public sealed class WhyTests : IDisposable
         Service service = await Create(s => s.Task.Resources = new() { Reservations = new() { NanoCpus = 64_000_000_000 } });
         AddTask(service, "t1", TaskState.Pending);
         Reason reason = await OnlyReason("t1");
-        Assert.Equal("asks 64 CPUs; the largest node has 4 CPUs (node-2); 1 node drained (node-1), 1 node down (node-3)", reason.Summary);
+        Assert.Equal(
+            "requires 64 CPUs; the largest node has 4 CPUs (node-2); 1 node drained (node-1), 1 node down (node-3)", reason.Summary);
         Assert.Equal(["ready", "resources"], reason.Filters.Select(f => f.Filter));
     }
 
@@ -331,7 +332,7 @@ public sealed class WhyTests : IDisposable
         AddTask(service, "t3", TaskState.Pending, slot: 3);
         ServiceExplanation explained = (await _why.WhyService(new() { Service = "WEB" }, null!)).Service;
         Assert.Equal((3UL, 0UL, false), (explained.WantedTasks, explained.RunningTasks, explained.Converged));
-        Assert.Equal("3 tasks: asks 64 GiB of memory; the largest node has 24 GiB (node-2)", Assert.Single(explained.Reasons).Summary);
+        Assert.Equal("3 tasks: requires 64 GiB of memory; the largest node has 24 GiB (node-2)", Assert.Single(explained.Reasons).Summary);
         Assert.Equal(3, explained.Tasks.Count);
     }
 
@@ -372,7 +373,7 @@ public sealed class WhyTests : IDisposable
         Assert.Equal((2UL, 1UL, 1UL), (status.TasksWanted, status.TasksRunning, status.TasksWaiting));
         ServiceBrief brief = Assert.Single(status.WaitingServices);
         Assert.Equal(
-            ("web", "asks 64 GiB of memory; the largest node has 24 GiB (node-2); 1 node down (node-3)"), (brief.Name, brief.Summary));
+            ("web", "requires 64 GiB of memory; the largest node has 24 GiB (node-2); 1 node down (node-3)"), (brief.Name, brief.Summary));
         Assert.Equal("node-3", Assert.Single(status.TroubledNodes).Name);
 
         status.WaitingServices.Clear();

@@ -197,7 +197,7 @@ public sealed class Offers_to_frameworks
         f.Launch("t", cpus: 2);
 
         Assert.Empty(f.Offers);
-        Assert.StartsWith("role eng/batch: eng uses its 3 CPUs", Assert.Single(Reasons(f)), StringComparison.Ordinal);
+        Assert.StartsWith("role eng/batch: eng has reached its limit of 3 CPUs", Assert.Single(Reasons(f)), StringComparison.Ordinal);
     }
 
     [Fact]

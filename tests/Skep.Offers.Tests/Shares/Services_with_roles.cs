@@ -25,7 +25,7 @@ public sealed class Services_with_roles
         Reason why = (await _c.Why.WhyTask(new() { TaskId = waiting.Id }, null!)).Task.Reasons.Single();
 
         Assert.Equal((8, "share team-a would exceed its limit of 8 CPUs"), (_c.Placed("web"), waiting.Status.Err));
-        Assert.Equal((Reason.Types.Kind.NoShare, "team-a uses its 8 CPUs"), (why.Kind, why.Summary));
+        Assert.Equal((Reason.Types.Kind.NoShare, "team-a has reached its limit of 8 CPUs"), (why.Kind, why.Summary));
     }
 
     [Fact]

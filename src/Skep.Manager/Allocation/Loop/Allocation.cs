@@ -79,7 +79,7 @@ internal sealed record TaskAllocation(SwarmTask Seen, IReadOnlyList<NetworkAttac
         {
             return false;
         }
-        // The cheap copy shares lists with the original, so a change of a list needs a deep copy.
+        // The shallow copy shares lists with the original, so a change of a list needs a deep copy.
         bool listsChange = Attachments.Count > 0 || Seen.Networks.Count > 0;
         SwarmTask changed = listsChange ? Seen.Clone() : Seen.SharingCopy();
         if (Seen.ServiceId.Length > 0)

@@ -10,7 +10,7 @@ namespace Skep.Manager.Allocation;
 /// </summary>
 /// <remarks>
 /// A service with ingress ports gets no address on the ingress network, because Skep's nodes forward those ports themselves. Only nodes
-/// with Docker's agent get addresses of their own, because that agent asks for them.
+/// with Docker's agent get addresses of their own, because that agent requires them.
 /// </remarks>
 internal sealed class AllocatorCore
 {
@@ -376,7 +376,7 @@ internal sealed class AllocatorCore
                 attachments.Add(new NetworkAttachment { Network = network, Addresses = { address } });
             }
         }
-        // An allocation that failed before is not written again and again.
+        // A repeated allocation failure is not written again.
         return had.Keys.ToHashSet().SetEquals(attachments.Select(a => a.Network.Id)) ? null : new(node, attachments);
     }
 

@@ -26,7 +26,7 @@ internal sealed class AddressPool
     /// <summary>The subnet of the addresses.</summary>
     public Subnet Subnet { get; }
 
-    /// <summary>Reserves a certain address.</summary>
+    /// <summary>Reserves a specific address.</summary>
     /// <returns>False if the address is reserved already, or is not in the subnet.</returns>
     public bool TryTake(UInt128 address)
     {

@@ -1,6 +1,6 @@
 namespace Skep.Manager.Allocation;
 
-/// <summary>The address pools from which networks get a subnet if they do not name one. All subnets have the same size.</summary>
+/// <summary>The address pools from which networks get a subnet if they do not specify one. All subnets have the same size.</summary>
 /// <param name="Pools">IPv4 networks, such as 10.0.0.0/8.</param>
 /// <param name="SubnetSize">The prefix length of the subnets.</param>
 public sealed record DefaultPools(IReadOnlyList<string> Pools, uint SubnetSize)
@@ -8,10 +8,10 @@ public sealed record DefaultPools(IReadOnlyList<string> Pools, uint SubnetSize)
     /// <summary>The maximum number of pools.</summary>
     public const int MaxPools = 64;
 
-    // Eight addresses, as in Docker. Smaller subnets have no room for tasks after the gateway and the cluster's own addresses.
+    // Eight addresses, as in Docker. Smaller subnets leave no addresses for tasks after the gateway and the cluster's own addresses.
     private const uint SmallestSubnet = 29;
 
-    /// <summary>The pools of a cluster without settings for them.</summary>
+    /// <summary>The default pools.</summary>
     public static DefaultPools Usual { get; } = new(["10.0.0.0/8"], 24);
 
     /// <summary>Reads the user's settings; an empty list and null mean the default.</summary>

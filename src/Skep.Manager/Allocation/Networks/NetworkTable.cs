@@ -114,7 +114,7 @@ internal sealed class NetworkTable
     /// <summary>Whether tasks on a network get addresses.</summary>
     public bool HasAddresses(string networkId) => _entries.TryGetValue(networkId, out Entry? entry) && entry.Pools.Count > 0;
 
-    /// <summary>Reserves an address of a network: a certain one, or any. A network without subnets assigns none.</summary>
+    /// <summary>Reserves an address of a network: a specific one, or any. A network without subnets assigns none.</summary>
     /// <returns>The address with its prefix length; empty if the network assigns none; null with an error.</returns>
     public string? TakeAddress(string networkId, string? requested, out string? error)
     {

@@ -3,7 +3,7 @@ using static Docker.Swarmkit.V1.PortConfig.Types;
 namespace Skep.Manager.Allocation;
 
 /// <summary>
-/// The published ports of all services. An ingress port belongs to one service on all nodes. If a service does not name its port, it gets
+/// The published ports of all services. An ingress port belongs to one service on all nodes. If a service does not specify a port, it gets
 /// one from 30000 to 32767 that is free for every protocol (range: moby/swarmkit manager/allocator/cnmallocator/portallocator.go). Pure.
 /// </summary>
 internal sealed class PortTable

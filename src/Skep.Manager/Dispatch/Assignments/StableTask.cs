@@ -5,7 +5,7 @@ namespace Skep.Manager.Dispatch.Assignments;
 /// <summary>Whether two states of a task are the same for its agent, which sets the status itself.</summary>
 internal static class StableTask
 {
-    /// <summary>Whether a change is only the agent's own report of a task that goes on.</summary>
+    /// <summary>Whether a change is only the agent's own report of a task that has not ended.</summary>
     public static bool IsOwnProgress(SwarmTask? old, SwarmTask task) =>
         old?.Status?.State >= TaskState.Assigned
         && task.Status?.State is > TaskState.Assigned and <= TaskState.Running

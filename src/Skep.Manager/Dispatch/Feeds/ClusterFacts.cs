@@ -10,8 +10,8 @@ namespace Skep.Manager.Dispatch.Feeds;
 /// <param name="RootCa">The trusted root certificates, as PEM.</param>
 /// <param name="NetworkKeys">The keys for the nodes' own gossip and data traffic.</param>
 /// <param name="Managers">The managers with their advertised addresses.</param>
-/// <param name="HeartbeatPeriod">Zero if the cluster's spec does not say.</param>
-/// <param name="HoldTimeout">How long nodes that fell silent together keep their tasks.</param>
+/// <param name="HeartbeatPeriod">Zero if the cluster's spec does not specify it.</param>
+/// <param name="HoldTimeout">How long nodes that became unresponsive together keep their tasks.</param>
 internal sealed record ClusterFacts(
     ByteString RootCa,
     ImmutableArray<EncryptionKey> NetworkKeys,

@@ -17,7 +17,7 @@ internal sealed class ListeningClock
     /// <summary>For how long the manager has not been listening; zero if it listened until the last tick.</summary>
     public TimeSpan Pause { get; private set; }
 
-    /// <summary>Begins the ticks, or continues them after the dispatcher did not run.</summary>
+    /// <summary>Starts the ticks, or continues them after the dispatcher did not run.</summary>
     public void Start(TimeSpan now) => (_lastTick, Pause) = (now, TimeSpan.Zero);
 
     /// <summary>The listening time at a moment after the last tick.</summary>

@@ -1,16 +1,17 @@
 namespace Skep.Manager.Dispatch.Sessions;
 
 /// <summary>
-/// Decides which silent nodes are down. A node that is silent for the grace period is down, unless most nodes fell silent with it. Then the
-/// fault is more likely the network's or the managers', so these nodes are <em>held</em>: they keep their tasks until they return, the
-/// timeout ends, or an operator releases them. All times are those of the <see cref="ListeningClock"/>. Pure; not thread-safe.
+/// Decides which unresponsive nodes are down. A node without a heartbeat for the grace period is down, unless most nodes became
+/// unresponsive with it. In such a mass outage the network or the managers are the more likely cause, so these nodes are <em>held</em>:
+/// they keep their tasks until they return, the timeout expires, or an operator releases them. All times are from the
+/// <see cref="ListeningClock"/>. Pure; not thread-safe.
 /// </summary>
 /// <param name="gracePeriods">After how many heartbeat periods of silence a node is overdue.</param>
 internal sealed class NodeLiveness(int gracePeriods)
 {
     /// <summary>
-    /// How long the rest of a crowd is held after the latest of it has returned. It covers an agent's longest back-off and its attempts
-    /// at several managers.
+    /// How long the remaining nodes of a mass outage are held after the last one returned. It covers an agent's longest back-off and its
+    /// attempts at several managers.
     /// </summary>
     public static readonly TimeSpan ReturnTimeout = TimeSpan.FromSeconds(30);
 
@@ -18,7 +19,7 @@ internal sealed class NodeLiveness(int gracePeriods)
     // for 1.6 of its periods or more, and no healthy node is silent for that long.
     private const double LatePeriods = 1.5;
 
-    // Held nodes go down at one per second, plus one for each so many nodes of the cluster.
+    // Held nodes go down at one per second, plus one for every this many nodes of the cluster.
     private const int NodesPerExtraDown = 500;
     private static readonly TimeSpan DownInterval = TimeSpan.FromSeconds(1);
 
@@ -39,7 +40,7 @@ internal sealed class NodeLiveness(int gracePeriods)
 
     public bool IsHeld(string nodeId) => _nodes.GetValueOrDefault(nodeId)?.HeldSince is not null;
 
-    /// <summary>Awaits a node of the previous leader. None of these is down while others of them still arrive.</summary>
+    /// <summary>Awaits a node of the previous leader. None of them is marked down while others are still reconnecting.</summary>
     public void Inherit(string nodeId, TimeSpan now, TimeSpan period) =>
         _nodes[nodeId] = new() { LastHeartbeatAt = now, Period = period, IsInherited = true };
 
@@ -85,7 +86,7 @@ internal sealed class NodeLiveness(int gracePeriods)
         }
     }
 
-    /// <summary>Lets the held nodes go down, and returns their number.</summary>
+    /// <summary>Marks the held nodes as down, and returns their number.</summary>
     public int Release()
     {
         List<Entry> held = [.. _nodes.Values.Where(static n => n.HeldSince is not null)];
@@ -93,7 +94,7 @@ internal sealed class NodeLiveness(int gracePeriods)
         return held.Count;
     }
 
-    /// <summary>Holds the overdue nodes of a crowd. Removes and returns the nodes that are down.</summary>
+    /// <summary>Holds the overdue nodes of a mass outage. Removes and returns the nodes that are down.</summary>
     public List<(string NodeId, bool WasHeld)> TakeDown(TimeSpan now, IReadOnlySet<string> managers)
     {
         _isMajorityLate = IsMajorityLate(now, managers);
@@ -164,7 +165,7 @@ internal sealed class NodeLiveness(int gracePeriods)
 
     private static bool IsMajority(int late, int all) => late >= 2 && 2 * late > all;
 
-    // Workers are also counted alone, since the managers' own agents stay in touch when all workers are cut off.
+    // Workers are also counted alone, since the managers' own agents stay connected when all workers are partitioned.
     private bool IsMajorityLate(TimeSpan now, IReadOnlySet<string> managers)
     {
         int late = 0, workers = 0, lateWorkers = 0;
@@ -188,13 +189,13 @@ internal sealed class NodeLiveness(int gracePeriods)
     {
         public TimeSpan LastHeartbeatAt { get; set; }
 
-        /// <summary>The heartbeat period that the node was told last.</summary>
+        /// <summary>The heartbeat period last sent to the node.</summary>
         public TimeSpan Period { get; set; }
 
-        /// <summary>Whether this leader has never heard the node.</summary>
+        /// <summary>Whether this leader has never heard from the node.</summary>
         public bool IsInherited { get; set; }
 
-        /// <summary>Whether most nodes were late at some time since this one was heard.</summary>
+        /// <summary>Whether most nodes were late at some time since this one's last heartbeat.</summary>
         public bool IsInMassOutage { get; set; }
 
         public TimeSpan? HeldSince { get; set; }

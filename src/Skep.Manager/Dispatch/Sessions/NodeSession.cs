@@ -3,7 +3,7 @@ using Grpc.Core;
 
 namespace Skep.Manager.Dispatch.Sessions;
 
-/// <summary>A session of a node, which begins with its registration. When it ends, so do its streams.</summary>
+/// <summary>A session of a node, which starts with its registration. When it ends, so do its streams.</summary>
 [SuppressMessage(
     "Design",
     "CA1001",

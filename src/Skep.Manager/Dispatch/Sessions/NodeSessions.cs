@@ -29,7 +29,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         }
     }
 
-    /// <summary>Begins to count the time. From here on, <see cref="Tick"/> must be called.</summary>
+    /// <summary>Starts the clock. From here on, <see cref="Tick"/> must be called.</summary>
     public void StartListening(TimeSpan now)
     {
         lock (_gate)
@@ -114,7 +114,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         }
     }
 
-    /// <summary>Begins a session and ends the previous one of the node.</summary>
+    /// <summary>Starts a session and ends the previous one of the node.</summary>
     public NodeSession Begin(string nodeId, string sessionId, TimeSpan now)
     {
         var session = new NodeSession(nodeId, sessionId);
@@ -129,7 +129,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         return session;
     }
 
-    /// <summary>Returns the session that a node names.</summary>
+    /// <summary>Returns the session that a node specifies.</summary>
     /// <exception cref="RpcException">The node has no session, or another one.</exception>
     public NodeSession Get(string nodeId, string sessionId)
     {
@@ -153,7 +153,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         }
     }
 
-    /// <summary>Looks for silent nodes. The sessions of those that are down end; held nodes keep theirs.</summary>
+    /// <summary>Checks for unresponsive nodes. The sessions of those that are down end; held nodes keep theirs.</summary>
     /// <param name="now">The time, which should be one <see cref="ListeningClock.Interval"/> after that of the last call.</param>
     /// <param name="hasBacklog">Whether calls have been waiting for a thread since the last call.</param>
     /// <param name="managers">The ids of the managers' nodes.</param>
@@ -245,7 +245,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
     private readonly record struct Registrations(int Count, TimeSpan Last);
 }
 
-/// <summary>What a leader knows of a node.</summary>
+/// <summary>A node's liveness as the leader sees it.</summary>
 internal enum LivenessState
 {
     /// <summary>It counts as alive and has no session yet.</summary>
@@ -254,17 +254,17 @@ internal enum LivenessState
     /// <summary>It is alive and has a session.</summary>
     Registered,
 
-    /// <summary>It fell silent together with most others, and keeps its tasks.</summary>
+    /// <summary>It became unresponsive together with most others, and keeps its tasks.</summary>
     Held,
 
     /// <summary>It is down, or not in the cluster.</summary>
     Down,
 }
 
-/// <summary>The result of one look for silent nodes.</summary>
+/// <summary>The result of one liveness check.</summary>
 /// <param name="Down">The nodes that went down, each with the message for its status.</param>
 /// <param name="Changed">The nodes that became held or returned from that.</param>
-/// <param name="Skipped">The time since the last look, if the manager was not listening; otherwise zero.</param>
+/// <param name="Skipped">The time since the last check, if the manager was not listening; otherwise zero.</param>
 /// <param name="Pause">For how long the manager has not been listening.</param>
 internal sealed record SilenceCheck(
     IReadOnlyList<(string NodeId, string Message)> Down, IReadOnlyList<string> Changed, TimeSpan Skipped, TimeSpan Pause);

@@ -14,7 +14,7 @@ internal static class Refusals
     /// <summary>The store has no such node.</summary>
     public static readonly Status NodeNotFound = new(StatusCode.NotFound, "node not found");
 
-    /// <summary>This manager does not lead, or does not lead yet; the agent tries again.</summary>
+    /// <summary>This manager is not the leader, or not yet; the agent tries again.</summary>
     public static readonly Status Stopped = new(StatusCode.Aborted, "dispatcher is stopped");
 
     /// <summary>The leader is busy with other registrations; the agent tries again after its back-off.</summary>

@@ -74,7 +74,7 @@ internal static class StatusChanges
         tx.Update(changed);
     }
 
-    /// <summary>Marks a task as orphaned: its node has been down for so long that nobody knows whether the task runs.</summary>
+    /// <summary>Marks a task as orphaned: its node has been down for so long that the task's state is unknown.</summary>
     public static void Orphan(WriteTransaction tx, string taskId, string appliedBy, DateTimeOffset now)
     {
         if (tx.Get<SwarmTask>(taskId) is { } task && IsUnderWay(task)

@@ -13,8 +13,8 @@ internal sealed partial class WriteQueue(ClusterStore store, int backlog, ILogge
     private readonly Channel<Item> _queue =
         Channel.CreateBounded<Item>(new BoundedChannelOptions(backlog) { FullMode = BoundedChannelFullMode.Wait, SingleReader = true });
 
-    /// <summary>Queues changes and waits until they are durable. If the queue is full, it waits for room first.</summary>
-    /// <exception cref="StoreException">The store refused the changes.</exception>
+    /// <summary>Queues changes and waits until they are durable. If the queue is full, it waits for space first.</summary>
+    /// <exception cref="StoreException">The store rejected the changes.</exception>
     public async Task WriteAsync(IReadOnlyCollection<Action<WriteTransaction>> changes, CancellationToken ct)
     {
         if (changes.Count == 0)

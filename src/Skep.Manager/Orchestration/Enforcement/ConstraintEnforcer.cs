@@ -7,8 +7,8 @@ using Skep.Store;
 namespace Skep.Manager.Orchestration;
 
 /// <summary>
-/// Rejects tasks whose node does not meet their constraints any more, or has no room for their reservations. Like SwarmKit's, this loop
-/// sets the observed state. If it set the desired state, the orchestrator would not create a replacement on another node.
+/// Rejects tasks whose node no longer meets their constraints, or lacks capacity for their reservations. Like SwarmKit's, this loop sets
+/// the observed state. If it set the desired state, the orchestrator would not create a replacement on another node.
 /// </summary>
 internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) : StoreWorker
 {

@@ -56,7 +56,7 @@ internal static class Handover
         }
     }
 
-    /// <summary>The task that runs on until this one can take over, or null.</summary>
+    /// <summary>The task that keeps running until this one can take over, or null.</summary>
     public static PlannedTask? PredecessorOf(Slot slot, PlannedTask task) =>
         slot.Tasks.TakeWhile(t => t != task).LastOrDefault(static t => t.IsWanted);
 
@@ -88,11 +88,11 @@ internal static class Handover
         return false;
     }
 
-    /// <summary>Whether a successor of the task that was created since a time has been given up.</summary>
+    /// <summary>Whether a successor of the task, created after the given time, was abandoned.</summary>
     public static bool WasAbandoned(Slot slot, PlannedTask old, DateTimeOffset since) =>
         slot.Newest is { IsWanted: false } last && last.Task.CreatedAt() >= since && Succession.Of(last.Task)?.PredecessorId == old.Id;
 
-    /// <summary>Whether a task's program has been started and has not ended, as far as its node has reported.</summary>
+    /// <summary>Whether a task's process has been started and has not ended, as far as its node has reported.</summary>
     public static bool HasStarted(PlannedTask task) => task.Observed is TaskState.Starting or TaskState.Running;
 
     /// <summary>Whether a task has a node that is removed, down or drained.</summary>

@@ -9,7 +9,7 @@ namespace Skep.Manager.Orchestration;
 /// </summary>
 internal static class MoveSupervisor
 {
-    /// <summary>Begins as many moves as the update settings allow.</summary>
+    /// <summary>Starts as many moves as the update settings allow.</summary>
     public static void Move(ServicePlan plan, IReadOnlyList<Slot> slots)
     {
         if (!plan.Snapshot.HasMoves)

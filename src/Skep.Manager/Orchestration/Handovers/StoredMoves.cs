@@ -8,7 +8,7 @@ namespace Skep.Manager.Orchestration;
 /// <summary>The drains and rebalances in the store. The orchestrator carries them out.</summary>
 internal static class StoredMoves
 {
-    /// <summary>The deadline of a drain that names none.</summary>
+    /// <summary>The deadline of a drain that specifies none.</summary>
     public static readonly TimeSpan DefaultDeadline = TimeSpan.FromMinutes(10);
 
     /// <summary>The drains by node. A node that is drained without a record, as by an earlier release, is past its deadline.</summary>
@@ -20,7 +20,7 @@ internal static class StoredMoves
     /// <summary>Whether a node's availability is DRAIN.</summary>
     public static bool IsDrained(Node? node) => node?.Spec?.Availability == NodeSpec.Types.Availability.Drain;
 
-    /// <summary>Begins or ends a drain if a change of a node calls for it.</summary>
+    /// <summary>Starts or ends a drain if a node change requires it.</summary>
     public static void FollowAvailability(WriteTransaction tx, Node before, Node after, DateTimeOffset now)
     {
         if (!IsDrained(after))

@@ -4,7 +4,7 @@ using Skep.Scheduling;
 namespace Skep.Manager.Orchestration;
 
 /// <summary>
-/// Finds out whether a task still matches its service's spec (facts: moby/swarmkit manager/orchestrator/task.go). One object checks all
+/// Determines whether a task still matches its service's spec (facts: moby/swarmkit manager/orchestrator/task.go). One object checks all
 /// tasks of a service at one moment.
 /// </summary>
 internal sealed class DirtyCheck(Service service)

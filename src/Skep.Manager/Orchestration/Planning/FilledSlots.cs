@@ -2,7 +2,7 @@ using Docker.Swarmkit.V1;
 
 namespace Skep.Manager.Orchestration;
 
-/// <summary>Finds out whether a slot has its task.</summary>
+/// <summary>Determines whether a slot has its task.</summary>
 internal static class FilledSlots
 {
     /// <summary>

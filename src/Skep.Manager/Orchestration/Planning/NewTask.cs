@@ -3,7 +3,6 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace Skep.Manager.Orchestration;
 
-/// <summary>Creates tasks for a service.</summary>
 internal static class NewTask
 {
     /// <summary>
@@ -36,6 +35,6 @@ internal static class NewTask
         return task;
     }
 
-    /// <summary>The current iteration of a job; every update of its spec begins a new one.</summary>
+    /// <summary>The current iteration of a job; every update of its spec starts a new one.</summary>
     public static ulong JobIterationOf(Service service) => service.JobStatus?.JobIteration?.Index ?? 0;
 }

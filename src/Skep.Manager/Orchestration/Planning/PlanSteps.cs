@@ -13,7 +13,7 @@ internal abstract record PlanStep;
 internal sealed record TaskStep(string ServiceId, IReadOnlyList<SwarmTask> Create, IReadOnlyList<TaskMove> Move) : PlanStep
 {
     /// <summary>
-    /// The maximum number of changes in a step; a batch keeps room for as many (<see cref="Store.ClusterStore.BatchAsync"/>).
+    /// The maximum number of changes in a step; a batch reserves space for this many (<see cref="Store.ClusterStore.BatchAsync"/>).
     /// </summary>
     public const int MaxChanges = 8;
 }
@@ -24,7 +24,7 @@ internal readonly record struct TaskMove(string TaskId, TaskState Desired);
 /// <summary>The next state of a service's update.</summary>
 internal enum UpdateTransition
 {
-    /// <summary>The update begins.</summary>
+    /// <summary>The update starts.</summary>
     Start,
 
     /// <summary>All slots match the spec, and no task failed while it was monitored.</summary>
@@ -37,7 +37,7 @@ internal enum UpdateTransition
     RollBack,
 }
 
-/// <summary>Changes the state of a service's update, unless the service has got another spec meanwhile.</summary>
+/// <summary>Changes the state of a service's update, unless the service has a new spec meanwhile.</summary>
 internal sealed record UpdateStep(string ServiceId, ServiceSpec Spec, UpdateTransition Transition, string Message) : PlanStep;
 
 /// <summary>Removes the record of a rebalance, unless another has replaced it meanwhile.</summary>

@@ -10,7 +10,6 @@ namespace Skep.Manager.Orchestration;
 /// </summary>
 internal static class PlanWriter
 {
-    /// <summary>Writes one step.</summary>
     public static void Write(WriteTransaction tx, PlanStep step, DateTimeOffset now)
     {
         switch (step)

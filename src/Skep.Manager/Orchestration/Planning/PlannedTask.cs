@@ -8,7 +8,6 @@ internal sealed class PlannedTask(SwarmTask task)
     /// <summary>The task from the store, or the new task.</summary>
     public SwarmTask Task { get; } = task;
 
-    /// <summary>The task's id.</summary>
     public string Id => Task.Id;
 
     /// <summary>The planned desired state.</summary>

@@ -17,7 +17,7 @@ internal sealed class ServiceMemory
     /// <summary>Whether the last plan found no update, handover or move in progress.</summary>
     public bool IsUpToDate { get; set; }
 
-    /// <summary>The time in which changes wait for the next plan, or null.</summary>
+    /// <summary>The cooldown during which changes wait for the next plan, or null.</summary>
     public (DateTimeOffset From, DateTimeOffset Until)? Rest { get; set; }
 
     /// <summary>The history of a slot; the first call derives it from the slot's tasks.</summary>

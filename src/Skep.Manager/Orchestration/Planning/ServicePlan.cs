@@ -12,9 +12,6 @@ internal sealed class ServicePlan
     private readonly List<PlanStep> _steps = [];
     private readonly Func<string> _newId;
 
-    /// <summary>Creates an empty plan.</summary>
-    /// <param name="snapshot">The service's state in the store.</param>
-    /// <param name="memory">What the orchestrator remembers about the service.</param>
     /// <param name="newId">Creates ids for new tasks.</param>
     public ServicePlan(ServiceSnapshot snapshot, ServiceMemory memory, DateTimeOffset now, Func<string> newId)
     {
@@ -33,7 +30,6 @@ internal sealed class ServicePlan
     /// <summary>What the orchestrator remembers about the service.</summary>
     public ServiceMemory Memory { get; }
 
-    /// <summary>The current time.</summary>
     public DateTimeOffset Now { get; }
 
     /// <summary>When to plan again even if nothing changes, or null.</summary>

@@ -53,7 +53,6 @@ internal sealed class ServiceSnapshot
         HasMoves = Rebalance is not null || (_drains.Count > 0 && Tasks.Any(t => t.IsWanted() && _drains.ContainsKey(t.NodeId)));
     }
 
-    /// <summary>The service's id.</summary>
     public string ServiceId { get; }
 
     /// <summary>The service; null if it has been removed.</summary>

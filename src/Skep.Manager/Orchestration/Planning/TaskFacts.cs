@@ -3,7 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace Skep.Manager.Orchestration;
 
-/// <summary>Common questions about tasks and nodes.</summary>
+/// <summary>Common predicates on tasks and nodes.</summary>
 internal static class TaskFacts
 {
     /// <summary>The state that the agent last reported.</summary>

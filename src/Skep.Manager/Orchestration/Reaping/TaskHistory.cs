@@ -5,7 +5,7 @@ namespace Skep.Manager.Orchestration;
 /// <summary>Decides which tasks of a slot are kept as history, and which are removed. Pure.</summary>
 internal static class TaskHistory
 {
-    /// <summary>How many tasks of a slot to keep if the cluster's spec does not say.</summary>
+    /// <summary>How many tasks of a slot to keep if the cluster's spec does not specify it.</summary>
     public const long DefaultRetention = 5;
 
     /// <summary>How many tasks of a slot the cluster keeps, including the running one; negative for all.</summary>

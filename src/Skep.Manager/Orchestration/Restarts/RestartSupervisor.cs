@@ -41,7 +41,7 @@ internal static class RestartSupervisor
     {
         foreach (PlannedTask task in slot.Tasks)
         {
-            // A node that is down has not seen the order to stop the predecessor, and would run both when it returns.
+            // A node that is down has not seen the request to stop the predecessor, and would run both when it returns.
             if (task.Desired >= TaskState.Running || (task.Task.NodeId.Length > 0 && TaskFacts.IsUnreachable(plan.NodeOf(task))))
             {
                 continue;
@@ -121,7 +121,7 @@ internal static class RestartSupervisor
             || (!mayRestart && StoredMoves.IsDrained(node) && plan.Goal != TaskState.Complete);
         if (!mayRestart && !isSuccessor)
         {
-            // Without a successor nothing is gained by stopping a task whose node is only silent.
+            // Without a successor nothing is gained by stopping a task whose node is only unresponsive.
             if (stopsNow)
             {
                 plan.Move(task, TaskState.Shutdown);
@@ -139,7 +139,7 @@ internal static class RestartSupervisor
         }
     }
 
-    // Stops a task and creates the next. That inherits the task's part in a handover, and in a move that other slots wait for.
+    // Stops a task and creates the next. The new task inherits its role in a handover, and in a move that other slots wait for.
     private static PlannedTask Succeed(ServicePlan plan, Slot slot, PlannedTask task)
     {
         var succession = Succession.Of(task.Task);
@@ -148,13 +148,13 @@ internal static class RestartSupervisor
             : plan.Replace(slot, [task], TaskState.Ready, plan.Snapshot.HasMoves ? succession : null);
     }
 
-    // Two tasks on one volume corrupt a database, so a tied task waits without a timeout. Without a node it will get the volume's.
+    // Two tasks on one volume corrupt a database, so a tied task waits without a timeout. Without a node it will get the volume's node.
     private static bool WaitsForWriter(ServicePlan plan, Slot slot, PlannedTask task) => slot.Tasks
         .TakeWhile(t => t != task)
         .Any(old => !old.IsWanted && Handover.HasStarted(old) && (task.Task.NodeId.Length == 0 || task.Task.NodeId == old.Task.NodeId))
         && LocalVolumes.TiedTo(plan.Service.Spec, task.Task).Count > 0;
 
-    // The timeout runs from the order to stop, which is the old task's last change and may come long after the new task was created.
+    // The timeout starts at the stop request, which is the old task's last change and may come long after the new task was created.
     private static DateTimeOffset StopDeadline(ServicePlan plan, Slot slot, PlannedTask task) => slot.Tasks
         .TakeWhile(t => t != task)
         .Where(t => !t.IsWanted && !TaskFacts.IsOutOfTheWay(t.Task, plan.NodeOf(t)))

@@ -5,7 +5,6 @@ namespace Skep.Manager.Orchestration;
 /// <summary>Runs a global job: one task to completion on every eligible node, including nodes that join later.</summary>
 internal static class GlobalJobs
 {
-    /// <summary>Plans for a global job.</summary>
     public static void Plan(ServicePlan plan)
     {
         ulong iteration = NewTask.JobIterationOf(plan.Service);

@@ -5,7 +5,6 @@ namespace Skep.Manager.Orchestration;
 /// <summary>Keeps one task of a global service on every eligible node.</summary>
 internal static class GlobalServices
 {
-    /// <summary>Plans for a global service.</summary>
     public static void Plan(ServicePlan plan)
     {
         Dictionary<SlotKey, Slot> slots = Slot.Group(plan.Snapshot.Tasks, static t => SlotKey.OnNode(t.NodeId));
@@ -70,7 +69,7 @@ internal static class GlobalServices
     {
         foreach (Slot slot in slots)
         {
-            // On a removed node there is nothing to stop, and nobody would report it.
+            // On a removed node there is nothing to stop, and no agent to report it.
             TaskState end = plan.Snapshot.NodeOf(slot.Key.NodeId) is null ? TaskState.Remove : TaskState.Shutdown;
             foreach (PlannedTask task in slot.Tasks.Where(t => t.IsWanted || end == TaskState.Remove))
             {

@@ -8,7 +8,6 @@ namespace Skep.Manager.Orchestration;
 /// </summary>
 internal static class ReplicatedJobs
 {
-    /// <summary>Plans for a replicated job.</summary>
     public static void Plan(ServicePlan plan)
     {
         ulong iteration = NewTask.JobIterationOf(plan.Service);

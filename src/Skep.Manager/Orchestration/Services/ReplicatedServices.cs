@@ -2,13 +2,12 @@ using Docker.Swarmkit.V1;
 
 namespace Skep.Manager.Orchestration;
 
-/// <summary>Keeps as many numbered slots filled as a replicated service asks for.</summary>
+/// <summary>Keeps as many numbered slots filled as a replicated service specifies.</summary>
 internal static class ReplicatedServices
 {
     /// <summary>The maximum number of tasks that one plan creates; the next plan follows immediately and creates more.</summary>
     public const int MaxNewTasks = 10_000;
 
-    /// <summary>Plans for a replicated service.</summary>
     public static void Plan(ServicePlan plan)
     {
         Dictionary<SlotKey, Slot> slots = Slot.Group(plan.Snapshot.Tasks, static t => SlotKey.Numbered(t.Slot));

@@ -2,7 +2,7 @@ using Docker.Swarmkit.V1;
 
 namespace Skep.Manager.Orchestration;
 
-/// <summary>Begins, continues and replaces the update of a service.</summary>
+/// <summary>Starts, continues and replaces the update of a service.</summary>
 internal static class UpdateSupervisor
 {
     /// <summary>Updates the slots of a service to its spec, at the speed of its update settings.</summary>

@@ -19,7 +19,9 @@ internal sealed class UpdatedSlot
     /// <summary>The end of the pause after the slot; null until its task runs.</summary>
     public DateTimeOffset? PausedUntil { get; private set; }
 
-    /// <summary>Creates the new task of a slot. The newest old task that has started runs on until the new one can take over.</summary>
+    /// <summary>
+    /// Creates the new task of a slot. The newest old task that has started keeps running until the new one can take over.
+    /// </summary>
     public static UpdatedSlot Begin(ServicePlan plan, Slot slot, UpdateSettings settings, UpdatedTasks made)
     {
         List<PlannedTask> wanted = [.. slot.Wanted];
@@ -33,7 +35,7 @@ internal sealed class UpdatedSlot
         return new(slot.Key, task.Id);
     }
 
-    /// <summary>Continues with a slot that another leader has begun.</summary>
+    /// <summary>Continues with a slot that another leader started.</summary>
     public static UpdatedSlot TakeOver(Slot slot, PlannedTask task, UpdateSettings settings) => new(slot.Key, task.Id)
     {
         PausedUntil = task.Observed == TaskState.Running ? task.Task.ReportedAt() + settings.Delay : null,

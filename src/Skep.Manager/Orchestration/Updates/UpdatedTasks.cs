@@ -10,7 +10,7 @@ internal sealed class UpdatedTasks
     /// <summary>How many tasks have failed.</summary>
     public int Failures { get; private set; }
 
-    /// <summary>When the last task began to run, or null.</summary>
+    /// <summary>When the last task started running, or null.</summary>
     public DateTimeOffset? LastRunningAt { get; private set; }
 
     /// <summary>Adds a task that the update has just created.</summary>
@@ -23,7 +23,7 @@ internal sealed class UpdatedTasks
         _tasks[task.Id] = watched;
         if (task.Observed >= TaskState.Running && task.Observed != TaskState.Rejected)
         {
-            // If the task has ended, nobody knows when it began to run, so the time of its creation is used.
+            // If the task has ended, its start time is unknown, so its creation time is used.
             watched.RunningAt = task.Observed == TaskState.Running ? task.Task.ReportedAt() : task.Task.CreatedAt();
             LastRunningAt = LastRunningAt > watched.RunningAt ? LastRunningAt : watched.RunningAt;
             watched.OverAt = task.HasEnded ? task.Task.ReportedAt() : null;

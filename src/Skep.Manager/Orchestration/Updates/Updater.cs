@@ -29,7 +29,7 @@ internal sealed class Updater
         _total = total;
     }
 
-    /// <summary>Begins an update, or continues one that another leader has begun.</summary>
+    /// <summary>Starts an update, or resumes one that another leader started.</summary>
     /// <param name="plan">The plan, which receives the start of the update.</param>
     /// <param name="slots">All slots that the service keeps.</param>
     /// <param name="dirty">The slots that do not match the spec.</param>
@@ -89,7 +89,7 @@ internal sealed class Updater
         }
         if (_failed)
         {
-            // Slots in progress are completed, but no new ones are begun.
+            // Slots in progress are completed, but no new ones are started.
             IsOver = _working.Count == 0;
             return;
         }

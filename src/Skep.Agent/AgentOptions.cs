@@ -8,7 +8,7 @@ namespace Skep.Agent;
 /// <summary>The settings of an agent, and what it needs from its node.</summary>
 public sealed class AgentOptions
 {
-    /// <summary>The folder for the agent's own files, with mode 0700: <c>worker</c> in the node's state directory.</summary>
+    /// <summary>The directory for the agent's own files, with mode 0700: <c>worker</c> in the node's state directory.</summary>
     public required string Directory { get; init; }
 
     /// <summary>The managers to connect to; the agent updates them with what managers send.</summary>
@@ -39,13 +39,12 @@ public sealed class AgentOptions
     /// <summary>The node's resources besides processors and memory.</summary>
     public IReadOnlyList<GenericResource> GenericResources { get; init; } = [];
 
-    /// <summary>The socket at which a data plane of this machine may listen; null looks for none.</summary>
+    /// <summary>The socket of this machine's data plane; null to skip probing.</summary>
     public string? DataPlaneSocket { get; init; }
 
-    /// <summary>Chooses waiting times; seeded in tests.</summary>
+    /// <summary>Randomizes back-off; seeded in tests.</summary>
     public Random Random { get; init; } = Random.Shared;
 
-    /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }
 

@@ -20,7 +20,6 @@ namespace Skep.Agent;
 /// The agent of a node: it registers with a manager, runs the tasks that it is assigned, and reports their states. It works with every
 /// manager that speaks docker.swarmkit.v1, including Docker Engine.
 /// </summary>
-/// <param name="options">The settings.</param>
 /// <param name="executor">Runs the tasks; the caller disposes it.</param>
 [SuppressMessage(
     "Reliability", "CA1001", Justification = "Without a wait handle, neither needs disposal, and Leave may be called at any time.")]
@@ -37,7 +36,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     private volatile NodeDescription? _description;
     private volatile Node? _node;
 
-    /// <summary>The engine labels that say which displays this node can give to tasks.</summary>
+    /// <summary>The engine labels for the kinds of display that this node supports.</summary>
     public static IReadOnlyDictionary<string, string> DisplayLabels => TaskDisplays.LabelsOfNode();
 
     /// <summary>Completes when a manager has accepted the node for the first time.</summary>
@@ -52,13 +51,13 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     /// <summary>The number of statuses that no manager has acknowledged yet.</summary>
     public int UnreportedCount => _reports.Count;
 
-    /// <summary>Has managers told what is wrong with this machine, now and at the begin of each session.</summary>
+    /// <summary>Reports this machine's problems to the managers, now and at the start of each session.</summary>
     public void ReportHealth(NodeHealthReport report) => _health.Set(report);
 
     /// <summary>Replaces the findings about full disks, which are reported together with those of <see cref="ReportHealth"/>.</summary>
     public void ReportDisks(IReadOnlyList<CheckFinding> findings) => _health.SetDisks(findings);
 
-    /// <summary>Checks immediately whether the node's description has changed, for instance because of a new certificate.</summary>
+    /// <summary>Checks immediately whether the node's description has changed, for example because of a new certificate.</summary>
     public void RefreshDescription()
     {
         try
@@ -72,7 +71,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     }
 
     /// <summary>Runs until it is cancelled. The node's tasks continue to run.</summary>
-    /// <exception cref="InvalidDataException">The file of tasks is damaged; the message names the file and the offset.</exception>
+    /// <exception cref="InvalidDataException">The file of tasks is corrupt; the message names the file and the offset.</exception>
     /// <exception cref="IOException">The file of tasks cannot be read or written.</exception>
     public async Task RunAsync(CancellationToken ct)
     {

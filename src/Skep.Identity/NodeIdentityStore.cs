@@ -23,7 +23,6 @@ public static class NodeIdentityStore
     }
 
     /// <summary>Loads the identity; null if the node has none yet.</summary>
-    /// <param name="state">The state directory.</param>
     /// <param name="keys">The key file, with the unlock key if there is one.</param>
     /// <param name="now">When the certificate must be valid.</param>
     /// <param name="allowExpired">Whether an expired certificate is acceptable: a manager that was down for long may renew its own.</param>

@@ -82,7 +82,7 @@ internal static unsafe class SupervisorHost
         loop.Run();
         if (Libc.LinksOf(lockFd) == 0 && File.Exists(lockPath))
         {
-            // The state directory was deleted and created again, so the socket, cgroups and folders with these names belong to another
+            // The state directory was deleted and created again, so the socket, cgroups and directories with these names belong to another
             // supervisor.
             return 0;
         }
@@ -117,7 +117,7 @@ internal static unsafe class SupervisorHost
 
     /// <summary>
     /// Closes descriptors that were inherited from the parent process, because a lock or pipe of the parent would otherwise stay open for
-    /// as long as the supervisor runs. This program opens its own descriptors with close-on-exec; inherited ones do not have that flag.
+    /// as long as the supervisor runs. This process opens its own descriptors with close-on-exec; inherited ones do not have that flag.
     /// </summary>
     private static void CloseInherited()
     {

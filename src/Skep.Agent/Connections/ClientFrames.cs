@@ -4,19 +4,19 @@ using Skep.V1;
 namespace Skep.Agent.Connections;
 
 /// <summary>
-/// What a person sends to a task. It is read to its end, whatever becomes of the task: to stop reading would cancel the call, and with
-/// it the answer that is on its way.
+/// The frames that a client sends to a task. They are always read to the end: stopping would cancel the call, and with it the response in
+/// flight.
 /// </summary>
-/// <param name="frames">The call's.</param>
-/// <param name="gone">Cancelled when the person has gone.</param>
+/// <param name="frames">The call's stream.</param>
+/// <param name="gone">Cancelled when the client disconnects.</param>
 internal sealed class ClientFrames(IAsyncStreamReader<ClientFrame> frames, CancellationTokenSource gone)
 {
     private Task? _reading;
 
-    /// <summary>Cancelled when nobody is there any more.</summary>
+    /// <summary>Cancelled when the client disconnects.</summary>
     public CancellationToken Gone => gone.Token;
 
-    /// <summary>Hands each frame on; completes with the call. Only the first caller gets frames.</summary>
+    /// <summary>Passes each frame to the handler until the call ends. Only the first caller gets frames.</summary>
     public Task ReadAsync(Func<ClientFrame, Task> handle) => _reading ??= ReadToEndAsync(handle);
 
     private async Task ReadToEndAsync(Func<ClientFrame, Task> handle)
@@ -31,13 +31,13 @@ internal sealed class ClientFrames(IAsyncStreamReader<ClientFrame> frames, Cance
         }
         catch (RpcException)
         {
-            // The person has gone, or the manager.
+            // The client or the manager has disconnected.
         }
 
         await gone.CancelAsync();
     }
 
-    /// <returns>False where the task takes no more input; its end says why.</returns>
+    /// <returns>False if the task accepts no more input; its final frame gives the reason.</returns>
     private static async Task<bool> TryAsync(Func<ClientFrame, Task> handle, ClientFrame frame)
     {
         try

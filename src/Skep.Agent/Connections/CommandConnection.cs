@@ -5,10 +5,10 @@ using Skep.V1;
 
 namespace Skep.Agent.Connections;
 
-/// <summary>Carries a command's input, output and exit code.</summary>
+/// <summary>Relays a command's input, output and exit code.</summary>
 internal static class CommandConnection
 {
-    /// <summary>As shells have it: there is such a command, or may be, and it cannot be run.</summary>
+    /// <summary>The shell's exit code for a command that cannot be executed.</summary>
     public const int CannotRun = 126;
 
     public static async Task<ConnectionEnd> CarryAsync(
@@ -22,7 +22,7 @@ internal static class CommandConnection
             return new ConnectionEnd { ExitCode = CannotRun, Error = "commands cannot be run in tasks of this kind" };
         }
 
-        // The command ends when its client has gone: nobody reads what it writes, and nobody could end it.
+        // End the command when its client disconnects, because no one could read its output or stop it.
         IExecProcess process = await able.ExecAsync(request, client.Gone);
         await using (process)
         {

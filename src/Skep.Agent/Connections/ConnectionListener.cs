@@ -9,8 +9,8 @@ using Skep.V1;
 namespace Skep.Agent.Connections;
 
 /// <summary>
-/// Carries connections from people to this node's tasks. Each has a connection to the manager of its own, so that a person who reads
-/// nothing holds up neither the others nor the node's heartbeats.
+/// Serves client connections to this node's tasks. Each uses its own connection to the manager, so that a client that stops reading blocks
+/// neither other clients nor the node's heartbeats.
 /// </summary>
 internal sealed class ConnectionListener(Worker worker, IExecutor executor, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
@@ -22,10 +22,10 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Time
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>
-    /// Takes requests from a manager for as long as the node's session with it lasts. Connections that stand outlive the session:
-    /// the node also registers anew where only its description has changed.
+    /// Accepts requests from a manager for the duration of the session. Established connections outlive the session, because the node also
+    /// registers again when only its description changes.
     /// </summary>
-    /// <param name="channel">The session's channel. Requests are read at once, so they hold up nothing there.</param>
+    /// <param name="channel">The session's channel. Requests are read immediately, so they do not block it.</param>
     /// <param name="open">Opens a channel for one connection.</param>
     /// <param name="ct">Ends with the session.</param>
     public async Task RunAsync(GrpcChannel channel, Func<GrpcChannel> open, CancellationToken ct)
@@ -48,7 +48,7 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Time
             }
             catch (RpcException) when (!ct.IsCancellationRequested)
             {
-                // The session says what is wrong with the manager.
+                // The session reports problems with the manager.
             }
 
             await Task.Delay(Pause, time, ct);
@@ -69,7 +69,7 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Time
 
     private async Task ServeAsync(Func<GrpcChannel> open, ConnectionRequest request)
     {
-        // Over the bound the manager says that the node did not answer.
+        // Over the limit, the request is dropped, and the manager reports a timeout.
         if (!_free.Wait(0))
         {
             ConnectionLog.TooMany(logger, request.TaskId, MaxConnections);
@@ -87,12 +87,12 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Time
             await call.RequestStream.WriteAsync(new TaskFrame { End = await CarryAsync(request, client, call.RequestStream) }, gone.Token);
             await call.RequestStream.CompleteAsync();
 
-            // Disposing the call at once would take back what is still on its way.
+            // Disposing the call immediately would discard frames that are still in flight.
             await client.ReadAsync(static _ => Task.CompletedTask);
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException or IOException or InvalidOperationException)
         {
-            // The person or the manager has gone, or this node stops.
+            // The client or the manager has disconnected, or this node is stopping.
             ConnectionLog.ConnectionLost(logger, request.TaskId, e.Message);
         }
         finally

@@ -5,7 +5,7 @@ using Skep.V1;
 
 namespace Skep.Agent.Connections;
 
-/// <summary>Carries files from or to a task, as a tar archive.</summary>
+/// <summary>Copies files from or to a task as a tar archive.</summary>
 internal static class CopyConnection
 {
     public static async Task<ConnectionEnd> CarryAsync(

@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Skep.Agent.Connections;
 
-/// <summary>Carries the next connection that a program of the task makes to its display.</summary>
+/// <summary>Relays the next connection that an X client in the task makes to its display.</summary>
 internal static class DisplayConnection
 {
     public static async Task<ConnectionEnd> CarryAsync(
@@ -38,7 +38,7 @@ internal static class DisplayConnection
         }
         catch (IOException)
         {
-            return new ConnectionEnd(); // the program ended without closing its connection
+            return new ConnectionEnd(); // the X client exited without closing its connection
         }
         finally
         {
@@ -50,7 +50,7 @@ internal static class DisplayConnection
             program = await display.NextAsync(request.Far, client.Gone);
             if (program.Hello.Length > 0)
             {
-                // The first message goes uncompressed and alone: it says that there is a connection.
+                // The first message is sent alone and uncompressed, to announce the connection.
                 await responses.WriteAsync(new TaskFrame { Output = Google.Protobuf.ByteString.CopyFrom(program.Hello) }, client.Gone);
             }
 

@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Skep.Agent.Connections;
 
-/// <summary>Carries a TCP connection to a port that the task listens on.</summary>
+/// <summary>Relays a TCP connection to a port that the task listens on.</summary>
 internal static class PortConnection
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);

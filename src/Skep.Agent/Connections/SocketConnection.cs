@@ -5,16 +5,16 @@ using Skep.V1;
 
 namespace Skep.Agent.Connections;
 
-/// <summary>Carries the bytes of a socket both ways until one side ends.</summary>
+/// <summary>Relays a socket in both directions until one side closes.</summary>
 internal static class SocketConnection
 {
     private const int PieceBytes = 64 * 1024;
 
-    /// <param name="opening">The socket's stream, once there is a connection. Nobody waits for it when the person has gone.</param>
+    /// <param name="opening">The socket's stream once it is connected. The wait ends when the client disconnects.</param>
     /// <param name="compress">Whether to compress what the task sends.</param>
-    /// <param name="client">What the person sends.</param>
-    /// <param name="responses">The way to the person.</param>
-    /// <exception cref="IOException">The task's side broke off.</exception>
+    /// <param name="client">The frames from the client.</param>
+    /// <param name="responses">The stream to the client.</param>
+    /// <exception cref="IOException">The task's side of the connection failed.</exception>
     public static async Task CarryAsync(
         Task<NetworkStream> opening, bool compress, ClientFrames client, IClientStreamWriter<TaskFrame> responses)
     {

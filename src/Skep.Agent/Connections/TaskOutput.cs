@@ -5,7 +5,7 @@ using Skep.V1;
 
 namespace Skep.Agent.Connections;
 
-/// <summary>Sends what a task writes to the person at the other end, compressed if that person wants it.</summary>
+/// <summary>Sends a task's output to the client, compressed if the client requested it.</summary>
 internal sealed class TaskOutput : IDisposable
 {
     private readonly IClientStreamWriter<TaskFrame> _responses;
@@ -22,7 +22,7 @@ internal sealed class TaskOutput : IDisposable
         }
     }
 
-    /// <summary>Sends a piece whole, without waiting for more. Its memory may be used again afterwards.</summary>
+    /// <summary>Sends a chunk and flushes it. The buffer may be reused afterwards.</summary>
     public async Task WriteAsync(ReadOnlyMemory<byte> piece, CancellationToken ct)
     {
         if (_deflate is not null)

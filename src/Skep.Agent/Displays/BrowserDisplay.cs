@@ -6,12 +6,12 @@ using Skep.Linux;
 namespace Skep.Agent.Displays;
 
 /// <summary>
-/// A display that exists without a viewer: the task's programs draw on an Xvnc beside the task, and any number of viewers look at that in
-/// their browsers. The programs go on when the last one leaves.
+/// A display that exists without a viewer: the task's X clients draw on an Xvnc next to the task, and any number of viewers watch it in
+/// their browsers. The X clients keep running when the last viewer leaves.
 /// </summary>
 internal sealed class BrowserDisplay : TaskDisplay
 {
-    /// <summary>The program that the node needs for it.</summary>
+    /// <summary>The executable that the node needs.</summary>
     public const string Program = "Xvnc";
 
     private const string ViewerSocket = "rfb";
@@ -24,7 +24,7 @@ internal sealed class BrowserDisplay : TaskDisplay
     private BrowserDisplay(string directory, int number, TimeProvider time)
         : base(directory, number) => _time = time;
 
-    /// <summary>Starts a display in a folder, or finds the one that runs there since before the node's restart.</summary>
+    /// <summary>Starts a display in a directory, or finds the one that has been running there since before the node restarted.</summary>
     /// <exception cref="IOException">It cannot be started; the message says why.</exception>
     public static BrowserDisplay Open(string directory, TimeProvider time)
     {

@@ -3,7 +3,7 @@ using Skep.Display;
 
 namespace Skep.Agent.Displays;
 
-/// <summary>A program's connection to its task's display. Its first message has been read; the program waits for the answer.</summary>
+/// <summary>An X client's connection to its task's display. Its first message has been read, and it is waiting for the response.</summary>
 internal sealed class DisplayClient(Socket socket) : IDisposable
 {
     private int _taken;
@@ -11,10 +11,10 @@ internal sealed class DisplayClient(Socket socket) : IDisposable
     /// <summary>The rest of the connection.</summary>
     public NetworkStream Stream { get; } = new(socket, ownsSocket: true);
 
-    /// <summary>The program's first message, without its cookie.</summary>
+    /// <summary>The client's first message, without its cookie.</summary>
     public byte[] Hello { get; private set; } = [];
 
-    /// <summary>Whether the program has closed its connection; it says nothing while it waits.</summary>
+    /// <summary>Whether the client has closed its connection; it sends nothing while it waits.</summary>
     public bool HasLeft
     {
         get
@@ -48,7 +48,7 @@ internal sealed class DisplayClient(Socket socket) : IDisposable
         GiveUp();
     }
 
-    /// <returns>False if the program was told to stop waiting.</returns>
+    /// <returns>False if the client was rejected while it waited.</returns>
     public bool TryTake() => Interlocked.Exchange(ref _taken, 1) == 0;
 
     /// <summary>Closes the connection, unless a viewer has it.</summary>

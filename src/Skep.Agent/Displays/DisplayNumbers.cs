@@ -5,16 +5,16 @@ namespace Skep.Agent.Displays;
 /// <summary>The numbers of the node's displays.</summary>
 internal static class DisplayNumbers
 {
-    // Above the numbers that a desktop on the node, or ssh, takes.
+    // Above the numbers that a local desktop or ssh uses.
     private const int FirstNumber = 100;
     private const int NumberCount = 10_000;
     private const int Backlog = 256;
 
-    // A server that has just got a number listens a moment later, so no number is given twice in a row.
+    // A server that has just been given a number listens a moment later, so no number is given twice in a row.
     private static int s_last = -1;
 
     /// <summary>
-    /// Finds a number that no display of the node has. X programs of a task that shares the host's network try the abstract socket of a
+    /// Finds a number that no display of the node has. X clients of a task that shares the host's network try the abstract socket of a
     /// number first, so the display listens there, too.
     /// </summary>
     /// <param name="former">The number to try first.</param>
@@ -32,7 +32,7 @@ internal static class DisplayNumbers
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
             {
-                // Another task's.
+                // In use by another task.
             }
         }
 
@@ -40,7 +40,7 @@ internal static class DisplayNumbers
     }
 
     /// <summary>Listens on a unix socket.</summary>
-    /// <exception cref="SocketException">Somebody else does.</exception>
+    /// <exception cref="SocketException">The socket is in use.</exception>
     public static Socket Listen(string path)
     {
         var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

@@ -7,15 +7,15 @@ using Skep.Linux;
 namespace Skep.Agent.Displays;
 
 /// <summary>
-/// Runs nxagent beside a task whose viewer is far away. Programs ask an X server some hundred questions before their window is there;
-/// nxagent answers them on the node, and speaks to the viewer's server without waiting for answers.
+/// Runs nxagent next to a task whose viewer has high latency. X clients make hundreds of round trips before their window appears; nxagent
+/// serves them on the node, and pipelines its own requests to the viewer's server.
 /// </summary>
 internal sealed class NxAgentServer
 {
-    /// <summary>The program that the node needs for it.</summary>
+    /// <summary>The executable that the node needs.</summary>
     public const string Program = "nxagent";
 
-    // Over a long line, it takes about ten seconds.
+    // Startup takes about 10 s over a high-latency link.
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
     private const string WhyNot = "has exited on the task's node; run it there to see why, or uninstall it";
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -32,10 +32,10 @@ internal sealed class NxAgentServer
         Ended = EndAsync();
     }
 
-    /// <summary>Completes when nxagent has ended, as it does when its viewer leaves.</summary>
+    /// <summary>Completes when nxagent has exited, as it does when its viewer leaves.</summary>
     public Task Ended { get; }
 
-    /// <param name="directory">A folder for its sockets, which is removed with it.</param>
+    /// <param name="directory">A directory for its sockets, which is removed with it.</param>
     /// <exception cref="IOException">It cannot be started.</exception>
     public static NxAgentServer Start(string directory, TimeProvider time, ILogger logger)
     {
@@ -62,8 +62,8 @@ internal sealed class NxAgentServer
         return new NxAgentServer(toViewer, process, number, time);
     }
 
-    /// <summary>Its own next connection to the viewer's server.</summary>
-    /// <exception cref="DisplayException">It has ended.</exception>
+    /// <summary>nxagent's next connection to the viewer's server.</summary>
+    /// <exception cref="DisplayException">nxagent has exited.</exception>
     public async Task<DisplayClient> NextAsync(CancellationToken ct)
     {
         try
@@ -76,7 +76,7 @@ internal sealed class NxAgentServer
         }
     }
 
-    /// <summary>Connects a program of the task to it, and carries what both send.</summary>
+    /// <summary>Connects an X client of the task to nxagent and relays the traffic.</summary>
     public async Task ServeAsync(DisplayClient program)
     {
         using (program)
@@ -99,7 +99,7 @@ internal sealed class NxAgentServer
             }
             catch (IOException)
             {
-                // The program or nxagent has ended.
+                // The client or nxagent has exited.
             }
         }
     }
@@ -116,7 +116,7 @@ internal sealed class NxAgentServer
         Directory.Delete(_toViewer.Directory, recursive: true);
     }
 
-    // Whoever waits for its connections learns that there will be none.
+    // Fails anyone waiting for its connections.
     private async Task EndAsync()
     {
         await _process.WaitForExitAsync();

@@ -3,20 +3,20 @@ using System.Diagnostics;
 namespace Skep.Agent.Displays;
 
 /// <summary>
-/// Starts an X server beside a task, such as Xvnc. It runs as nobody, sees the display's folder as the place of all X servers' sockets, and
-/// has a /tmp of its own. It goes on when the agent ends.
+/// Starts an X server, such as Xvnc, next to a task. It runs as the user nobody, with a private /tmp and the display's directory as its
+/// socket directory. It keeps running when the agent exits.
 /// </summary>
 internal static class OwnServer
 {
     private const string PidFile = "pid";
 
-    // Open to everybody, as nxagent demands. The folder above it is open to root only.
+    // World-writable, as nxagent requires. Only root can enter the parent directory.
     private const UnixFileMode AsXServersHaveIt = UnixFileMode.StickyBit
         | UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute
         | UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
 
-    // The folder may lie in /tmp, so it is bound elsewhere before that is covered.
+    // The directory may be under /tmp, so it is bind-mounted elsewhere before /tmp is covered.
     private const string Script =
         """
         echo $$ > "$0/pid" && mount --bind "$0" /mnt && mount -t tmpfs -o mode=1777 tmpfs /tmp && mkdir /tmp/.X11-unix \
@@ -24,7 +24,7 @@ internal static class OwnServer
         && exec setpriv --reuid=65534 --regid=65534 --clear-groups --no-new-privs --inh-caps=-all "$@" >/dev/null 2>&1
         """;
 
-    /// <summary>Whether the node has a program.</summary>
+    /// <summary>Whether an executable is installed on the node.</summary>
     public static bool Has(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
         .Any(directory => directory.Length > 0 && File.Exists(Path.Combine(directory, program)));
 
@@ -49,7 +49,7 @@ internal static class OwnServer
         }
     }
 
-    /// <summary>Ends the server of a folder, if one runs.</summary>
+    /// <summary>Stops the server of a directory, if one is running.</summary>
     public static void End(string directory)
     {
         string file = Path.Combine(directory, PidFile);
@@ -59,8 +59,8 @@ internal static class OwnServer
         }
     }
 
-    // The number may have been given to another process since; only the server sees this folder as the place of all sockets. The task sees
-    // it there, too, but has not this number.
+    // The pid may have been reused. Only the server and the task see this directory as their socket directory, and the task cannot have
+    // this pid.
     private static bool HasInPlace(int pid, string directory)
     {
         try

@@ -5,10 +5,10 @@ using Skep.Linux;
 
 namespace Skep.Agent.Displays;
 
-/// <summary>The display of a task. Its programs know a cookie of their own, never the user's.</summary>
+/// <summary>The display of a task. Its X clients use their own cookie, never the user's.</summary>
 public abstract class TaskDisplay : IDisposable
 {
-    /// <summary>Where the task finds the display's folder. X programs look nowhere else.</summary>
+    /// <summary>Where the display's directory is mounted in the task. X clients look nowhere else.</summary>
     public const string Target = "/tmp/.X11-unix";
 
     internal const string CookieFile = "cookie";
@@ -25,30 +25,30 @@ public abstract class TaskDisplay : IDisposable
         Environment = [$"DISPLAY=:{number.ToString(CultureInfo.InvariantCulture)}", $"XAUTHORITY={Target}/{CookieFile}"];
     }
 
-    /// <summary>The folder that the task sees at <see cref="Target"/>.</summary>
+    /// <summary>The directory that the task sees at <see cref="Target"/>.</summary>
     public string Directory { get; }
 
-    /// <summary>The variables by which X programs find the display.</summary>
+    /// <summary>The environment variables that point X clients to the display.</summary>
     public IReadOnlyList<string> Environment { get; }
 
-    /// <summary>What the next connection of a viewer is connected to; waits for it.</summary>
-    /// <param name="isFar">Whether the viewer waits long for each answer.</param>
-    /// <exception cref="OperationCanceledException">The viewer has gone.</exception>
-    /// <exception cref="DisplayException">There will be none; the message says why.</exception>
+    /// <summary>Waits for the peer of a viewer's next connection.</summary>
+    /// <param name="isFar">Whether the viewer has high latency.</param>
+    /// <exception cref="OperationCanceledException">Cancelled when the viewer disconnects.</exception>
+    /// <exception cref="DisplayException">No connection is possible; the message gives the reason.</exception>
     internal abstract Task<DisplayClient> NextAsync(bool isFar, CancellationToken ct);
 
-    /// <summary>Returns when programs can connect; call it before the task starts.</summary>
+    /// <summary>Returns when X clients can connect; call it before the task starts.</summary>
     /// <exception cref="IOException">The display does not start; the message says why.</exception>
     public virtual Task ReadyAsync(CancellationToken ct) => Task.CompletedTask;
 
-    /// <summary>Ends the display with its task.</summary>
+    /// <summary>Closes the display when its task ends.</summary>
     internal abstract void End();
 
-    /// <summary>Lets go of the display because the agent ends.</summary>
+    /// <summary>Releases the display because the agent is stopping.</summary>
     public abstract void Dispose();
 
-    /// <summary>Makes the folder, or finds it after a restart of the node.</summary>
-    /// <returns>The cookie that its file has for the task.</returns>
+    /// <summary>Creates the directory, or finds it after a restart of the node.</summary>
+    /// <returns>The task's cookie from its authority file.</returns>
     private protected static byte[] MakeDirectory(string directory)
     {
         WholeFile.MakeOwnerOnlyDirectory(Path.GetDirectoryName(directory)!);

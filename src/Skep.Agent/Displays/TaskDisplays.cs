@@ -5,13 +5,13 @@ using Skep.Api;
 namespace Skep.Agent.Displays;
 
 /// <summary>The displays of this node's tasks.</summary>
-/// <param name="directory">Where each display has a folder, named by its task. Only root can reach it.</param>
+/// <param name="directory">Where each display has a directory, named by its task. Only root can reach it.</param>
 internal sealed class TaskDisplays(string directory, TimeProvider time, ILogger logger) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TaskDisplay> _open = new(StringComparer.Ordinal);
 
-    /// <summary>The engine labels that say which displays this node can give to tasks.</summary>
+    /// <summary>The engine labels for the kinds of display that this node supports.</summary>
     public static IReadOnlyDictionary<string, string> LabelsOfNode()
     {
         var labels = new Dictionary<string, string> { [DisplayLabel.OfNode] = DisplayLabel.Window };
@@ -45,7 +45,7 @@ internal sealed class TaskDisplays(string directory, TimeProvider time, ILogger 
             {
                 string its = Path.Combine(directory, task.Id);
 
-                // A program that was started for one user ends if that user does not come.
+                // A command that was started for one user exits if that user never connects.
                 bool waits = !task.ServiceAnnotations.Labels.ContainsKey(DisplayLabel.OfRun);
                 _open[task.Id] = display = task.ServiceAnnotations.Labels[DisplayLabel.OfService] == DisplayLabel.Browser
                     ? BrowserDisplay.Open(its, time)
@@ -64,7 +64,7 @@ internal sealed class TaskDisplays(string directory, TimeProvider time, ILogger 
         }
     }
 
-    /// <summary>Closes the display of a task that has ended. Its folder stays mounted until the task is removed.</summary>
+    /// <summary>Closes the display of a task that has ended. Its directory stays mounted until the task is removed.</summary>
     public void Close(string taskId)
     {
         lock (_gate)
@@ -76,7 +76,7 @@ internal sealed class TaskDisplays(string directory, TimeProvider time, ILogger 
         }
     }
 
-    /// <summary>Removes the folder of a task that is gone.</summary>
+    /// <summary>Removes the directory of a task that is gone.</summary>
     public void Remove(string taskId)
     {
         Close(taskId);
@@ -88,7 +88,7 @@ internal sealed class TaskDisplays(string directory, TimeProvider time, ILogger 
         }
     }
 
-    /// <summary>Removes the folders of unknown tasks.</summary>
+    /// <summary>Removes the directories of unknown tasks.</summary>
     public void RemoveUnknown(IReadOnlySet<string> known)
     {
         if (Directory.Exists(directory))

@@ -8,8 +8,8 @@ using Skep.Linux;
 namespace Skep.Agent.Displays;
 
 /// <summary>
-/// A display whose windows are on the viewer's screen: a unix socket to which the task's programs connect as to an X server. Each
-/// connection waits here until somebody looks at the task; X programs wait for that without a limit.
+/// A display whose windows appear on the viewer's screen: a unix socket that the task's X clients use as an X server. Each connection waits
+/// here until a viewer attaches; X clients have no timeout for this.
 /// </summary>
 internal sealed class WindowDisplay : TaskDisplay
 {
@@ -49,11 +49,11 @@ internal sealed class WindowDisplay : TaskDisplay
 
     public int Number { get; }
 
-    /// <summary>What programs show to be let in.</summary>
+    /// <summary>The cookie that X clients must present.</summary>
     public byte[] Cookie { get; }
 
-    /// <summary>Opens the display in a folder: with the same number and cookie if it was open there before.</summary>
-    /// <param name="waits">Whether programs wait for a viewer without a limit, or for a minute.</param>
+    /// <summary>Opens the display in a directory: with the same number and cookie if it was open there before.</summary>
+    /// <param name="waits">Whether X clients wait for a viewer without a limit, or for a minute.</param>
     /// <exception cref="IOException">It cannot be opened; the message says why.</exception>
     public static WindowDisplay Open(string directory, bool waits, TimeProvider time, ILogger logger)
     {
@@ -85,7 +85,7 @@ internal sealed class WindowDisplay : TaskDisplay
 
     internal override void End() => Dispose();
 
-    /// <summary>Closes the sockets, and the connections for which no viewer has come.</summary>
+    /// <summary>Closes the sockets, and the connections that have no viewer yet.</summary>
     public override void Dispose()
     {
         if (Interlocked.Exchange(ref _isClosed, true))
@@ -153,7 +153,7 @@ internal sealed class WindowDisplay : TaskDisplay
         }
     }
 
-    // While a viewer is far away, the task's programs are connected to the server beside them.
+    // With a high-latency viewer, the task's X clients are connected to nxagent.
     private async Task FeedAsync(NxAgentServer far)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(_closed);
@@ -184,7 +184,7 @@ internal sealed class WindowDisplay : TaskDisplay
                 }
                 catch (SocketException e) when (!_closed.IsCancellationRequested)
                 {
-                    // For instance, the node has no file descriptor left.
+                    // For example, the node has no file descriptor left.
                     _unread.Release();
                     DisplayLog.NotAccepted(_logger, Directory, e.Message);
                     await Task.Delay(Pause, _time, _closed);
@@ -215,7 +215,7 @@ internal sealed class WindowDisplay : TaskDisplay
         }
     }
 
-    /// <returns>Whether the program waits for a viewer; it has been refused if not.</returns>
+    /// <returns>Whether the client is waiting for a viewer; if not, it was rejected.</returns>
     private async Task<bool> EnqueueAsync(DisplayClient client)
     {
         using var timeout = new CancellationTokenSource(HelloTimeout, _time);
@@ -252,7 +252,7 @@ internal sealed class WindowDisplay : TaskDisplay
             return true;
         }
 
-        // Programs that have ended need no place.
+        // Drop clients that have exited.
         for (int i = 0; i < MaxWaiting && _waiting.Reader.TryRead(out DisplayClient? waiting); i++)
         {
             if (waiting.HasLeft || !_waiting.Writer.TryWrite(waiting))

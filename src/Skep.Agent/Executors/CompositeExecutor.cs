@@ -12,7 +12,7 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
     public bool Handles(SwarmTask task) => executors.Any(e => e.Handles(task));
 
     /// <summary>
-    /// Combines the descriptions of all executors. It omits an executor that does not answer, so that no task is assigned to it.
+    /// Combines the descriptions of all executors. It omits an executor that does not respond, so that no task is assigned to it.
     /// </summary>
     public async Task<NodeDescription> DescribeAsync(CancellationToken ct)
     {
@@ -25,7 +25,7 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
             }
             catch (TaskTemporaryException)
             {
-                // The next description will include it if it answers by then.
+                // The next description will include it if it responds by then.
             }
         }
 

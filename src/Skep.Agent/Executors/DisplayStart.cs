@@ -2,7 +2,7 @@ using Skep.Agent.Displays;
 
 namespace Skep.Agent.Executors;
 
-/// <summary>Has a task start only when its programs can open windows.</summary>
+/// <summary>Delays a task's start until its display accepts connections.</summary>
 internal static class DisplayStart
 {
     /// <exception cref="TaskRejectedException">The display does not start.</exception>

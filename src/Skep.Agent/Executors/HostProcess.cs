@@ -3,12 +3,10 @@ using Skep.Agent.Executors.Process;
 
 namespace Skep.Agent.Executors;
 
-/// <summary>Processes of this machine, by their number.</summary>
+/// <summary>Host processes, by pid.</summary>
 internal static partial class HostProcess
 {
-    /// <summary>
-    /// Sends a signal by name or number. One that has ended hears nothing, and neither does one for a word that is no signal.
-    /// </summary>
+    /// <summary>Sends a signal by name or number. Does nothing if the process has exited or the signal is unknown.</summary>
     public static void Signal(int pid, string signal)
     {
         if (Signals.Parse(signal) is { } number)

@@ -59,7 +59,6 @@ public interface IController : IAsyncDisposable
     /// has ended. The caller adds the context to the messages.
     /// </summary>
     /// <param name="options">Streams, follow, tail and since.</param>
-    /// <param name="publish">Receives one message at a time; completes when there is room for the next.</param>
-    /// <param name="ct">Cancels the reading.</param>
+    /// <param name="publish">Receives one message at a time; completes when it is ready for the next.</param>
     Task LogsAsync(LogSubscriptionOptions options, Func<LogMessage, CancellationToken, ValueTask> publish, CancellationToken ct);
 }

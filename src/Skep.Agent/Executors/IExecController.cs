@@ -2,10 +2,10 @@ using Skep.V1;
 
 namespace Skep.Agent.Executors;
 
-/// <summary>A controller whose task can have commands run in it, beside its own.</summary>
+/// <summary>A controller that can run additional commands in its task.</summary>
 public interface IExecController
 {
-    /// <summary>Starts a command where the running task is: its files, its user, its limits.</summary>
+    /// <summary>Starts a command in the running task's context: its files, user and limits.</summary>
     /// <exception cref="TaskRejectedException">It cannot be started; the message says why.</exception>
     /// <exception cref="TaskTemporaryException">It cannot be started at present.</exception>
     Task<IExecProcess> ExecAsync(ExecRequest request, CancellationToken ct);
@@ -14,18 +14,17 @@ public interface IExecController
 /// <summary>A command that runs in a task. Disposing it ends the command.</summary>
 public interface IExecProcess : IAsyncDisposable
 {
-    /// <summary>Hands on what the command writes until it ends; returns its exit code.</summary>
-    /// <param name="write">Takes one piece at a time; true for standard error.</param>
-    /// <param name="ct">Ends the reading.</param>
+    /// <summary>Streams the command's output until it exits, and returns its exit code.</summary>
+    /// <param name="write">Receives one chunk at a time; true for standard error.</param>
     Task<int> ReadAsync(Func<bool, ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct);
 
-    /// <summary>Gives the command input.</summary>
+    /// <summary>Writes to the command's standard input.</summary>
     Task WriteAsync(ReadOnlyMemory<byte> input, CancellationToken ct);
 
-    /// <summary>Says that no more input comes.</summary>
+    /// <summary>Closes the command's standard input.</summary>
     Task EndInputAsync(CancellationToken ct);
 
-    /// <summary>Says how large the terminal is.</summary>
+    /// <summary>Resizes the terminal.</summary>
     Task ResizeAsync(TerminalSize size, CancellationToken ct);
 
     /// <summary>Sends the command a signal, such as <c>SIGTERM</c>.</summary>

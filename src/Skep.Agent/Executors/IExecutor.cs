@@ -8,7 +8,7 @@ namespace Skep.Agent.Executors;
 public interface IExecutor : IAsyncDisposable
 {
     /// <summary>
-    /// Whether this executor is responsible for a task. The answer depends only on the task's runtime, not on whether the task can run
+    /// Whether this executor is responsible for a task. The result depends only on the task's runtime, not on whether the task can run
     /// here.
     /// </summary>
     bool Handles(SwarmTask task);
@@ -18,7 +18,7 @@ public interface IExecutor : IAsyncDisposable
     /// cref="NodeDescription.Engine"/> tells the scheduler that this node cannot run images.
     /// </summary>
     /// <exception cref="TaskTemporaryException">
-    /// The executor does not answer now, for example because the engine is down; it is asked again later.
+    /// The executor is not responding, for example because the engine is down; the call is retried later.
     /// </exception>
     Task<NodeDescription> DescribeAsync(CancellationToken ct);
 

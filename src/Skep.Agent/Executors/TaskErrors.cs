@@ -5,13 +5,11 @@ namespace Skep.Agent.Executors;
 /// <summary>The task cannot run here, and trying again would not help.</summary>
 public sealed class TaskRejectedException : Exception
 {
-    /// <summary>Creates the exception with a reason, which becomes the error in the task's status.</summary>
     public TaskRejectedException(string message)
         : base(message)
     {
     }
 
-    /// <summary>Creates the exception with a reason, which becomes the error in the task's status.</summary>
     public TaskRejectedException(string message, Exception? cause)
         : base(message, cause)
     {
@@ -21,13 +19,11 @@ public sealed class TaskRejectedException : Exception
 /// <summary>The operation has failed, but may succeed later. The task stays in its state, with this message as its error.</summary>
 public sealed class TaskTemporaryException : Exception
 {
-    /// <summary>Creates the exception with a reason.</summary>
     public TaskTemporaryException(string message)
         : base(message)
     {
     }
 
-    /// <summary>Creates the exception with a reason.</summary>
     public TaskTemporaryException(string message, Exception? cause)
         : base(message, cause)
     {
@@ -37,7 +33,6 @@ public sealed class TaskTemporaryException : Exception
 /// <summary>The task ran and failed.</summary>
 public sealed class TaskExitedException : Exception
 {
-    /// <summary>Creates the exception for a task that has ended.</summary>
     /// <param name="exitCode">The exit code; 128 + signal number if the task was killed by a signal.</param>
     /// <param name="cause">More information, for example that the task was unhealthy or out of memory.</param>
     /// <param name="status">The last status of the container or process, if it is known.</param>

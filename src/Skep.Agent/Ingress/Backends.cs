@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Skep.Agent.Ingress;
 
-/// <summary>The local tasks behind a published port; connections go to them in turn. Thread-safe.</summary>
+/// <summary>The local tasks behind a published port; connections go to them round-robin. Thread-safe.</summary>
 internal sealed class Backends
 {
     private readonly Lock _gate = new();
@@ -34,7 +34,7 @@ internal sealed class Backends
     }
 
     /// <summary>
-    /// Returns all addresses, beginning with the next in turn. If a task does not answer, the caller tries the next address.
+    /// Returns all addresses, beginning with the next in turn. If a task does not respond, the caller tries the next address.
     /// </summary>
     public IReadOnlyList<IPEndPoint> InTurn()
     {

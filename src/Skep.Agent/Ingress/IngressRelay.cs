@@ -6,7 +6,7 @@ namespace Skep.Agent.Ingress;
 
 /// <summary>
 /// Makes ports that services publish in ingress mode available on this machine. If a node runs tasks of a service, it listens on the
-/// published port and forwards connections to these tasks in turn. Other nodes do not listen.
+/// published port and forwards connections to these tasks round-robin. Other nodes do not listen.
 /// </summary>
 /// <param name="problem">Called with a task and the reason if a port of the task is not open; with an empty text when it is.</param>
 /// <param name="limits">The limits for each port.</param>
@@ -21,7 +21,7 @@ internal sealed class IngressRelay(Action<string, string> problem, RelayLimits l
         p.PublishMode == PortConfig.Types.PublishMode.Ingress && p.PublishedPort is > 0 and <= IPEndPoint.MaxPort
         && p.TargetPort is > 0 and <= IPEndPoint.MaxPort && p.Protocol != PortConfig.Types.Protocol.Sctp) ?? [];
 
-    /// <summary>Begins to forward the task's ports to a running task.</summary>
+    /// <summary>Starts forwarding the task's ports to a running task.</summary>
     public void Add(SwarmTask task, IPAddress address)
     {
         foreach (PortConfig port in PortsOf(task))

@@ -7,7 +7,7 @@ using Skep.Linux;
 namespace Skep.Agent.Ingress;
 
 /// <summary>
-/// A published port of this machine. It opens when it has a local task. If another program uses the port, it tries again and again.
+/// A published port of this machine. It opens when it has a local task. If another process uses the port, it keeps retrying.
 /// </summary>
 internal sealed class PublishedPort : IAsyncDisposable
 {
@@ -26,8 +26,7 @@ internal sealed class PublishedPort : IAsyncDisposable
     private readonly CancellationToken _connections;
     private readonly Task _running;
 
-    /// <summary>Begins to open the port.</summary>
-    /// <param name="port">The number of the port.</param>
+    /// <summary>Starts opening the port.</summary>
     /// <param name="protocol">TCP or UDP.</param>
     /// <param name="limits">The limits for the port.</param>
     /// <param name="problem">Called with the reason if the port is not open; with an empty text when it is.</param>

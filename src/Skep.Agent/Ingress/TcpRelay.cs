@@ -11,7 +11,6 @@ namespace Skep.Agent.Ingress;
 /// Connections continue after the socket has stopped listening, so that a service that ends can complete its requests.
 /// </summary>
 /// <param name="listener">The listening socket.</param>
-/// <param name="port">The number of the port.</param>
 /// <param name="backends">The tasks.</param>
 /// <param name="limits">The limits for the port.</param>
 /// <param name="connections">Cancels the connections.</param>

@@ -35,7 +35,7 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
                 }
                 catch (SocketException) when (!ct.IsCancellationRequested)
                 {
-                    // An earlier answer did not reach its client, which the kernel reports in the next call.
+                    // An earlier response did not reach its client, which the kernel reports in the next call.
                     continue;
                 }
 
@@ -115,7 +115,7 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, idle.Token);
                 try
                 {
-                    // A waiting session has no buffer: there may be thousands, and few receive an answer at the same time.
+                    // A waiting session has no buffer: there may be thousands, and few receive a response at the same time.
                     await session.Socket.ReceiveAsync(look, SocketFlags.Peek, either.Token);
                     session.Touch();
                     await PassOnAsync(session, client, either.Token);

@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Skep.Agent.Metering;
 
-/// <summary>Asks the data plane on this machine for its statistics.</summary>
+/// <summary>Queries the statistics of this machine's data plane.</summary>
 internal sealed class DataPlaneProbe(string? socket, TimeProvider time) : IDisposable
 {
     private const int MaxResponseBytes = 32 * 1024 * 1024;

@@ -4,7 +4,7 @@ using Skep.V1;
 
 namespace Skep.Agent.Metering;
 
-/// <summary>Cuts a data plane's statistics down to what a report may hold.</summary>
+/// <summary>Truncates a data plane's statistics to fit in a report.</summary>
 internal static class DataPlaneSummaries
 {
     // For the summary's own fields.
@@ -14,7 +14,7 @@ internal static class DataPlaneSummaries
     private const int FramingBytes = 4;
 
     /// <param name="stats">The current statistics.</param>
-    /// <param name="before">Those of the report before, if there are any.</param>
+    /// <param name="before">The statistics of the previous report, if any.</param>
     /// <param name="elapsed">The time between both.</param>
     public static DataPlaneSummary Of(DataPlaneStats stats, DataPlaneStats? before, TimeSpan elapsed)
     {
@@ -46,7 +46,7 @@ internal static class DataPlaneSummaries
             return;
         }
 
-        // A service without backends stands in the list as one null, and is as urgent as a backend that is down.
+        // A service without backends is listed as one null, and is as urgent as a backend that is down.
         List<(ServiceStats Service, BackendStats? Backend)> byUrgency =
         [
             .. stats.Services.SelectMany(static s => s.Backends.DefaultIfEmpty().Select(b => (Service: s, Backend: b)))

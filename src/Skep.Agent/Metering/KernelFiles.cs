@@ -4,7 +4,7 @@ using Skep.Linux;
 namespace Skep.Agent.Metering;
 
 /// <summary>Reads /proc and /sys, where files come and go with processes: a missing or forbidden file is no error.</summary>
-/// <param name="root">The folder that holds both; empty for this machine.</param>
+/// <param name="root">The directory that holds both; empty for this machine.</param>
 internal sealed class KernelFiles(string root)
 {
     private const int MaxBytes = 1024 * 1024;
@@ -46,7 +46,7 @@ internal sealed class KernelFiles(string root)
     /// <summary>The target of a link, or null.</summary>
     public string? Link(string path) => new FileInfo(root + path).LinkTarget;
 
-    /// <summary>The paths of the folders in a folder.</summary>
+    /// <summary>The paths of the directories in a directory.</summary>
     public string[] Directories(string path)
     {
         try

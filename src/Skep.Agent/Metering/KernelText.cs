@@ -28,7 +28,7 @@ internal static class KernelText
         return double.NaN;
     }
 
-    /// <summary>The number behind a key that begins a word. The key includes its separator, as <c>rbytes=</c> does.</summary>
+    /// <summary>The number after a key that begins a word. The key includes its separator, as <c>rbytes=</c> does.</summary>
     public static double Field(ReadOnlySpan<char> text, string key)
     {
         for (int at; (at = text.IndexOf(key)) >= 0; text = text[(at + key.Length)..])

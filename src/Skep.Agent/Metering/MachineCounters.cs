@@ -16,7 +16,7 @@ internal static class MachineCounters
     // In the first line of /proc/stat: user, nice, system, irq and softirq.
     private static readonly int[] BusyColumns = [1, 2, 3, 6, 7];
 
-    /// <summary>The folders of the disks, by their numbers in the form MAJOR:MINOR.</summary>
+    /// <summary>The directories of the disks, by their numbers in the form MAJOR:MINOR.</summary>
     public static Dictionary<string, string> Disks(KernelFiles files)
     {
         var disks = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -4,17 +4,17 @@ using static Skep.Agent.Metering.KernelText;
 namespace Skep.Agent.Metering;
 
 /// <summary>
-/// Reads what single processes have used, for figures that no cgroup counts. A process's counters include the children that it waited for.
+/// Reads what single processes have used, for metrics that no cgroup counts. A process's counters include the children that it waited for.
 /// </summary>
 internal static class ProcessCounters
 {
-    /// <summary>Reading more processes of a task would take too long; its figures are absent then.</summary>
+    /// <summary>Reading more processes of a task would take too long; its metrics are absent then.</summary>
     public const int MaxProcesses = 1000;
 
     // Each thread lists its own children. Beyond so many in a task, only the first thread of each process is read.
     private const int MaxThreads = 2000;
 
-    // In /proc/PID/stat, behind the name: utime, stime, cutime and cstime.
+    // In /proc/PID/stat, after the name: utime, stime, cutime and cstime.
     private static readonly int[] CpuColumns = [11, 12, 13, 14];
 
     /// <summary>A process and its descendants.</summary>
@@ -34,7 +34,7 @@ internal static class ProcessCounters
         return found;
     }
 
-    /// <summary>Fills in the figures that are not known yet.</summary>
+    /// <summary>Fills in the metrics that are not known yet.</summary>
     public static Figures Complete(KernelFiles files, Figures known, IReadOnlyList<string> pids)
     {
         Figures sum = known;

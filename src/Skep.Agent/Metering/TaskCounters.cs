@@ -5,8 +5,8 @@ using static Skep.Agent.Metering.KernelText;
 namespace Skep.Agent.Metering;
 
 /// <summary>
-/// Reads what a container or process task has used since it started, in seconds and bytes. It asks the kernel and not the engine, whose
-/// statistics cost a request for each container.
+/// Reads what a container or process task has used since it started, in seconds and bytes. It reads from the kernel and not the engine,
+/// whose statistics cost a request for each container.
 /// </summary>
 internal sealed class TaskCounters
 {
@@ -34,7 +34,7 @@ internal sealed class TaskCounters
             return null;
         }
 
-        // If the engine is in another process namespace, its number for a container means another process here. The cgroup tells.
+        // If the engine is in another PID namespace, its pid for a container refers to another process here. The cgroup reveals that.
         Dictionary<string, string> cgroups = OwnCgroups(files, status);
         return cgroups.Count == 0 && task.Spec?.Container is not null ? null : new TaskCounters(files, status.Pid, cgroups);
     }
@@ -51,7 +51,8 @@ internal sealed class TaskCounters
         return _hasOwnNetwork ? known.Plus(Traffic(_files.Read($"/proc/{_pid}/net/dev"), static _ => true)) : known;
     }
 
-    // The folders by controller. Engines and the supervisor name a task's cgroup after its id; any other cgroup is shared with strangers.
+    // The directories by controller. Engines and the supervisor name a task's cgroup after its id; any other cgroup is shared with
+    // unrelated processes.
     private static Dictionary<string, string> OwnCgroups(KernelFiles files, ContainerStatus status)
     {
         var directories = new Dictionary<string, string>(StringComparer.Ordinal);

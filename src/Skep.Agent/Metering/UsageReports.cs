@@ -5,21 +5,23 @@ using Skep.V1;
 
 namespace Skep.Agent.Metering;
 
-/// <summary>Tells the leader what the machine and its tasks use. A report that fails is dropped, and never ends the session.</summary>
+/// <summary>Reports the usage of the machine and its tasks to the leader. A failed report is dropped, and never ends the session.</summary>
 internal sealed partial class UsageReports(
     Func<IEnumerable<SwarmTask>> tasks, string stateDirectory, string? dataPlaneSocket, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(UsageLimits.PeriodSeconds);
     private static readonly TimeSpan ShortestFirstPeriod = TimeSpan.FromSeconds(1);
 
-    // The manager that refused may only have passed the call on, to a leader that is upgraded later.
+    // The manager may only have forwarded the call, to a leader that will be upgraded later.
     private static readonly TimeSpan PeriodIfRefused = TimeSpan.FromMinutes(10);
 
     private Task<UsageReport>? _measuring;
 
     /// <summary>Runs for as long as a session does.</summary>
     /// <param name="client">The session's manager.</param>
-    /// <param name="phase">From 0 to 1: when in the period to report. All nodes find a new leader at once, and should spread out.</param>
+    /// <param name="phase">
+    /// From 0 to 1: when in the period to report. All nodes find a new leader at the same time, and should spread out.
+    /// </param>
     /// <param name="ct">Ends with the session.</param>
     public async Task RunAsync(Usage.UsageClient client, double phase, CancellationToken ct)
     {
@@ -36,7 +38,7 @@ internal sealed partial class UsageReports(
         }
     }
 
-    // Reading /proc can block, which must neither hold up the end of the session nor cost each new session another thread.
+    // Reading /proc can block, which must neither delay the end of the session nor cost each new session another thread.
     private async Task<UsageReport> MeasureAsync(UsageMeter meter, CancellationToken ct)
     {
         try

@@ -7,7 +7,7 @@ namespace Skep.Agent.Session;
 /// <summary>
 /// Reads the tasks, secrets and configs that the manager assigns to this node. It uses the call Assignments, or Tasks for managers that
 /// only know that one (1.12). If an INCREMENTAL message does not follow the previous one, it is ignored, and the stream is opened again; it
-/// then begins with a COMPLETE message.
+/// then starts with a COMPLETE message.
 /// </summary>
 internal sealed class AssignmentStream(Dispatcher.DispatcherClient client, string sessionId)
 {

@@ -4,7 +4,8 @@ using Skep.V1;
 namespace Skep.Agent.Session;
 
 /// <summary>
-/// Tells managers what is wrong with this machine: at the begin of each session, since a new leader knows nothing, and when it changes.
+/// Reports this machine's problems to the managers: when they change, and at the start of each session, because a new leader does not know
+/// them.
 /// </summary>
 internal sealed class HealthReports(TimeProvider time)
 {
@@ -55,7 +56,7 @@ internal sealed class HealthReports(TimeProvider time)
                 }
                 catch (RpcException) when (!ct.IsCancellationRequested)
                 {
-                    // The session says what is wrong with the manager.
+                    // The session reports problems with the manager.
                     await Task.Delay(Pause, time, ct);
                     continue;
                 }

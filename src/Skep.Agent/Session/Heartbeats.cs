@@ -37,7 +37,7 @@ internal sealed class Heartbeats(
     public static bool IsUnknownSession(RpcException e) => e.StatusCode is StatusCode.NotFound or StatusCode.InvalidArgument;
 
     /// <summary>Sends a heartbeat until the session's manager responds. One call at a time.</summary>
-    /// <exception cref="RpcException">The manager has refused it, or the connection has failed.</exception>
+    /// <exception cref="RpcException">The manager has rejected it, or the connection has failed.</exception>
     /// <exception cref="ManagerSilentException">Another manager responds, and the session's does not.</exception>
     /// <exception cref="SessionException">No manager has responded for two minutes.</exception>
     public async Task<HeartbeatResponse> SendAsync(string sessionId, CancellationToken ct)

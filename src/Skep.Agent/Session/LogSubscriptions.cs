@@ -7,7 +7,7 @@ using Skep.Agent.Tasks;
 namespace Skep.Agent.Session;
 
 /// <summary>
-/// Sends the logs that managers ask for. If a manager is slow, the logs are read more slowly, so that memory stays limited.
+/// Sends the logs that managers request. If a manager is slow, the logs are read more slowly, so that memory stays limited.
 /// </summary>
 internal sealed class LogSubscriptions(LogBroker.LogBrokerClient client, string manager, Worker worker, ILogger logger)
 {
@@ -103,8 +103,8 @@ internal sealed class LogSubscriptions(LogBroker.LogBrokerClient client, string 
 
     private async Task PublishAsync(SubscriptionMessage subscription, CancellationToken ct)
     {
-        // The stream is ended with a message and not cancelled, so that the manager knows that this node has sent everything. To cancel a
-        // write would cancel the call. Only a manager that does not read any more is given up.
+        // End the stream with a message, so that the manager knows that this node has sent everything. Cancelling a write would cancel the
+        // call, so that is done only if the manager has stopped reading.
         using var timeout = new CancellationTokenSource();
         await using CancellationTokenRegistration ending = ct.Register(() => timeout.CancelAfter(CloseTimeout));
         using AsyncClientStreamingCall<PublishLogsMessage, PublishLogsResponse> call = client.PublishLogs(
@@ -214,7 +214,7 @@ internal sealed class LogSubscriptions(LogBroker.LogBrokerClient client, string 
         }
         catch (Exception e) when (e is OperationCanceledException or ChannelClosedException)
         {
-            // Nobody reads the log any more.
+            // The log has no reader left.
         }
     }
 

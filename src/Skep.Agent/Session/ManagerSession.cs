@@ -96,8 +96,8 @@ internal sealed class ManagerSession(
         }
     }
 
-    // A registration waits for the store and a heartbeat does not, so a heartbeat tells a frozen manager from a busy one. Ends only with an
-    // exception.
+    // A registration waits for the store and a heartbeat does not, so a heartbeat distinguishes a frozen manager from a busy one. Ends only
+    // with an exception.
     private async Task WatchRegistrationAsync(string previousId, CancellationToken ct)
     {
         await Task.Delay(RegistrationLateAfter, time, ct);
@@ -184,7 +184,7 @@ internal sealed class ManagerSession(
             batch.Select(b => new UpdateTaskStatusRequest.Types.TaskStatusUpdate { TaskId = b.Key, Status = b.Value }));
         while (!await TrySendAsync(request, ct))
         {
-            // Whether the manager is gone is for the heartbeats to find out.
+            // The heartbeats decide whether the manager is down.
             SessionLog.ReportLate(logger, manager, ReportTimeout.TotalSeconds);
         }
         reports.Acknowledge(batch);

@@ -32,7 +32,7 @@ public sealed class Remotes
     /// <param name="random">A seeded generator, which chooses the manager.</param>
     /// <param name="save">Called with the whole list after each change, to save it; must not throw.</param>
     /// <param name="hint">
-    /// The address of a manager that may be missing in the list. While no manager in the list answers, every other attempt uses this
+    /// The address of a manager that may be missing in the list. While no manager in the list responds, every other attempt uses this
     /// address. Session messages do not replace it, because a DNS name can lead to a manager whose address has changed.
     /// </param>
     public Remotes(

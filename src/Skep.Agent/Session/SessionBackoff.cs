@@ -3,7 +3,7 @@ namespace Skep.Agent.Session;
 /// <summary>
 /// Decides how long a node waits after a failed session before it connects again: a random part of a limit, so that the nodes of a failed
 /// manager do not all reconnect at the same moment. Each time that all managers have failed, the limit grows to twice its value plus 100
-/// ms, up to 8 s. So the other managers are tried soon after one has failed, and the node registers again before its tasks are given up.
+/// ms, up to 8 s. So the other managers are tried soon after one has failed, and the node registers again before its tasks are rescheduled.
 /// Source of the numbers: moby/swarmkit agent/agent.go.
 /// </summary>
 internal sealed class SessionBackoff(Random random)
@@ -19,7 +19,7 @@ internal sealed class SessionBackoff(Random random)
     public TimeSpan Bound { get; private set; }
 
     /// <summary>Records a failure.</summary>
-    /// <param name="haveAllFailed">Whether there is no manager left that may answer immediately.</param>
+    /// <param name="haveAllFailed">Whether there is no manager left that may respond immediately.</param>
     public void Failed(bool haveAllFailed)
     {
         if (haveAllFailed || Bound == TimeSpan.Zero)

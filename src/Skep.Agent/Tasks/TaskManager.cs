@@ -7,7 +7,7 @@ using Skep.Linux;
 namespace Skep.Agent.Tasks;
 
 /// <summary>
-/// Brings one task to its desired state and monitors it. An update interrupts the current step; the next step begins with the status
+/// Brings one task to its desired state and monitors it. An update interrupts the current step; the next step starts with the status
 /// reached.
 /// </summary>
 internal sealed class TaskManager : IDisposable
@@ -29,7 +29,7 @@ internal sealed class TaskManager : IDisposable
     private CancellationTokenSource? _step;
     private TaskCompletionSource _woken = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Begins to manage the task.</summary>
+    /// <summary>Starts managing the task.</summary>
     /// <param name="task">The task with its initial status; from now on only this object changes it.</param>
     /// <param name="controller">Runs the task; null if no executor accepts it, which its status then says.</param>
     /// <param name="moved">Called with every new status, before the next step.</param>

@@ -35,7 +35,7 @@ internal static class TaskRecords
     public static byte[] Removed(string taskId) => Frame(Kind.Removed, Encoding.UTF8.GetBytes(taskId));
 
     /// <summary>Reads all records into <paramref name="tasks"/>; returns the length of the intact part.</summary>
-    /// <exception cref="InvalidDataException">The file has another format, or a record before the last one is damaged.</exception>
+    /// <exception cref="InvalidDataException">The file has another format, or a record before the last one is corrupt.</exception>
     public static int Read(ReadOnlySpan<byte> file, string path, Dictionary<string, SwarmTask> tasks)
     {
         if (file.Length < HeaderSizeBytes)
@@ -63,7 +63,7 @@ internal static class TaskRecords
             if (Crc32C.Compute(file[(at + 8)..(int)end]) != BinaryPrimitives.ReadUInt32LittleEndian(file[(at + 4)..]))
             {
                 // After a crash, the end of the file may have its new length but contain only zeros. If other data follows, the file is
-                // damaged.
+                // corrupt.
                 if (end == file.Length || file[at..].IndexOfAnyExcept((byte)0) < 0)
                 {
                     break;

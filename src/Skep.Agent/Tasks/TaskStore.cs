@@ -44,9 +44,9 @@ internal sealed partial class TaskStore : IAsyncDisposable
     /// <summary>The tasks from the file when it was opened, with their last known status.</summary>
     public IReadOnlyList<SwarmTask> Tasks { get; }
 
-    /// <summary>Opens the file in a folder; creates both if they do not exist.</summary>
+    /// <summary>Opens the file in a directory; creates both if they do not exist.</summary>
     /// <exception cref="InvalidDataException">
-    /// The file is damaged or has another format; the message names the file and the offset.
+    /// The file is corrupt or has another format; the message names the file and the offset.
     /// </exception>
     /// <exception cref="IOException">The file cannot be read or written.</exception>
     public static TaskStore Open(string directory, ILogger logger)

@@ -4,8 +4,8 @@ using Skep.Api;
 namespace Skep.Agent.Tasks;
 
 /// <summary>
-/// Keeps a task from starting on a named volume while the task that it replaces is stopping. The managers cannot always order the two:
-/// the earlier task's service may have been removed, or the node may have been cut off when that task was told to stop. Pure.
+/// Keeps a task from starting on a named volume while the task that it replaces is stopping. The managers cannot always order the two: the
+/// earlier task's service may have been removed, or the node may have been disconnected when that task was told to stop. Pure.
 /// </summary>
 internal static class VolumeWriters
 {

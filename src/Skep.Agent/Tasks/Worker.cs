@@ -129,7 +129,7 @@ internal sealed class Worker : IAsyncDisposable
     public async Task RemoveAllAsync(CancellationToken ct)
     {
         await ApplyAsync(new AssignmentsMessage { Type = AssignmentsMessage.Types.Type.Complete }, ct);
-        // An engine that is away may never say what it has.
+        // An unavailable engine may never list its containers.
         await Task.WhenAll(_background.Keys.Where(task => task != _removingOrphans)).WaitAsync(ct);
     }
 
@@ -167,7 +167,7 @@ internal sealed class Worker : IAsyncDisposable
         IController? controller = Resolve(task);
         TaskStatus status = task.Status;
 
-        // Before the task can move on: each status takes its place in the queues here, and the last one counts.
+        // Runs before the task advances, so statuses are queued in order and the last one wins.
         _reports.Put(task.Id, status);
         if (status.State != before)
         {
@@ -263,7 +263,7 @@ internal sealed class Worker : IAsyncDisposable
             Displays.Close(id);
         }
 
-        // Also where this program stops: the next one must know what the managers were told.
+        // Also during shutdown: the next run must know what was reported to the managers.
         await _store.PutStatusAsync(id, status, CancellationToken.None);
     }
 

@@ -17,7 +17,7 @@ public sealed class StateDirectory
     /// <summary>The state directory itself, an absolute path.</summary>
     public string Root { get; }
 
-    /// <summary>The folder for the certificates, with mode 0700.</summary>
+    /// <summary>The directory for the certificates, with mode 0700.</summary>
     public string CertificatesDirectory { get; }
 
     /// <summary>The node's certificate and its intermediates, as PEM.</summary>
@@ -32,7 +32,7 @@ public sealed class StateDirectory
     /// <summary>The managers that this node knows.</summary>
     public string KnownManagers => Path.Combine(Root, "state.json");
 
-    /// <summary>Creates the folders, accessible only to the owner.</summary>
+    /// <summary>Creates the directories, accessible only to the owner.</summary>
     public void Create()
     {
         WholeFile.MakeOwnerOnlyDirectory(Root);

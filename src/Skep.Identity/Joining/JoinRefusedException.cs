@@ -2,20 +2,18 @@ using Grpc.Core;
 
 namespace Skep.Identity.Joining;
 
-/// <summary>A manager has refused the node for good: trying again with the same token or certificate is useless.</summary>
+/// <summary>A manager has permanently rejected the node: trying again with the same token or certificate is useless.</summary>
 public sealed class JoinRefusedException : Exception
 {
-    /// <summary>Creates the exception from the manager's status.</summary>
     public JoinRefusedException(Status status)
         : base(RemovedNode.WithRemedy($"rpc error: code = {status.StatusCode} desc = {status.Detail}")) => StatusCode = status.StatusCode;
 
-    /// <summary>Creates the exception for a problem that this node found in the manager's answer.</summary>
+    /// <summary>Creates the exception for a problem that this node found in the manager's response.</summary>
     public JoinRefusedException(string message)
         : base(message)
     {
     }
 
-    /// <summary>Creates the exception with a reason and a cause.</summary>
     public JoinRefusedException(string message, Exception cause)
         : base(message, cause)
     {

@@ -25,7 +25,7 @@ namespace Skep.Identity.Joining;
 public sealed class NodeCertificateClient(
     StateDirectory state, NodeKeyFile keys, Func<string?> pickManager, TimeProvider time, ILogger<NodeCertificateClient> logger)
 {
-    // The header has a resolution of one second, and the answer takes some time, too.
+    // The header has a resolution of one second, and the response takes some time, too.
     private static readonly TimeSpan MaxClockDifference = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RepeatFailuresAfter = TimeSpan.FromMinutes(10);
 
@@ -36,7 +36,7 @@ public sealed class NodeCertificateClient(
     /// <param name="token">The join token. With null, the node accepts any root CA; the manager then refuses it.</param>
     /// <param name="availability">The availability of the new node.</param>
     /// <param name="ct">Cancels the attempts.</param>
-    /// <exception cref="JoinRefusedException">The manager refused the node, or does not match the token.</exception>
+    /// <exception cref="JoinRefusedException">The manager rejected the node, or does not match the token.</exception>
     public async Task<NodeIdentity> JoinAsync(JoinToken? token, NodeSpec.Types.Availability availability, CancellationToken ct)
     {
         RootCa? root = NodeIdentityStore.LoadRoot(state);
@@ -188,9 +188,9 @@ public sealed class NodeCertificateClient(
         return root;
     }
 
-    /// <summary>Asks a manager for its cluster's root CA, which every manager tells everybody.</summary>
-    /// <returns>The root CA, and the manager's time: Skep's managers tell it, Docker's do not.</returns>
-    /// <exception cref="JoinRefusedException">What was answered is no root CA.</exception>
+    /// <summary>Requests the cluster's root CA from a manager. The call needs no authentication.</summary>
+    /// <returns>The root CA, and the manager's time: Skep's managers send it, Docker's do not.</returns>
+    /// <exception cref="JoinRefusedException">The response is not a root CA.</exception>
     public static async Task<(RootCa Root, DateTimeOffset? ManagersTime)> AskRootAsync(GrpcChannel channel, CancellationToken ct)
     {
         var client = new CA.CAClient(channel);

@@ -32,7 +32,7 @@ public sealed record DataKeys(byte[]? Current, byte[]? Pending = null, bool Need
     public IReadOnlyList<ReadOnlyMemory<byte>> Older => Pending is null ? [] : [Current!];
 
     /// <summary>
-    /// Begins a change of the key if one is needed and none is in progress. Save the result before using the pending key.
+    /// Starts a change of the key if one is needed and none is in progress. Save the result before using the pending key.
     /// </summary>
     public DataKeys BeginChange() =>
         NeedsRotation && Pending is null && Current is not null ? new(Current, RandomNumberGenerator.GetBytes(SizeBytes)) : this;

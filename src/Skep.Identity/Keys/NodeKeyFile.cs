@@ -35,7 +35,6 @@ public sealed class NodeKeyFile
     private TaskCompletionSource _rewrapped = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Sets the names of the files, without reading them.</summary>
-    /// <param name="state">The state directory.</param>
     /// <param name="time">Provides the time for encrypted keys.</param>
     /// <param name="unlockKey">The key for a locked manager; null if it is not locked.</param>
     public NodeKeyFile(StateDirectory state, TimeProvider time, byte[]? unlockKey = null)

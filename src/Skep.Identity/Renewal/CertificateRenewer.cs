@@ -8,7 +8,7 @@ using Skep.Linux;
 namespace Skep.Identity.Renewal;
 
 /// <summary>
-/// Renews a node's certificate: at a random point of its validity, when a manager asks for it, and when the node's role has changed,
+/// Renews a node's certificate: at a random point of its validity, when a manager requests it, and when the node's role has changed,
 /// because the certificate contains the role.
 /// </summary>
 /// <param name="source">The node's identity.</param>
@@ -24,7 +24,7 @@ public sealed class CertificateRenewer(
     private static readonly TimeSpan MinRetry = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxRetry = TimeSpan.FromHours(1);
 
-    // Timers stand still while a machine is suspended, so the clock is read again this often.
+    // Timers stop while a machine is suspended, so the clock is read again this often.
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     private readonly Channel<bool> _wanted = Channel.CreateBounded<bool>(
@@ -33,7 +33,7 @@ public sealed class CertificateRenewer(
     // -1 accepts any role.
     private int _expectedRole = -1;
 
-    /// <summary>Renews the certificate now, for instance because a manager has set its state to ROTATE.</summary>
+    /// <summary>Renews the certificate now, for example because a manager has set its state to ROTATE.</summary>
     public void RenewNow() => _wanted.Writer.TryWrite(true);
 
     /// <summary>Renews the certificate until it contains this role; does nothing if it already does.</summary>

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Skep.Identity.Tls;
 
-/// <summary>Streams between brokers, which may run on any node. Each side shows the certificate of its node.</summary>
+/// <summary>Streams between brokers, which may run on any node. Each side presents its node certificate.</summary>
 public static class BrokerStream
 {
     private static readonly SslApplicationProtocol Protocol = new("skep-streams/1");
@@ -13,10 +13,9 @@ public static class BrokerStream
 
     /// <summary>Connects to the broker on a node.</summary>
     /// <param name="source">The identity of this node.</param>
-    /// <param name="nodeId">The other node, which must show its certificate.</param>
+    /// <param name="nodeId">The other node, which must present its certificate.</param>
     /// <param name="address">Its host:port.</param>
-    /// <param name="ct">Cancels the attempt.</param>
-    /// <exception cref="IOException">The broker cannot be reached, or another node answers.</exception>
+    /// <exception cref="IOException">The broker cannot be reached, or another node responds.</exception>
     public static async Task<Stream> DialAsync(NodeIdentitySource source, string nodeId, string address, CancellationToken ct)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -40,7 +39,7 @@ public static class BrokerStream
         }
     }
 
-    /// <summary>Makes sure that a connection is another node's of this cluster.</summary>
+    /// <summary>Verifies that the peer is another node of this cluster.</summary>
     /// <exception cref="IOException">It is not.</exception>
     public static async Task<Stream> AcceptAsync(ServerTls tls, Stream plain, CancellationToken ct)
     {

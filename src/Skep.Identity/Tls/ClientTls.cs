@@ -19,7 +19,7 @@ public static class ClientTls
     {
         SslClientAuthenticationOptions options = Base();
 
-        // The node has nothing to check the certificate against yet. The root CA in the answer must have the digest in the join token.
+        // The node has nothing to check the certificate against yet. The root CA in the response must have the digest in the join token.
 #pragma warning disable CA5359
         options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
 #pragma warning restore CA5359

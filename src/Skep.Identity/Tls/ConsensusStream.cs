@@ -9,7 +9,7 @@ namespace Skep.Identity.Tls;
 
 /// <summary>
 /// Streams between managers for Raft. They use TLS on the same port as everything else, and their own protocol name in the handshake.
-/// HTTP/2 frames around the messages would only cost time. A stream begins with the member id of the sender, whose certificate must match
+/// HTTP/2 frames around the messages would only cost time. A stream starts with the member id of the sender, whose certificate must match
 /// it.
 /// </summary>
 public static class ConsensusStream
@@ -23,7 +23,6 @@ public static class ConsensusStream
     /// <param name="source">The identity of this node.</param>
     /// <param name="self">The id of this member.</param>
     /// <param name="address">The other manager's host:port.</param>
-    /// <param name="ct">Cancels the attempt.</param>
     /// <returns>The stream, and the node id in the other manager's certificate.</returns>
     /// <exception cref="IOException">The other manager cannot be reached, or is not a manager of this cluster.</exception>
     public static async Task<(Stream Stream, string NodeId)> DialAsync(

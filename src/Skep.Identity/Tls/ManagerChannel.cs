@@ -97,7 +97,7 @@ public static class ManagerChannel
         () => Sockets(
             tls, async (context, ct) => await SecureAsync(await ConnectAsync(endpoint, ct), tls, context.DnsEndPoint.Host, ct), pings));
 
-    // Pings detect a manager that does not answer. They are sent only to Skep's managers: Go's servers disconnect clients that ping often,
+    // Pings detect a manager that does not respond. They are sent only to Skep's managers: Go's servers disconnect clients that ping often,
     // and a node's heartbeats have the same effect there.
     private static SocketsHttpHandler Sockets(
         SslClientAuthenticationOptions tls,

@@ -18,7 +18,7 @@ internal static class PresentedCertificate
     }
 
     /// <summary>
-    /// .NET omits certificates that it takes for roots. It mistakes the intermediate certificate of a Docker Swarm that changes its root
+    /// .NET omits certificates that it considers roots. It mistakes the intermediate certificate of a Docker Swarm that changes its root
     /// for one (see <see cref="Certificates.SameNameChain"/>), and its public API cannot force it to include it.
     /// </summary>
     private static SslStreamCertificateContext WithAll(NodeIdentity identity, SslStreamCertificateContext otherwise)

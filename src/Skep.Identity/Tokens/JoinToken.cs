@@ -10,7 +10,7 @@ namespace Skep.Identity.Tokens;
 /// PEM bytes, 50 characters in base 36; with it the node recognizes the cluster. The secret is 16 random bytes, 25 characters in base 36;
 /// with it the cluster recognizes the node.
 /// </summary>
-/// <remarks>If a cluster requires FIPS, the token begins with <c>SWMTKN-2-1-…</c> (source: moby/swarmkit ca/config.go).</remarks>
+/// <remarks>If a cluster requires FIPS, the token starts with <c>SWMTKN-2-1-…</c> (source: moby/swarmkit ca/config.go).</remarks>
 public sealed record JoinToken
 {
     /// <summary>SwarmKit's error text for an invalid token.</summary>

@@ -12,7 +12,7 @@ namespace Skep.Manager.Recovery;
 /// <summary>The identity of the first manager of a restored cluster.</summary>
 public static class RestoredManager
 {
-    /// <summary>Signs the new manager's certificate with the cluster's CA and saves it, its key, and new keys for its log.</summary>
+    /// <summary>Signs the new manager's certificate with the cluster's CA, and saves it with its key and new log keys.</summary>
     /// <param name="state">A state directory without an identity.</param>
     /// <returns>The log's data key, and the key that locks the key file; null if autolock is off.</returns>
     public static (byte[] DataKey, byte[]? UnlockKey) Write(StateDirectory state, RestoredCluster cluster, TimeProvider time)

@@ -119,7 +119,7 @@ internal static class EndingExplainer
             ? $"Choose another port with --ports, or stop the process on {where} that uses it."
             : Mentions("hostname") ? "Choose a --hostname of at most 64 letters, digits, dots and dashes."
             : Mentions("permission denied") ? "Make the file executable for the task's user, or choose another --command or --user."
-            : Mentions("executable file not found", "no such file or directory", "is in no folder")
+            : Mentions("executable file not found", "no such file or directory", "the task's PATH")
             ? "Set --command, or the first word of --args, to an executable that the task can find."
             : "Correct the service spec with swarmctl service update.";
     }

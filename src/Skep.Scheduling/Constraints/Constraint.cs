@@ -4,8 +4,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Skep.Scheduling;
 
 /// <summary>
-/// One placement constraint: a key, == or !=, and a value compared without regard to case
-/// (syntax and error words: moby/swarmkit manager/constraint/constraint.go).
+/// One placement constraint: a key, == or !=, and a value compared case-insensitively (syntax and error messages: moby/swarmkit
+/// manager/constraint/constraint.go).
 /// </summary>
 public sealed record Constraint(string Key, bool Equal, string Value)
 {
@@ -18,7 +18,7 @@ public sealed record Constraint(string Key, bool Equal, string Value)
     private static readonly SearchValues<char> ValueAny =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:-_ \t\n\f\r.*()?+[]\\^$|/");
 
-    /// <summary>Parses all expressions or says, in SwarmKit's words, what is wrong with the first bad one.</summary>
+    /// <summary>Parses all expressions, or returns SwarmKit's error for the first invalid one.</summary>
     public static bool TryParse(
         IEnumerable<string> expressions,
         [NotNullWhen(true)] out IReadOnlyList<Constraint>? constraints,
@@ -38,7 +38,7 @@ public sealed record Constraint(string Key, bool Equal, string Value)
         return true;
     }
 
-    /// <summary>The expression as people write it.</summary>
+    /// <summary>The expression as users write it.</summary>
     public override string ToString() => $"{Key}{(Equal ? "==" : "!=")}{Value}";
 
     private static bool TryParse(string expression, [NotNullWhen(true)] out Constraint? constraint, [NotNullWhen(false)] out string? error)

@@ -5,13 +5,13 @@ using Skep.Api;
 
 namespace Skep.Scheduling;
 
-/// <summary>Whether a node is as a constraint wants it. A key nobody knows is met by no node, whatever the operator.</summary>
+/// <summary>Matches nodes against constraints. An unknown key matches no node, whatever the operator.</summary>
 public static class ConstraintMatching
 {
-    /// <summary>Prefix of constraints and spread preferences on labels an operator gave the node.</summary>
+    /// <summary>Prefix of constraints and spread preferences on node labels.</summary>
     public const string NodeLabelPrefix = PlacementKeys.NodeLabelPrefix;
 
-    /// <summary>Prefix of constraints and spread preferences on labels the engine was started with.</summary>
+    /// <summary>Prefix of constraints and spread preferences on engine labels.</summary>
     public const string EngineLabelPrefix = PlacementKeys.EngineLabelPrefix;
 
     /// <summary>Whether the node meets every constraint.</summary>
@@ -39,8 +39,8 @@ public static class ConstraintMatching
     }
 
     /// <summary>
-    /// What the node has under a key of a constraint or of a spread preference; empty where the node lacks it, null where
-    /// there is no such key. The prefix of a label key is compared without regard to case, the label itself with.
+    /// The node's value for the key of a constraint or spread preference; empty if the node lacks it, null if the key is unknown. A label
+    /// key's prefix is case-insensitive; the label itself is case-sensitive.
     /// </summary>
     public static string? ValueOf(string key, Node node)
     {
@@ -84,7 +84,7 @@ public static class ConstraintMatching
             || !int.TryParse(constraint.Value.AsSpan(slash + 1), System.Globalization.NumberStyles.None, null, out int prefixLength)
             || prefixLength > network.GetAddressBytes().Length * 8)
         {
-            // A malformed address is met by nobody.
+            // A malformed address matches no node.
             return false;
         }
         return (node is not null && Contains(network, prefixLength, node)) == constraint.Equal;
@@ -110,7 +110,7 @@ public static class ConstraintMatching
         return true;
     }
 
-    // .NET takes "10.1" and "0x7f.1" for addresses, which nobody means here.
+    // .NET would parse "10.1" and "0x7f.1" as addresses, which is never intended here.
     private static IPAddress? ParseIp(string? text)
     {
         if (string.IsNullOrEmpty(text) || !IPAddress.TryParse(text, out IPAddress? address))

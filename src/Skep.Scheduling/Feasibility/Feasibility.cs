@@ -4,12 +4,12 @@ using Skep.Api;
 namespace Skep.Scheduling;
 
 /// <summary>
-/// Can this task run on that node, and if not, why? The one answer for the scheduler, the orchestrators, the constraint
-/// enforcer and whoever explains a waiting task. Pure.
+/// Decides whether a task can run on a node, and if not, why. Shared by the scheduler, the orchestrators, the constraint enforcer and the
+/// explanations of pending tasks. Pure.
 /// </summary>
 public static class Feasibility
 {
-    /// <summary>The first filter, in order, that refuses; None when the task can run there.</summary>
+    /// <summary>The first filter, in order, that rejects the node; None when the task can run there.</summary>
     public static FeasibilityFilters FirstFailure(TaskRequirements task, NodeState node, FeasibilityFilters look = FeasibilityFilters.All)
     {
         if ((look & FeasibilityFilters.Volume) != 0 && !task.Volumes.Allow(node.Node.Id))
@@ -69,8 +69,8 @@ public static class Feasibility
         FirstFailure(task, node, look) == FeasibilityFilters.None;
 
     /// <summary>
-    /// Tasks that may not stay on a node as it is now: constraints they no longer meet, or reservations that, oldest task
-    /// first, no longer fit into what the node has.
+    /// The tasks that must leave a node: it no longer meets their constraints, or their reservations no longer fit. Older tasks have
+    /// priority.
     /// </summary>
     public static IEnumerable<SwarmTask> NoLongerFitting(Node node, IEnumerable<SwarmTask> tasksOnNode)
     {
@@ -88,17 +88,19 @@ public static class Feasibility
         }
     }
 
-    /// <summary>Whether a node takes new tasks at all.</summary>
+    /// <summary>Whether a node accepts new tasks at all.</summary>
     public static bool IsReady(Node node) =>
         node.Status?.State == NodeStatus.Types.State.Ready
         && (node.Spec?.Availability ?? NodeSpec.Types.Availability.Active) == NodeSpec.Types.Availability.Active;
 
-    /// <summary>Whether a platform a task names is the node's; machine names of the same thing are equal, empty is any.</summary>
+    /// <summary>Whether a task's platform matches the node's. Architecture aliases are equal, and empty matches any.</summary>
     public static bool IsSamePlatform(Platform wanted, Platform node) =>
         (wanted.Os.Length == 0 || wanted.Os == node.Os)
         && (wanted.Architecture.Length == 0 || Architecture(wanted.Architecture) == Architecture(node.Architecture));
 
-    /// <summary>Whether a plugin is on a node. A node that names no log drivers is taken to have them all, as old ones name none.</summary>
+    /// <summary>
+    /// Whether a node has a plugin. A node that lists no log drivers is assumed to have all, because old nodes list none.
+    /// </summary>
     public static bool HasPlugin(RequiredPlugin plugin, Node node)
     {
         bool typeSeen = false;
@@ -119,7 +121,7 @@ public static class Feasibility
 
     private static bool HasResources(TaskRequirements task, NodeState node)
     {
-        // A task that asks for none of a thing fits where there is less than none of it left.
+        // A task that does not request a resource fits even if that resource is overcommitted.
         if ((task.NanoCpus > 0 && task.NanoCpus > node.FreeNanoCpus) || (task.MemoryBytes > 0 && task.MemoryBytes > node.FreeMemoryBytes))
         {
             return false;
@@ -136,10 +138,10 @@ public static class Feasibility
 
     private static bool HasPlugins(TaskRequirements task, Node node)
     {
-        // A node without engine has no such plugins, and other filters say what it lacks.
+        // A node without an engine has no such plugins, and other filters report that.
         if (task.Plugins.Count > 0 && node.Description?.Engine is not null)
         {
-            // Skep's agent uses no network driver of its engine's; what it has is another filter's matter.
+            // Skep's agent does not use its engine's network drivers; another filter checks its networks.
             bool drives = !SkepMark.IsOn(node);
             for (int i = 0; i < task.Plugins.Count; i++)
             {

@@ -1,13 +1,13 @@
 namespace Skep.Scheduling;
 
-/// <summary>One thing that keeps a task from a node, in words for people.</summary>
-/// <param name="Filter">Which filter refuses.</param>
-/// <param name="What">The thing in question, e.g. "memory" or "constraint node.role==manager".</param>
-/// <param name="Asked">What the task asks, e.g. "64 GiB".</param>
+/// <summary>One reason why a task cannot run on a node, as text for users.</summary>
+/// <param name="Filter">The failing filter.</param>
+/// <param name="What">The resource or property, e.g. "memory" or "constraint node.role==manager".</param>
+/// <param name="Asked">What the task requires, e.g. "64 GiB".</param>
 /// <param name="Available">What the node has, e.g. "3.2 GiB free of 7.8 GiB".</param>
 public sealed record FeasibilityFailure(FeasibilityFilters Filter, string What, string Asked, string Available)
 {
-    /// <summary>The asked amount where it is one: bytes, nano CPUs, pieces. Null for what is no amount.</summary>
+    /// <summary>The requested amount in bytes, nano CPUs or units; null if the requirement is not an amount.</summary>
     public long? AskedAmount { get; init; }
 
     /// <summary>The free amount in the same unit.</summary>

@@ -1,10 +1,10 @@
 namespace Skep.Scheduling;
 
-/// <summary>What is looked at to tell whether a task can run on a node; SwarmKit's filters in its order, then Skep's.</summary>
+/// <summary>The checks for whether a task can run on a node: SwarmKit's filters in its order, then Skep's.</summary>
 [Flags]
 public enum FeasibilityFilters
 {
-    /// <summary>Nothing is in the way.</summary>
+    /// <summary>No filter fails.</summary>
     None = 0,
 
     /// <summary>The node is READY and ACTIVE.</summary>
@@ -19,13 +19,13 @@ public enum FeasibilityFilters
     /// <summary>The node meets the placement constraints.</summary>
     Constraints = 1 << 3,
 
-    /// <summary>The node is of one of the platforms the image exists for.</summary>
+    /// <summary>The node has one of the image's platforms.</summary>
     Platform = 1 << 4,
 
     /// <summary>The host-mode ports are free on the node.</summary>
     HostPorts = 1 << 5,
 
-    /// <summary>The node has fewer active tasks of the service than the most it may have.</summary>
+    /// <summary>The node is below the service's maximum replicas per node.</summary>
     MaxReplicas = 1 << 6,
 
     /// <summary>The node has a container engine, which tasks with an image need.</summary>
@@ -34,10 +34,10 @@ public enum FeasibilityFilters
     /// <summary>The node has the generic runtime the task is for.</summary>
     Runtime = 1 << 8,
 
-    /// <summary>The node's agent is Skep's, which carries ingress ports.</summary>
+    /// <summary>The node's agent is Skep's, which supports ingress ports.</summary>
     Ingress = 1 << 9,
 
-    /// <summary>The node's agent is Docker's, which builds networks across nodes; every engine has host and bridge.</summary>
+    /// <summary>The node's agent is Docker's, which supports multi-host networks; every engine has host and bridge.</summary>
     Network = 1 << 10,
 
     /// <summary>The node holds the task's named local volumes. It is checked first, because it leaves at most one node.</summary>
@@ -46,12 +46,12 @@ public enum FeasibilityFilters
     /// <summary>Every filter: may the task be placed here?</summary>
     All = (1 << 12) - 1,
 
-    /// <summary>What a task that runs already must go on meeting: a paused node keeps its tasks.</summary>
+    /// <summary>The filters that a running task must keep passing; a paused node keeps its tasks.</summary>
     Staying = Resources | Constraints,
 
-    /// <summary>What depends on the node alone and not on the tasks it has.</summary>
+    /// <summary>The filters that depend only on the node, not on its tasks.</summary>
     NodeOnly = Ready | Plugins | Constraints | Platform | Engine | Runtime | Ingress | Network | Volume,
 
-    /// <summary>What changes with every task the node gets.</summary>
+    /// <summary>The filters whose result changes with each task on the node.</summary>
     Usage = Resources | HostPorts | MaxReplicas,
 }

@@ -3,7 +3,7 @@ using Docker.Swarmkit.V1;
 
 namespace Skep.Scheduling;
 
-/// <summary>Everything that keeps a task from a node, with what is asked and what there is; for people who want to mend it.</summary>
+/// <summary>Lists every reason why a task cannot run on a node, with the required and the available values.</summary>
 public static class FeasibilityReport
 {
     private const string Nothing = "none";
@@ -22,7 +22,7 @@ public static class FeasibilityReport
         return failures;
     }
 
-    /// <summary>What would get the better of a filter, as one sentence.</summary>
+    /// <summary>How to pass a filter, in one sentence.</summary>
     public static string Remedy(FeasibilityFilters filter, TaskRequirements task) => filter switch
     {
         // The port rules out Docker's agents and the network rules out Skep's, so no further node helps.

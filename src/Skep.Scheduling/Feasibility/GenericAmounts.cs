@@ -3,15 +3,15 @@ using Docker.Swarmkit.V1;
 namespace Skep.Scheduling;
 
 /// <summary>
-/// Generic resources that are free on a node: counted ones, and named ones of which each piece has its own name. A task asks
-/// for a number of either and is told which ones it got (facts: moby/swarmkit api/genericresource).
+/// The free generic resources of a node: discrete (counted) and named. A task requests a count of either kind and is assigned specific
+/// units (facts: moby/swarmkit api/genericresource).
 /// </summary>
 public sealed class GenericAmounts
 {
     private readonly Dictionary<string, long> _counted;
     private readonly Dictionary<string, SortedSet<string>> _named;
 
-    /// <summary>All of a node's.</summary>
+    /// <summary>All generic resources of a node.</summary>
     public GenericAmounts(IEnumerable<GenericResource> resources)
     {
         _counted = new(StringComparer.Ordinal);
@@ -41,7 +41,7 @@ public sealed class GenericAmounts
         }
     }
 
-    /// <summary>What is asked, by kind. Only counts can be asked for.</summary>
+    /// <summary>The requested counts by kind. Named units cannot be requested.</summary>
     public static IReadOnlyList<KeyValuePair<string, long>> Asked(IEnumerable<GenericResource> reservations)
     {
         Dictionary<string, long>? requested = null;
@@ -56,15 +56,15 @@ public sealed class GenericAmounts
         return requested is null ? [] : [.. requested];
     }
 
-    /// <summary>A copy that changes on its own.</summary>
+    /// <summary>An independent copy.</summary>
     public GenericAmounts Copy() => new(this);
 
-    /// <summary>How many pieces of a kind are free.</summary>
+    /// <summary>How many units of a kind are free.</summary>
     public long Free(string kind) =>
         _named.TryGetValue(kind, out SortedSet<string>? names) ? names.Count : _counted.GetValueOrDefault(kind);
 
-    /// <summary>Takes pieces for a task; the caller has checked that they are free.</summary>
-    /// <returns>What the task got, to be recorded in it.</returns>
+    /// <summary>Claims units for a task; the caller has checked that they are free.</summary>
+    /// <returns>The assigned resources, to be recorded in the task.</returns>
     public List<GenericResource> Claim(IReadOnlyList<KeyValuePair<string, long>> requested)
     {
         var got = new List<GenericResource>();
@@ -91,10 +91,10 @@ public sealed class GenericAmounts
         return got;
     }
 
-    /// <summary>Counts what a task was given before as taken.</summary>
+    /// <summary>Marks a task's previously assigned resources as used.</summary>
     public void Take(IEnumerable<GenericResource> given) => Move(given, -1);
 
-    /// <summary>Frees what a task had.</summary>
+    /// <summary>Frees a task's resources.</summary>
     public void Return(IEnumerable<GenericResource> given) => Move(given, +1);
 
     private void Move(IEnumerable<GenericResource> given, int sign)

@@ -2,7 +2,7 @@ using Docker.Swarmkit.V1;
 
 namespace Skep.Scheduling;
 
-/// <summary>A port of a host that a task takes for itself.</summary>
+/// <summary>A host port that a task uses exclusively.</summary>
 public readonly record struct HostPort(PortConfig.Types.Protocol Protocol, uint Port)
 {
     public override string ToString() => $"{Port}/{Protocol.ToString().ToLowerInvariant()}";
@@ -21,7 +21,7 @@ public readonly record struct HostPort(PortConfig.Types.Protocol Protocol, uint 
         return ports is null ? [] : [.. ports];
     }
 
-    /// <summary>The ports a task publishes: the allocated ones, or before that the ones asked for.</summary>
+    /// <summary>The ports a task publishes: the allocated ones, or before that the ones requested.</summary>
     public static IReadOnlyList<PortConfig> PublishedBy(SwarmTask task) => task.Endpoint switch
     {
         null => [],

@@ -1,8 +1,8 @@
 namespace Skep.Scheduling;
 
 /// <summary>
-/// Says over all nodes why a task has no place, in SwarmKit's words (moby/swarmkit manager/scheduler/filter.go): each node
-/// counts for the first filter that refuses it, the filter with most nodes comes first.
+/// Summarizes over all nodes why a task cannot be scheduled, in SwarmKit's words (moby/swarmkit manager/scheduler/filter.go). Each node
+/// counts for the first filter that rejects it, and the filter with the most nodes comes first.
 /// </summary>
 public sealed class NoSuitableNode
 {
@@ -36,7 +36,7 @@ public sealed class NoSuitableNode
         return result;
     }
 
-    /// <summary>Why the one node a task is bound to refuses it: the explanation alone.</summary>
+    /// <summary>Why a task's preassigned node rejects it, without the "no suitable node" prefix.</summary>
     public static string Of(FeasibilityFilters failure) =>
         Explain(failure, 1);
 

@@ -2,10 +2,10 @@ using Docker.Swarmkit.V1;
 
 namespace Skep.Scheduling;
 
-/// <summary>A node with what its tasks use of it. Pure bookkeeping; it belongs to one thread.</summary>
+/// <summary>A node and the resources that its tasks use. Pure; not thread-safe.</summary>
 public sealed class NodeState
 {
-    // Each is made when there is something to put in, since a copy of a whole fleet is made often.
+    // Allocated lazily, because whole fleets are copied often.
     private Dictionary<string, TaskUse>? _tasks;
     private Dictionary<string, int>? _activeByService;
     private Dictionary<HostPort, int>? _hostPorts;
@@ -31,10 +31,10 @@ public sealed class NodeState
     /// <summary>The node as it was last seen in the store.</summary>
     public Node Node { get; private set; }
 
-    /// <summary>CPU that is not reserved; below zero where the node shrank.</summary>
+    /// <summary>CPU that is not reserved; negative if the node shrank.</summary>
     public long FreeNanoCpus { get; private set; }
 
-    /// <summary>Memory that is not reserved; below zero where the node shrank.</summary>
+    /// <summary>Memory that is not reserved; negative if the node shrank.</summary>
     public long FreeMemoryBytes { get; private set; }
 
     /// <summary>Tasks that are wanted to run or to complete here.</summary>
@@ -46,10 +46,10 @@ public sealed class NodeState
     /// <summary>The ports of the host that tasks hold.</summary>
     public IReadOnlyCollection<HostPort> HostPorts => _hostPorts?.Keys ?? (IReadOnlyCollection<HostPort>)[];
 
-    /// <summary>Ids of all tasks that hold something of the node.</summary>
+    /// <summary>Ids of all tasks that hold resources on the node.</summary>
     public IReadOnlyCollection<string> TaskIds => _tasks?.Keys ?? (IReadOnlyCollection<string>)[];
 
-    /// <summary>A node with its tasks; those that hold nothing of a node are left out.</summary>
+    /// <summary>A node with its tasks; tasks that hold no resources are ignored.</summary>
     public static NodeState Of(Node node, IEnumerable<SwarmTask> tasks)
     {
         var state = new NodeState(node);
@@ -64,8 +64,8 @@ public sealed class NodeState
     }
 
     /// <summary>
-    /// A copy to try tasks of one service on. It has the tasks of that service that are named, so that they can be removed; what other
-    /// tasks use counts, but they are not known one by one.
+    /// A copy for trying tasks of one service. It tracks the given tasks of that service, so that they can be removed; other tasks count
+    /// only in the totals.
     /// </summary>
     public NodeState CopyFor(string serviceId, IEnumerable<SwarmTask> tasks)
     {
@@ -84,7 +84,7 @@ public sealed class NodeState
         return copy;
     }
 
-    /// <summary>Whether a task takes room on its node: it was placed there and has not ended.</summary>
+    /// <summary>Whether a task holds resources on its node: it was assigned and has not ended.</summary>
     public static bool Holds(SwarmTask task) =>
         task.NodeId.Length > 0 && (task.Status?.State ?? TaskState.New) is > TaskState.Pending and <= TaskState.Running;
 
@@ -98,13 +98,13 @@ public sealed class NodeState
     public Quantities HeldBy(string taskId) =>
         _tasks?.GetValueOrDefault(taskId) is { } use ? new(use.NanoCpus, use.MemoryBytes) : default;
 
-    /// <summary>Free pieces of a generic resource.</summary>
+    /// <summary>Free units of a generic resource.</summary>
     public long FreeGeneric(string kind) => _generic?.Free(kind) ?? 0;
 
     /// <summary>Whether a task here holds the port.</summary>
     public bool IsUsed(HostPort port) => _hostPorts?.ContainsKey(port) == true;
 
-    /// <summary>Picks the pieces of generic resources a task gets. They count as taken once the task is put.</summary>
+    /// <summary>Picks the generic resources for a task. They count as used once the task is added.</summary>
     public IReadOnlyList<GenericResource> ChooseGeneric(TaskRequirements requested)
     {
         if (requested.Generic.Count == 0 || _generic is null)
@@ -116,7 +116,7 @@ public sealed class NodeState
         return chosen;
     }
 
-    /// <summary>The node changed: its tasks stay, what is free is counted anew.</summary>
+    /// <summary>Updates the node: its tasks stay, and free resources are recomputed.</summary>
     public void Refresh(Node node)
     {
         Node = node;
@@ -133,14 +133,14 @@ public sealed class NodeState
         }
     }
 
-    /// <summary>Counts a task, or what changed of it.</summary>
+    /// <summary>Adds or updates a task.</summary>
     public void Put(SwarmTask task) => Put(task.Id, TaskUse.Of(task));
 
     /// <summary>Counts a task that is just being placed here.</summary>
     public void Put(string taskId, TaskRequirements requested, IReadOnlyList<GenericResource> given) =>
         Put(taskId, new(requested.ServiceId, true, requested.NanoCpus, requested.MemoryBytes, given, requested.HostPorts));
 
-    /// <summary>Counts several tasks that ask the same, for which the caller has found room. They are not known one by one.</summary>
+    /// <summary>Adds several identical tasks that are known to fit. They count only in the totals.</summary>
     public void Fill(TaskRequirements requested, int tasks)
     {
         if (tasks == 0)
@@ -157,7 +157,7 @@ public sealed class NodeState
         CountActive(requested.ServiceId, tasks);
     }
 
-    /// <summary>A task is gone or has ended.</summary>
+    /// <summary>Removes a task that was deleted or has ended.</summary>
     public bool Remove(string taskId)
     {
         if (_tasks is null || !_tasks.Remove(taskId, out TaskUse? use))
@@ -238,7 +238,7 @@ public sealed class NodeState
         _activeByService[serviceId] = _activeByService.GetValueOrDefault(serviceId) + tasks;
     }
 
-    /// <summary>What was counted for a task, kept so that exactly that is given back.</summary>
+    /// <summary>What was counted for a task, so that exactly that amount is released.</summary>
     internal sealed record TaskUse(
         string ServiceId,
         bool Active,

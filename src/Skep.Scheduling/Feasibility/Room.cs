@@ -1,9 +1,9 @@
 namespace Skep.Scheduling;
 
-/// <summary>Counts how many tasks that ask the same a node can take, without placing them one by one. Pure.</summary>
+/// <summary>Counts how many identical tasks fit on a node, without placing them one by one. Pure.</summary>
 public static class Room
 {
-    /// <summary>How many such tasks the node can take; <see cref="int.MaxValue"/> where nothing limits them.</summary>
+    /// <summary>How many such tasks fit; <see cref="int.MaxValue"/> if nothing limits them.</summary>
     public static int On(NodeState node, TaskRequirements task)
     {
         if (!Feasibility.Fits(task, node))

@@ -5,8 +5,8 @@ using Skep.Api;
 namespace Skep.Scheduling;
 
 /// <summary>
-/// What a task asks of a node, read once from the task. Tasks of one service and spec version ask the same, so one of these
-/// serves them all.
+/// What a task requires of a node, parsed once. Tasks of one service and spec version have the same requirements, so they share one
+/// instance.
 /// </summary>
 public sealed class TaskRequirements
 {
@@ -52,37 +52,37 @@ public sealed class TaskRequirements
     /// <summary>The service, whose tasks are spread; empty for a task without one.</summary>
     public string ServiceId { get; }
 
-    /// <summary>Reserved CPU, 1e9 a core.</summary>
+    /// <summary>Reserved CPU; 1e9 is one core.</summary>
     public long NanoCpus { get; }
 
     /// <summary>Reserved memory.</summary>
     public long MemoryBytes { get; }
 
-    /// <summary>Reserved CPU and memory, which count for its role.</summary>
+    /// <summary>Reserved CPU and memory, which count toward its share.</summary>
     public Quantities Quantities => new(NanoCpus, MemoryBytes);
 
-    /// <summary>Reserved pieces of generic resources by kind.</summary>
+    /// <summary>Reserved units of generic resources by kind.</summary>
     public IReadOnlyList<KeyValuePair<string, long>> Generic { get; } = [];
 
     /// <summary>Placement constraints.</summary>
     public IReadOnlyList<Constraint> Constraints { get; } = [];
 
-    /// <summary>Why the constraints cannot be read; no node meets such ones. The control API lets none through.</summary>
+    /// <summary>The parse error of the constraints; no node meets invalid ones. The control API rejects them.</summary>
     public string? ConstraintError { get; }
 
     /// <summary>Platforms it runs on; empty for any.</summary>
     public IReadOnlyList<Platform> Platforms { get; } = [];
 
-    /// <summary>The most active tasks of the service on one node; 0 for no bound.</summary>
+    /// <summary>The maximum replicas per node; 0 for no limit.</summary>
     public ulong MaxReplicas { get; }
 
-    /// <summary>Ports it takes on its host.</summary>
+    /// <summary>The host ports that it needs.</summary>
     public IReadOnlyList<HostPort> HostPorts { get; }
 
     /// <summary>Whether it publishes a port on every node.</summary>
     public bool HasIngressPort { get; }
 
-    /// <summary>A network of the task's that engines do not have by themselves; null where there is none.</summary>
+    /// <summary>A multi-host network of the task; null if it has none.</summary>
     public string? NetworkAcrossNodes { get; }
 
     /// <summary>Plugins its node must have.</summary>
@@ -94,19 +94,19 @@ public sealed class TaskRequirements
     /// <summary>The generic runtime it is for, or null.</summary>
     public string? RuntimeKind { get; }
 
-    /// <summary>Node properties to spread over, strongest first.</summary>
+    /// <summary>Node properties to spread over, highest priority first.</summary>
     public IReadOnlyList<string> SpreadKeys { get; } = [];
 
-    /// <summary>Equal for requirements that ask the same of a node apart from what its other tasks use.</summary>
+    /// <summary>Equal for requirements that pass the same node-only filters.</summary>
     public string NodeOnlyKey { get; private set; }
 
     /// <summary>What its volumes require. The task does not say where they are, so see <see cref="With"/>.</summary>
     public VolumeTies Volumes { get; private set; } = VolumeTies.None;
 
-    /// <summary>What a task asks.</summary>
+    /// <summary>The requirements of a task.</summary>
     public static TaskRequirements Of(SwarmTask task) => new(task);
 
-    /// <summary>What a service's task would ask, before there is one.</summary>
+    /// <summary>The requirements of a service's next task.</summary>
     public static TaskRequirements Of(Service service) => new(new SwarmTask
     {
         ServiceId = service.Id,
@@ -189,7 +189,7 @@ public sealed class TaskRequirements
 
 /// <summary>A plugin a task's node must have.</summary>
 /// <param name="Type">"Volume", "Network" or "Log".</param>
-/// <param name="Name">The driver's name; ":latest" is understood where no tag is given.</param>
+/// <param name="Name">The driver's name; ":latest" is implied if there is no tag.</param>
 public sealed record RequiredPlugin(string Type, string Name)
 {
     /// <summary>The type of network drivers.</summary>

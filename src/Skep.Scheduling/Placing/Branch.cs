@@ -1,15 +1,15 @@
 namespace Skep.Scheduling;
 
-/// <summary>A part of the fleet that hands out its best node: either nodes by score, or branches by how many tasks they have.</summary>
+/// <summary>A part of the fleet that yields its best node: either nodes ordered by score, or branches ordered by task count.</summary>
 internal abstract class Branch
 {
     /// <summary>Active tasks of the service on all nodes of the branch.</summary>
     public int Tasks { get; set; }
 
-    /// <summary>Takes out the node that is to get the next task; -1 when no node has room.</summary>
+    /// <summary>Removes the node that gets the next task; -1 if no node has capacity.</summary>
     public abstract int Take();
 
-    /// <summary>Gives back the node just taken, which got a task.</summary>
+    /// <summary>Returns the node that was just taken, after it got a task.</summary>
     /// <param name="score">Its new score.</param>
     /// <param name="hasCapacity">Whether another such task would fit.</param>
     public abstract void Return(ulong score, bool hasCapacity);
@@ -18,14 +18,14 @@ internal abstract class Branch
     public abstract void Seal();
 }
 
-/// <summary>Nodes, the one with the least score first.</summary>
+/// <summary>Nodes, the one with the lowest score first.</summary>
 internal sealed class NodeBranch(int capacity) : Branch
 {
     private readonly List<(int Number, ulong Score)> _added = new(capacity);
     private PriorityQueue<int, ulong> _heap = new();
     private int _taken;
 
-    /// <summary>Adds a node with room.</summary>
+    /// <summary>Adds a node with free capacity.</summary>
     public void Add(int number, ulong score) => _added.Add((number, score));
 
     public override void Seal() => _heap = new(_added);
@@ -42,7 +42,7 @@ internal sealed class NodeBranch(int capacity) : Branch
     }
 }
 
-/// <summary>Branches by the value of a node property, the one with fewest tasks first; of equals the one that came first.</summary>
+/// <summary>Branches by the value of a node property, fewest tasks first; ties go to the earliest.</summary>
 internal sealed class SpreadBranch : Branch
 {
     private readonly Dictionary<string, Branch> _children = new(StringComparer.Ordinal);
@@ -73,7 +73,7 @@ internal sealed class SpreadBranch : Branch
 
     public override int Take()
     {
-        // A branch without room is left out from here on.
+        // A full branch is dropped.
         while (_heap.TryDequeue(out _taken, out _))
         {
             int number = _taken.Take();

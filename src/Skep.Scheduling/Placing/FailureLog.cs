@@ -1,24 +1,24 @@
 namespace Skep.Scheduling;
 
 /// <summary>
-/// Where tasks of a service failed lately. A node where one spec failed five times in five minutes is tried last for that
-/// spec; a new spec starts afresh (numbers: moby/swarmkit manager/scheduler/nodeinfo.go).
+/// Recent task failures by node. A node on which a spec failed five times in five minutes is tried last for that spec; a new spec starts
+/// with no failures (numbers: moby/swarmkit manager/scheduler/nodeinfo.go).
 /// </summary>
 public sealed class FailureLog
 {
     /// <summary>How long a failure counts.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
 
-    /// <summary>From how many failures on a node is put behind the others.</summary>
+    /// <summary>The number of failures at which a node is ranked last.</summary>
     public const int Enough = 5;
 
-    // More than that make no difference.
+    // Further failures make no difference.
     private const int Kept = 100;
 
     private readonly Dictionary<SpecKey, Dictionary<string, Queue<DateTimeOffset>>> _failures = [];
     private DateTimeOffset _pruned;
 
-    /// <summary>A task failed or was rejected.</summary>
+    /// <summary>Records that a task failed or was rejected.</summary>
     public void Add(SpecKey spec, string nodeId, DateTimeOffset at)
     {
         Prune(at);
@@ -37,7 +37,7 @@ public sealed class FailureLog
         }
     }
 
-    /// <summary>Nodes where a spec failed often enough to count, with how often.</summary>
+    /// <summary>The nodes on which a spec has reached the threshold, with their failure counts.</summary>
     public IEnumerable<(string NodeId, int Failures)> Of(SpecKey spec, DateTimeOffset now)
     {
         Prune(now);
@@ -92,6 +92,6 @@ public sealed class FailureLog
 /// <summary>One version of a service's spec.</summary>
 public readonly record struct SpecKey(string ServiceId, ulong SpecVersion)
 {
-    /// <summary>That of a task.</summary>
+    /// <summary>The spec version of a task.</summary>
     public static SpecKey Of(SwarmTask task) => new(task.ServiceId, task.SpecVersion?.Index ?? 0);
 }

@@ -4,8 +4,8 @@ using Skep.Api;
 namespace Skep.Scheduling;
 
 /// <summary>
-/// All nodes with what their tasks use, laid out so that many tasks can be placed fast: nodes have fixed numbers, what is
-/// compared most lies in arrays, and what nodes are by themselves is asked once per kind of task. Pure; for one thread.
+/// All nodes and the resources that their tasks use, laid out for fast placement: nodes have fixed indexes, the most compared values are in
+/// arrays, and node-only filters are evaluated once per kind of task. Pure; not thread-safe.
 /// </summary>
 public sealed class Fleet
 {
@@ -20,7 +20,7 @@ public sealed class Fleet
     private NodeState?[] _nodes = new NodeState?[16];
     private int[] _activeTasks = new int[16];
 
-    /// <summary>What the roles hold. Tasks on a node that is down do not count, so that their replacements have room.</summary>
+    /// <summary>The usage of each share. Tasks on a down node do not count, so that their replacements fit.</summary>
     public RoleLedger Roles { get; } = new();
 
     /// <summary>The tasks that the last round left waiting for resources. The list is replaced, never changed.</summary>
@@ -56,7 +56,7 @@ public sealed class Fleet
     /// <summary>Numbers of the nodes with active tasks of a service.</summary>
     public IReadOnlyCollection<int> NodesOf(string serviceId) => _nodesOfService.TryGetValue(serviceId, out HashSet<int>? set) ? set : [];
 
-    /// <summary>A node is new or changed.</summary>
+    /// <summary>Adds or updates a node.</summary>
     public void PutNode(Node node)
     {
         _nodeOnlyResults.Clear();
@@ -87,7 +87,7 @@ public sealed class Fleet
         }
     }
 
-    /// <summary>A node is gone, and its tasks with it.</summary>
+    /// <summary>Removes a node and its tasks.</summary>
     public void RemoveNode(string nodeId)
     {
         if (!_numbers.Remove(nodeId, out int number))
@@ -105,7 +105,7 @@ public sealed class Fleet
         _freeNumbers.Push(number);
     }
 
-    /// <summary>A placed task, or what changed of it. Where its node is not known yet it counts once the node is.</summary>
+    /// <summary>Adds or updates an assigned task. If its node is not known yet, it counts once the node is added.</summary>
     public void Put(SwarmTask task)
     {
         if (!_numbers.TryGetValue(task.NodeId, out int number))
@@ -123,7 +123,7 @@ public sealed class Fleet
         Arrive(task.Id, new(number, task.ServiceId, task.ServiceId.Length == 0 ? RolePaths.Of(task.ServiceAnnotations) : null));
     }
 
-    /// <summary>Places a task and gives it the generic resources it asks for.</summary>
+    /// <summary>Places a task and assigns its generic resources.</summary>
     /// <returns>The resources it was given.</returns>
     public IReadOnlyList<GenericResource> Place(string taskId, TaskRequirements requested, int number)
     {
@@ -135,7 +135,7 @@ public sealed class Fleet
         return given;
     }
 
-    /// <summary>A task is gone, has ended, or was not placed after all.</summary>
+    /// <summary>Removes a task that was deleted, has ended, or was not placed after all.</summary>
     /// <returns>Whether it held anything.</returns>
     public bool Remove(string taskId)
     {
@@ -192,7 +192,7 @@ public sealed class Fleet
         return result;
     }
 
-    /// <summary>By node number: may such a task run there, going by the node alone? False for numbers not in use.</summary>
+    /// <summary>By node number: whether such a task passes the node-only filters. False for unused numbers.</summary>
     public ReadOnlySpan<bool> NodeOnly(TaskRequirements task)
     {
         if (!_nodeOnlyResults.TryGetValue(task.NodeOnlyKey, out bool[]? responses))
@@ -230,7 +230,7 @@ public sealed class Fleet
         }
     }
 
-    // Leave and Arrive stand before and after the change of a node's state.
+    // Call Leave before and Arrive after changing a node's state.
     private void Leave(string taskId, int forNumber)
     {
         if (_homes.TryGetValue(taskId, out Home home))
@@ -306,6 +306,6 @@ public sealed class Fleet
     }
 
     // Where a task counts. A task whose node is unknown has number -1, and the node's id in the service's place. Only a task without a
-    // service has a role of its own.
+    // service has its own share.
     private readonly record struct Home(int Number, string Service, string? Role = null);
 }

@@ -6,14 +6,14 @@ namespace Skep.Scheduling;
 public readonly record struct Placed(SwarmTask Task, int Number, IReadOnlyList<GenericResource> Given);
 
 /// <summary>
-/// Places tasks that ask the same. Each goes to the feasible node with the fewest active tasks of its service, then the fewest
-/// at all; nodes where its spec fails come last; before all that, spread preferences keep their branches even. Pure.
+/// Places tasks with identical requirements. Each goes to the feasible node with the fewest active tasks of its service, then the fewest
+/// tasks overall; nodes on which its spec keeps failing come last. Spread preferences take precedence and keep their branches even. Pure.
 /// </summary>
 public sealed class Placer(Fleet fleet, FailureLog failures)
 {
     private ulong[] _scores = [];
 
-    /// <summary>Places as many of the tasks as there is room for, from the first on.</summary>
+    /// <summary>Places as many of the tasks as fit, in order.</summary>
     /// <returns>How many were placed.</returns>
     public int Place(TaskRequirements requested, IReadOnlyList<SwarmTask> tasks, DateTimeOffset now, List<Placed> placed)
     {
@@ -49,7 +49,7 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
         return tasks.Count;
     }
 
-    // A volume leaves no choice, so no other node is looked at.
+    // A volume leaves no choice, so no other node is checked.
     private int PlaceOn(int number, TaskRequirements requested, IReadOnlyList<SwarmTask> tasks, List<Placed> placed)
     {
         int count = 0;
@@ -60,7 +60,7 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
         return count;
     }
 
-    // For one task a walk over the scores is enough; only nodes that would be better than the best so far are looked at.
+    // For one task a walk over the scores is enough; only nodes that would be better than the best so far are checked.
     private int Best(TaskRequirements requested)
     {
         ReadOnlySpan<bool> nodeOnly = fleet.NodeOnly(requested);
@@ -108,7 +108,7 @@ public sealed class Placer(Fleet fleet, FailureLog failures)
             SpreadBranch at = root;
             for (int level = 0; level < keys.Length; level++)
             {
-                // Where a node lacks the property it is in the branch of the empty value.
+                // A node without the property belongs to the branch of the empty value.
                 string value = ConstraintMatching.ValueOf(keys[level], fleet[i].Node) ?? "";
                 at.Tasks += tasks;
                 if (level == keys.Length - 1)

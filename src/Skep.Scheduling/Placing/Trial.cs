@@ -3,8 +3,8 @@ using Docker.Swarmkit.V1;
 namespace Skep.Scheduling;
 
 /// <summary>
-/// Counts how many tasks that ask the same find room on copies of nodes. A task takes one of its node's places, whichever node that is,
-/// so their number is the number that <see cref="Placer"/> places, and no node has to be chosen. Pure.
+/// Counts how many identical tasks fit on copies of nodes. Each task uses one place on whichever node it lands, so the total equals what
+/// <see cref="Placer"/> would place, and no node has to be chosen. Pure.
 /// </summary>
 public sealed class Trial
 {
@@ -12,7 +12,7 @@ public sealed class Trial
     private readonly Dictionary<string, NodeState> _nodes;
     private long _free;
 
-    /// <summary>Begins with these nodes, which the trial changes.</summary>
+    /// <summary>Starts with these nodes, which the trial modifies.</summary>
     public Trial(TaskRequirements requested, IReadOnlyCollection<NodeState> copies)
     {
         _requested = requested;
@@ -24,8 +24,8 @@ public sealed class Trial
         }
     }
 
-    /// <summary>Gives places to as many tasks as there is room for.</summary>
-    /// <returns>How many got one.</returns>
+    /// <summary>Places as many tasks as fit.</summary>
+    /// <returns>How many were placed.</returns>
     public long Place(long tasks)
     {
         long placed = Math.Min(tasks, Math.Max(0, _free));

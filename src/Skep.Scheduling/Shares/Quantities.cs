@@ -3,14 +3,13 @@ namespace Skep.Scheduling;
 /// <summary>Amounts of the resources that count for a share. Only frameworks use the last two.</summary>
 public readonly record struct Quantities(long NanoCpus, long MemoryBytes, long DiskBytes = 0, long Gpus = 0)
 {
-    /// <summary>More than anything can ask.</summary>
+    /// <summary>More than any request.</summary>
     public static readonly Quantities Unlimited = new(long.MaxValue, long.MaxValue, long.MaxValue, long.MaxValue);
 
-    /// <summary>The sum.</summary>
     public static Quantities operator +(Quantities a, Quantities b) =>
         new(a.NanoCpus + b.NanoCpus, a.MemoryBytes + b.MemoryBytes, a.DiskBytes + b.DiskBytes, a.Gpus + b.Gpus);
 
-    /// <summary>The difference, which may be below zero.</summary>
+    /// <summary>The difference, which may be negative.</summary>
     public static Quantities operator -(Quantities a, Quantities b) =>
         new(a.NanoCpus - b.NanoCpus, a.MemoryBytes - b.MemoryBytes, a.DiskBytes - b.DiskBytes, a.Gpus - b.Gpus);
 
@@ -29,7 +28,7 @@ public readonly record struct Quantities(long NanoCpus, long MemoryBytes, long D
         Math.Min(DiskBytes, other.DiskBytes),
         Math.Min(Gpus, other.Gpus));
 
-    /// <summary>With zero for each amount below zero.</summary>
+    /// <summary>With negative amounts clamped to zero.</summary>
     public Quantities NotBelowZero() => new(Math.Max(0, NanoCpus), Math.Max(0, MemoryBytes), Math.Max(0, DiskBytes), Math.Max(0, Gpus));
 
     /// <summary>Whether this has at least as much of each resource.</summary>
@@ -43,7 +42,7 @@ public readonly record struct Quantities(long NanoCpus, long MemoryBytes, long D
             each.NanoCpus > 0 && NanoCpus < long.MaxValue ? NanoCpus / each.NanoCpus : long.MaxValue,
             each.MemoryBytes > 0 && MemoryBytes < long.MaxValue ? MemoryBytes / each.MemoryBytes : long.MaxValue));
 
-    /// <summary>The dominant share: the largest part that this is of any resource of a total.</summary>
+    /// <summary>The dominant share: the largest fraction of any resource of a total.</summary>
     public double ShareOf(Quantities total) => Math.Max(
         Math.Max(Part(NanoCpus, total.NanoCpus), Part(MemoryBytes, total.MemoryBytes)),
         Math.Max(Part(DiskBytes, total.DiskBytes), Part(Gpus, total.Gpus)));

@@ -5,17 +5,17 @@ using Skep.V1;
 namespace Skep.Scheduling;
 
 /// <summary>
-/// Makes a reservation count like a task that holds all of it: on its node, and for its role. Tasks inside the reservation then reserve
+/// Makes a reservation count like a task that holds all of it: on its node, and for its share. Tasks inside the reservation then reserve
 /// nothing themselves. Such a task is never stored.
 /// </summary>
 public static class ReservationHold
 {
     private const string Prefix = "reservation.";
 
-    /// <summary>The key of the reservation that a task stands for; null for a real task.</summary>
+    /// <summary>The key of the reservation that a task represents; null for a real task.</summary>
     public static string? KeyOf(SwarmTask task) => task.Id.StartsWith(Prefix, StringComparison.Ordinal) ? task.Id[Prefix.Length..] : null;
 
-    /// <summary>The task that stands for a reservation.</summary>
+    /// <summary>The task that represents a reservation.</summary>
     public static SwarmTask Of(string key, StoredReservation reservation) => new()
     {
         Id = Prefix + key,

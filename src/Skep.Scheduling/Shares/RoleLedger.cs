@@ -3,7 +3,7 @@ using Skep.V1;
 
 namespace Skep.Scheduling;
 
-/// <summary>What each role holds of the cluster, and how much more it may have. Pure; for one thread.</summary>
+/// <summary>Tracks the usage and remaining capacity of each share (a role, in Mesos's API). Pure; not thread-safe.</summary>
 public sealed class RoleLedger
 {
     private Dictionary<string, RoleSetting> _settings = new(StringComparer.Ordinal);
@@ -14,16 +14,16 @@ public sealed class RoleLedger
     private RoleSetting[] _keeping = [];
     private bool _hasBounds;
 
-    /// <summary>CPU and memory of the nodes that take tasks.</summary>
+    /// <summary>CPU and memory of the nodes that accept tasks.</summary>
     public Quantities Total { get; internal set; }
 
-    /// <summary>What is not reserved of <see cref="Total"/>.</summary>
+    /// <summary>The unreserved part of <see cref="Total"/>.</summary>
     public Quantities Free { get; internal set; }
 
-    /// <summary>The roles that hold something.</summary>
+    /// <summary>The shares that hold resources.</summary>
     public IEnumerable<string> Holders => _usedWithin.Keys;
 
-    /// <summary>Sets a role's weight and bounds; null gives it the usual ones.</summary>
+    /// <summary>Sets a share's weight and limits; null restores the defaults.</summary>
     public void Set(string role, RoleSetting? setting)
     {
         // Copies share the old dictionary.
@@ -37,8 +37,8 @@ public sealed class RoleLedger
         _hasBounds = _keeping.Length > 0 || _settings.Values.Any(static s => s.LimitNanoCpus is not null || s.LimitMemoryBytes is not null);
     }
 
-    /// <summary>Moves a service to a role, with all that its tasks hold.</summary>
-    /// <returns>Whether it had another role.</returns>
+    /// <summary>Moves a service and its tasks' resources to a share.</summary>
+    /// <returns>Whether its share changed.</returns>
     public bool SetRoleOf(string serviceId, string role)
     {
         string before = RoleOf(serviceId);
@@ -57,22 +57,22 @@ public sealed class RoleLedger
         return true;
     }
 
-    /// <summary>The role of a service.</summary>
+    /// <summary>The share of a service.</summary>
     public string RoleOf(string serviceId) => _roleOfService.GetValueOrDefault(serviceId, RolePaths.None);
 
-    /// <summary>A role's weight among its siblings.</summary>
+    /// <summary>A share's weight among its siblings.</summary>
     public double WeightOf(string role) => _settings.GetValueOrDefault(role)?.Weight ?? 1;
 
-    /// <summary>What a role and the roles below it hold.</summary>
+    /// <summary>The usage of a share, including its descendants.</summary>
     public Quantities UsedBy(string role) => _usedWithin.GetValueOrDefault(role);
 
-    /// <summary>What a role holds without the roles below it.</summary>
+    /// <summary>The usage of a share, excluding its descendants.</summary>
     public Quantities UsedDirectlyBy(string role) => _usedDirectly.GetValueOrDefault(role);
 
     /// <summary>What the tasks of a service hold.</summary>
     public Quantities UsedByService(string serviceId) => _usedByService.GetValueOrDefault(serviceId);
 
-    /// <summary>Counts something for a role; amounts below zero give it back.</summary>
+    /// <summary>Charges resources to a share; negative amounts release them.</summary>
     public void Add(string role, Quantities amounts)
     {
         if (amounts == default)
@@ -86,14 +86,14 @@ public sealed class RoleLedger
         }
     }
 
-    /// <summary>In a copy: counts something for a role that the cluster has free.</summary>
+    /// <summary>In a copy: charges free resources of the cluster to a share.</summary>
     public void Take(string role, Quantities amounts)
     {
         Add(role, amounts);
         Free -= amounts;
     }
 
-    /// <summary>A ledger to try things on. It has the same roles and services, but not what each service holds.</summary>
+    /// <summary>A copy for trials. It has the same shares and services, but no per-service usage.</summary>
     public RoleLedger Copy()
     {
         var copy = (RoleLedger)MemberwiseClone();
@@ -102,7 +102,7 @@ public sealed class RoleLedger
         return copy;
     }
 
-    /// <summary>How much more a role may have: within its limits and those above it, and beside what is kept for others.</summary>
+    /// <summary>A share's remaining capacity: within its own and its ancestors' limits, excluding what is kept for others.</summary>
     public Quantities RoomFor(string role)
     {
         if (!_hasBounds)
@@ -117,7 +117,7 @@ public sealed class RoleLedger
         return capacity;
     }
 
-    /// <summary>What is kept for a role and not used yet. Where only CPU or only memory is kept, the other has no bound.</summary>
+    /// <summary>The unused part of what is kept for a share. If only CPU or only memory is kept, the other is unlimited.</summary>
     public Quantities StillKept(string role) => Array.Find(_keeping, s => RolePaths.IsWithin(role, s.Name)) is { } kept
         ? Quantities.Unlimited with
         {
@@ -126,7 +126,7 @@ public sealed class RoleLedger
         }
         : default;
 
-    /// <summary>Why a role may not have something; null if it may.</summary>
+    /// <summary>Why a share cannot get these resources; null if it can.</summary>
     public RoleShortage? Shortage(string role, Quantities requested)
     {
         if (RoomFor(role).Contains(requested))
@@ -147,7 +147,7 @@ public sealed class RoleLedger
         return RoleShortage.OfKept(keeper, Free, ofCpu);
     }
 
-    /// <summary>Counts something for a service, and so for its role.</summary>
+    /// <summary>Charges resources to a service, and so to its share.</summary>
     internal void AddToService(string serviceId, Quantities amounts)
     {
         Add(_usedByService, serviceId, amounts);
@@ -171,7 +171,7 @@ public sealed class RoleLedger
         MemoryBytes = limits.LimitMemoryBytes - UsedBy(limits.Name).MemoryBytes ?? long.MaxValue,
     }).NotBelowZero();
 
-    // A role may always have what is kept for itself, even where more is kept than the cluster has.
+    // A share can always use what is kept for it, even if more is kept than the cluster has.
     private Quantities CapacityExcludingKept(string role)
     {
         Quantities others = default, own = default;

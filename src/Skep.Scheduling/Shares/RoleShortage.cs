@@ -3,11 +3,11 @@ using Skep.V1;
 
 namespace Skep.Scheduling;
 
-/// <summary>Why a role may not have something.</summary>
-/// <param name="Status">For a task's status. It has no figure that changes with each task, so it is seldom written.</param>
-/// <param name="Summary">With the current figures.</param>
-/// <param name="Mend">What would help.</param>
-/// <param name="IsKeptForOthers">Whether the cause is what other roles keep, and no limit.</param>
+/// <summary>Why a share cannot get resources.</summary>
+/// <param name="Status">The text for a task's status. It contains no number that changes with each task, so it is rarely written.</param>
+/// <param name="Summary">The explanation with current usage.</param>
+/// <param name="Mend">How to fix it.</param>
+/// <param name="IsKeptForOthers">Whether the cause is resources kept for other shares, and not a limit.</param>
 public sealed record RoleShortage(string Status, string Summary, string Mend, bool IsKeptForOthers)
 {
     internal static RoleShortage OfLimit(RoleSetting role, Quantities used, Quantities requested, bool ofCpu)

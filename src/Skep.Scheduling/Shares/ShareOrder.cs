@@ -4,12 +4,11 @@ using Skep.Api;
 namespace Skep.Scheduling;
 
 /// <summary>
-/// Orders those who want resources by dominant resource fairness. Among roles with the same parent, the one with the lowest dominant
-/// share, divided by its weight, comes first; within a role, the client with the lowest share. The clients of a role itself count together
-/// as one more role below it. Pure; for one thread.
+/// Orders clients by dominant resource fairness. Among sibling roles, the lowest dominant share divided by weight comes first; within a
+/// role, the client with the lowest share. A role's own clients together count as one more child role. Pure; not thread-safe.
 /// </summary>
 /// <param name="roles">The weights, and what the roles hold.</param>
-/// <param name="total">What the cluster has.</param>
+/// <param name="total">The cluster's total resources.</param>
 public sealed class ShareOrder<T>(RoleLedger roles, Quantities total)
 {
     private readonly Place _root = new(null, "", 1, default!);

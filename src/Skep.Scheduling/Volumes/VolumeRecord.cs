@@ -26,7 +26,6 @@ public static class VolumeRecord
         volume.Copies.FirstOrDefault(c => c.NodeId == nodeId);
 
     /// <summary>Ties a service to the copy on a node. A copy that loses its last service is released.</summary>
-    /// <param name="volume">The record.</param>
     /// <param name="service">The name of the service; empty if none is known.</param>
     /// <param name="assignedTaskId">The task that is being assigned to the node; empty if the data is known to be there.</param>
     public static StoredVolume Tie(this StoredVolume volume, string service, Node node, Timestamp now, string assignedTaskId = "")
@@ -58,7 +57,7 @@ public static class VolumeRecord
         return changed;
     }
 
-    /// <summary>Notes that a node has data under the volume's name to which no service is tied.</summary>
+    /// <summary>Records that a node has data under the volume's name to which no service is tied.</summary>
     public static StoredVolume WithReleasedCopy(this StoredVolume volume, Node node, Timestamp now)
     {
         if (volume.CopyOn(node.Id) is not null || volume.Copies.Count >= MaxCopies)
@@ -83,7 +82,7 @@ public static class VolumeRecord
     public static StoredVolume Without(this StoredVolume volume, string nodeId) =>
         new() { Name = volume.Name, Copies = { volume.Copies.Where(c => c.NodeId != nodeId) } };
 
-    // In a full record, a released copy makes way.
+    // In a full record, a released copy is evicted.
     private static StoredVolumeCopy? Add(StoredVolume volume, Node node, Timestamp now)
     {
         if (volume.Copies.Count >= MaxCopies)

@@ -65,7 +65,7 @@ internal static unsafe class CgroupFiles
         return count == 0 ? Encoding.UTF8.GetString(bytes, 0, length) : "";
     }
 
-    /// <summary>Enables a version 2 controller for the cgroups below a folder.</summary>
+    /// <summary>Enables a version 2 controller for the cgroups below a directory.</summary>
     public static bool Enable(string directory, string controller)
     {
         static bool Has(string list, string word) =>

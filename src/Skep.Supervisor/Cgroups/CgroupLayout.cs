@@ -13,10 +13,10 @@ internal enum Controller
 /// hybrid form, which has its controllers in version 1 and an empty version 2 hierarchy.
 /// </summary>
 /// <param name="Unified">The mount point of version 2, or null.</param>
-/// <param name="Controllers">The folder of this process's cgroup in each mounted version 1 hierarchy, by controller name.</param>
+/// <param name="Controllers">The directory of this process's cgroup in each mounted version 1 hierarchy, by controller name.</param>
 internal sealed record CgroupLayout(string? Unified, IReadOnlyDictionary<string, string> Controllers)
 {
-    /// <summary>The hierarchy used to find and kill a task's processes. No other program moves processes in it.</summary>
+    /// <summary>The hierarchy used to find and kill a task's processes. No other process moves processes in it.</summary>
     public string? Tracking =>
         Unified
         ?? (Controllers.TryGetValue("name=systemd", out string? at)
@@ -82,7 +82,7 @@ internal sealed record CgroupLayout(string? Unified, IReadOnlyDictionary<string,
             path = path == mountRoot ? "/"
                 : path.StartsWith(mountRoot + "/", StringComparison.Ordinal) ? path[mountRoot.Length..] : "/";
         }
-        // A path that begins with "/.." belongs to a cgroup outside of this cgroup namespace.
+        // A path that starts with "/.." belongs to a cgroup outside of this cgroup namespace.
         return path == "/" || path.StartsWith("/..", StringComparison.Ordinal) ? mountPoint : mountPoint + path;
     }
 

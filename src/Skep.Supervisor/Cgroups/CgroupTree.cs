@@ -26,7 +26,7 @@ internal sealed class CgroupTree
 
     public bool CanLimit(Controller controller) => _limits.ContainsKey(controller);
 
-    /// <summary>Creates this node's folders where that is possible.</summary>
+    /// <summary>Creates this node's directories where that is possible.</summary>
     public static CgroupTree Open(CgroupLayout layout, string name)
     {
         if (layout.Tracking is not { } root)
@@ -85,7 +85,7 @@ internal sealed class CgroupTree
     }
 
     /// <summary>
-    /// The folders of a task's cgroups; the first is the one that tracks its processes. Only cgroups with a limit are used.
+    /// The directories of a task's cgroups; the first is the one that tracks its processes. Only cgroups with a limit are used.
     /// </summary>
     public IReadOnlyList<string> DirectoriesOf(string taskId, bool memory, bool cpu, bool pids)
     {
@@ -106,6 +106,6 @@ internal sealed class CgroupTree
         return directories;
     }
 
-    /// <summary>The folder with the files of a controller for a task.</summary>
+    /// <summary>The directory with the files of a controller for a task.</summary>
     public string DirectoryOf(Controller controller, string taskId) => _limits[controller] + "/task-" + taskId;
 }

@@ -4,17 +4,17 @@ using Skep.Supervisor.Protocol;
 namespace Skep.Supervisor.Files;
 
 /// <summary>
-/// The folders for tasks. Permanent files (logs, exit statuses) are in the state directory. Files that are useless after a restart of the
-/// machine (states, pipes) are on a tmpfs if there is one: with thousands of files, creating and removing one on a disk takes milliseconds.
+/// The directories for tasks. Permanent files (logs, exit statuses) are in the state directory. Files that are useless after a restart of
+/// the machine (states, pipes) are on a tmpfs if there is one: with thousands of files, creating and removing one on a disk takes
+/// milliseconds.
 /// </summary>
-/// <param name="Disk">The folder for permanent files.</param>
-/// <param name="Run">The folder for the others; the same as <paramref name="Disk"/> without a tmpfs.</param>
+/// <param name="Disk">The directory for permanent files.</param>
+/// <param name="Run">The directory for the others; the same as <paramref name="Disk"/> without a tmpfs.</param>
 internal sealed record NodeDirectories(string Disk, string Run)
 {
     private const ulong TmpfsMagic = 0x01021994;
     private const uint OwnerOnly = 0x1C0;
 
-    /// <param name="disk">The folder for permanent files.</param>
     /// <param name="name">The name that distinguishes this node from others on the machine.</param>
     public static NodeDirectories Open(string disk, string name)
     {
@@ -34,10 +34,10 @@ internal sealed record NodeDirectories(string Disk, string Run)
 
     public string RunOf(string taskId) => Run + "/" + taskId;
 
-    /// <summary>Creates a folder that only its owner can enter; succeeds if it exists.</summary>
+    /// <summary>Creates a directory that only its owner can enter; succeeds if it exists.</summary>
     public static bool Make(string directory) => Libc.MkDir(directory, OwnerOnly) == 0 || Libc.LastError == Consts.ErrExists;
 
-    /// <summary>The ids of all tasks with files in one of the folders.</summary>
+    /// <summary>The ids of all tasks with files in one of the directories.</summary>
     public IReadOnlyCollection<string> TaskIds()
     {
         var ids = new HashSet<string>(StringComparer.Ordinal);
@@ -51,7 +51,7 @@ internal sealed record NodeDirectories(string Disk, string Run)
         return ids;
     }
 
-    /// <summary>Removes the folder on the tmpfs if it contains no task.</summary>
+    /// <summary>Removes the directory on the tmpfs if it contains no task.</summary>
     public void Leave()
     {
         if (Run != Disk)
@@ -60,7 +60,7 @@ internal sealed record NodeDirectories(string Disk, string Run)
         }
     }
 
-    // Everybody can write to /dev/shm. If another user has created the folder, or if it is a symbolic link, it is not used.
+    // Everybody can write to /dev/shm. If another user has created the directory, or if it is a symbolic link, it is not used.
     private static bool IsOurs(string directory)
     {
         int fd = Libc.Open(directory, Consts.OpenReadOnly | Consts.OpenDirectory | Consts.OpenNoFollow | Consts.OpenCloseOnExec);

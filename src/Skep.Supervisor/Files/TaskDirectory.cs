@@ -5,7 +5,6 @@ using Skep.Supervisor.Protocol;
 namespace Skep.Supervisor.Files;
 
 /// <summary>The stored state of a started task, with which another supervisor can continue.</summary>
-/// <param name="TaskId">The task.</param>
 /// <param name="BootId">The boot in which it was started. After another boot, none of its processes can be alive.</param>
 /// <param name="Pid">Its main process; 0 while it is unknown.</param>
 /// <param name="StartTicks">When that process started, in clock ticks since boot; together with the pid it identifies the process.</param>

@@ -163,7 +163,7 @@ internal sealed unsafe class LogCursor(string directory) : IDisposable
                 uint size = BinaryPrimitives.ReadUInt32LittleEndian(rest[9..]);
                 if (size > LineSplitter.MaxRecordBytes)
                 {
-                    // The file is damaged, and the position of its next record is unknown.
+                    // The file is corrupt, and the position of its next record is unknown.
                     _length = _at = 0;
                     _offset = long.MaxValue;
                 }

@@ -137,7 +137,7 @@ internal static unsafe partial class Libc
     /// <summary>The type number of the file system that contains a path; 0 if the path does not exist.</summary>
     public static ulong FileSystemOf(string path)
     {
-        // struct statfs begins with its type; 120 bytes in all.
+        // struct statfs starts with its type; 120 bytes in all.
         ulong* result = stackalloc ulong[32];
         return StatFs(path, result) == 0 ? result[0] : 0;
     }

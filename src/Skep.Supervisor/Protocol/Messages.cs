@@ -9,12 +9,11 @@ internal enum TaskPhase : byte
 }
 
 /// <summary>The state of a task. It is sent after each change, and for all tasks after a Hello that requests it.</summary>
-/// <param name="TaskId">The task.</param>
 /// <param name="Pid">Its main process; 0 before the start.</param>
 /// <param name="ExitCode">0-255 if the process exited by itself, 128 + signal if a signal ended it, -1 if it is unknown.</param>
 /// <param name="Signal">The signal that ended it, or 0.</param>
 /// <param name="OomKilled">Whether the kernel has killed a process of the task because of its memory limit.</param>
-/// <param name="Error">Why the task ended, if the exit status does not tell; otherwise empty.</param>
+/// <param name="Error">Why the task ended, if the exit status does not explain it; otherwise empty.</param>
 /// <param name="StartedAtMs">The Unix time of the start; 0 before it.</param>
 /// <param name="FinishedAtMs">The Unix time of the end; 0 before it.</param>
 internal sealed record TaskReport(
@@ -56,7 +55,6 @@ internal sealed record TaskReport(
 }
 
 /// <summary>A request for a task's log.</summary>
-/// <param name="TaskId">The task.</param>
 /// <param name="Stdout">Whether to send its stdout.</param>
 /// <param name="Stderr">Whether to send its stderr.</param>
 /// <param name="SinceUnixNs">Send only records since this time.</param>
@@ -79,7 +77,7 @@ internal sealed record LogRequest(
         new(r.Text(), r.Flag(), r.Flag(), r.I64(), r.I64(), r.Flag());
 }
 
-/// <summary>The supervisor's answer to a Hello.</summary>
+/// <summary>The supervisor's response to a Hello.</summary>
 /// <param name="Version">The version of its protocol.</param>
 /// <param name="Pid">Its process id.</param>
 /// <param name="MemoryLimits">Whether it supports memory limits.</param>

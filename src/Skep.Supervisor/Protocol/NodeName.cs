@@ -3,7 +3,7 @@ using System.Text;
 namespace Skep.Supervisor.Protocol;
 
 /// <summary>
-/// Derives a name for a node from its state directory, for its cgroups and its folder on the tmpfs. So several nodes can run on one
+/// Derives a name for a node from its state directory, for its cgroups and its directory on the tmpfs. So several nodes can run on one
 /// machine.
 /// </summary>
 internal static class NodeName
@@ -11,7 +11,7 @@ internal static class NodeName
     /// <summary>Possible locations of a tmpfs; the first is preferred.</summary>
     public static readonly string[] Tmpfs = ["/run", "/dev/shm"];
 
-    /// <summary>The name of a node's folders and cgroups.</summary>
+    /// <summary>The name of a node's directories and cgroups.</summary>
     public static string Of(string stateDir) => $"skep-{HashOf(stateDir):x16}";
 
     /// <summary>FNV-1a, 64 bit.</summary>

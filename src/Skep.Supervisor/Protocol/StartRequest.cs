@@ -21,7 +21,7 @@ internal sealed record ResourceLimit(int Resource, ulong Soft, ulong Hard);
 /// <param name="Recursive">Whether to include mounts below the source.</param>
 /// <param name="SizeBytes">The size of a tmpfs; 0 for the kernel's default.</param>
 /// <param name="Mode">
-/// The mode of a tmpfs's root folder. For a bind mount it is 0, or the mode with which the source becomes the property of the task's user.
+/// The mode of a tmpfs's root directory. For a bind mount it is 0, or the mode with which the source is handed over to the task's user.
 /// </param>
 internal sealed record TaskMount(string Source, string Target, bool ReadOnly, bool Recursive, long SizeBytes, uint Mode);
 
@@ -33,7 +33,7 @@ internal sealed record StartRequest
 
     public required string TaskId { get; init; }
 
-    /// <summary>The program and its arguments. A program without a slash is searched in the PATH of <see cref="Env"/>.</summary>
+    /// <summary>The executable and its arguments. A name without a slash is searched in the PATH of <see cref="Env"/>.</summary>
     public required IReadOnlyList<string> Argv { get; init; }
 
     public IReadOnlyList<string> Env { get; init; } = [];
@@ -74,7 +74,7 @@ internal sealed record StartRequest
     /// <summary>The maximum number of processes and threads; 0 for no limit.</summary>
     public long Pids { get; init; }
 
-    /// <summary>The minimum size limit for a log: two files with room for the longest record.</summary>
+    /// <summary>The minimum size limit for a log: two files with space for the longest record.</summary>
     public const long MinLogBytes = 64 * 1024;
 
     /// <summary>The size limit of the log.</summary>
@@ -196,7 +196,7 @@ internal sealed record StartRequest
         return null;
     }
 
-    /// <summary>Whether the id can safely be the name of a folder and a cgroup.</summary>
+    /// <summary>Whether the id can safely be the name of a directory and a cgroup.</summary>
     public static bool IsTaskId(string id)
     {
         if (id.Length is 0 or > 64)
@@ -213,7 +213,7 @@ internal sealed record StartRequest
         return true;
     }
 
-    /// <summary>Whether a relative path stays inside its folder.</summary>
+    /// <summary>Whether a relative path stays inside its directory.</summary>
     public static bool IsPrivatePath(string path)
     {
         if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))

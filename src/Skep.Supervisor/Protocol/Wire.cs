@@ -65,7 +65,7 @@ internal sealed class WireWriter
 
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);
 
-    /// <summary>Begins a frame; call <see cref="EndFrame"/> with the returned position to set its length.</summary>
+    /// <summary>Starts a frame; call <see cref="EndFrame"/> with the returned position to set its length.</summary>
     public int BeginFrame(FrameKind kind, uint requestId)
     {
         int start = Length;

@@ -218,7 +218,7 @@ internal sealed unsafe class Connection : IEventSource, IDisposable
         {
             throw new WireException("the hello is invalid");
         }
-        // The answer contains this supervisor's version. A client with another version reports that and disconnects.
+        // The response contains this supervisor's version. A client with another version reports that and disconnects.
         Write(FrameKind.Welcome, requestId, _server.Welcome.Write);
         if (version != Wire.Version)
         {

@@ -20,8 +20,7 @@ internal sealed unsafe class ControlServer : IEventSource
     private readonly HashSet<Connection> _connections = [];
     private readonly int _fd;
 
-    /// <param name="loop">The event loop.</param>
-    /// <param name="cgroups">Described in the answer to a Hello.</param>
+    /// <param name="cgroups">Described in the response to a Hello.</param>
     /// <param name="path">The path of the socket; an existing file is replaced.</param>
     public ControlServer(EventLoop loop, TaskTable tasks, CgroupTree cgroups, string path)
     {

@@ -40,7 +40,7 @@ internal sealed class LogFeed : IDisposable
         }
     }
 
-    /// <summary>Sends records as long as there is room.</summary>
+    /// <summary>Sends records as long as the connection has buffer space.</summary>
     public void Pump()
     {
         while (!_ended && _peer.HasLogCapacity)

@@ -23,7 +23,7 @@ internal static unsafe class Child
     private const int MountSetAttr = 442;
 
     /// <summary>
-    /// Whether this program was compiled ahead of time, as released ones are. Otherwise the runtime compiles methods when they are first
+    /// Whether this binary was compiled ahead of time, as released ones are. Otherwise the runtime compiles methods when they are first
     /// used, and crashes if another thread starts a garbage collection while a child is being started. (In a test this happened within
     /// 2,000 starts; when compiled ahead of time, 40,000 starts during 420,000 collections succeeded.) So without ahead-of-time
     /// compilation, no other thread may allocate memory during a start.

@@ -39,7 +39,7 @@ internal unsafe struct MountStep
     public byte Recursive;
 }
 
-/// <summary>One file in /run/secrets; if <see cref="Data"/> is null, it is a folder.</summary>
+/// <summary>One file in /run/secrets; if <see cref="Data"/> is null, it is a directory.</summary>
 internal unsafe struct FileStep
 {
     public byte* Path;

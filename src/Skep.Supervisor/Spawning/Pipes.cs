@@ -4,7 +4,7 @@ namespace Skep.Supervisor.Spawning;
 
 /// <summary>
 /// The named pipes for a task's stdout and stderr. The task's descriptor is also open for reading. So if the supervisor is gone, a write
-/// waits for room in the pipe instead of failing because there is no reader.
+/// waits for space in the pipe instead of failing because there is no reader.
 /// </summary>
 internal static class Pipes
 {

@@ -54,7 +54,7 @@ internal static unsafe class PlanBuilder
         return plan;
     }
 
-    /// <summary>The possible paths of a program, in order.</summary>
+    /// <summary>The possible paths of an executable, in order.</summary>
     public static IReadOnlyList<string> Candidates(StartRequest request)
     {
         string program = request.Argv[0];
@@ -166,7 +166,7 @@ internal static unsafe class PlanBuilder
             plan->Files[i] = steps[i];
         }
         plan->SecretsDirectory = arena.Text(SecretsDirectory);
-        // Inodes and folders need pages of their own.
+        // Inodes and directories need pages of their own.
         plan->SecretsData = arena.Text($"mode=0755,size={size + ((steps.Count + 4) * 4096L)}");
     }
 }

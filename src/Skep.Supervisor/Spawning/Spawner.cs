@@ -9,8 +9,8 @@ using Skep.Supervisor.Protocol;
 namespace Skep.Supervisor.Spawning;
 
 /// <summary>A task to start.</summary>
-/// <param name="Request">What was asked for.</param>
-/// <param name="Directory">The folder for its state and its pipes, which does not exist yet.</param>
+/// <param name="Request">The start request.</param>
+/// <param name="Directory">The directory for its state and its pipes, which does not exist yet.</param>
 /// <param name="Uid">The user id of the task.</param>
 /// <param name="Gid">The group id of the task.</param>
 /// <param name="OwnUid">The user id that was reserved for this task, or <see cref="StartRequest.TaskOwnId"/>.</param>
@@ -22,8 +22,8 @@ internal sealed record Spawned(
 
 /// <summary>
 /// Starts processes on separate threads. Executing a program may have to wait for a slow file system, and the event loop, which reads logs
-/// and answers the agent, must not wait. If the runtime does not allow other threads (<see cref="Child.IsCompiledAhead"/>), the event loop
-/// starts the processes itself.
+/// and responds to the agent, must not wait. If the runtime does not allow other threads (<see cref="Child.IsCompiledAhead"/>), the event
+/// loop starts the processes itself.
 /// </summary>
 internal sealed unsafe class Spawner : IEventSource, IDisposable
 {

@@ -27,9 +27,8 @@ internal sealed class SupervisedTask : IDisposable
     private bool _stopRequested;
     private bool _adopted;
 
-    /// <param name="loop">The event loop.</param>
-    /// <param name="directory">The folder with its log and its exit status.</param>
-    /// <param name="runDirectory">The folder with its state and its pipes.</param>
+    /// <param name="directory">The directory with its log and its exit status.</param>
+    /// <param name="runDirectory">The directory with its state and its pipes.</param>
     /// <param name="report">Its initial state.</param>
     /// <param name="onChange">Called when <see cref="Report"/> has changed.</param>
     /// <param name="onChildEnd">
@@ -41,7 +40,7 @@ internal sealed class SupervisedTask : IDisposable
         (_loop, Directory, _runDirectory, Report, _onChange, _onChildEnd) = (loop, directory, runDirectory, report, onChange, onChildEnd);
     }
 
-    /// <summary>The folder with its log and its exit status.</summary>
+    /// <summary>The directory with its log and its exit status.</summary>
     public string Directory { get; }
 
     public TaskReport Report { get; private set; }
@@ -56,7 +55,7 @@ internal sealed class SupervisedTask : IDisposable
     public event Action? LogMoved;
 
     /// <summary>
-    /// Begins to watch a process: one that was just started, or (<paramref name="adopted"/>) one that an earlier supervisor has started.
+    /// Starts watching a process: one that was just started, or (<paramref name="adopted"/>) one that an earlier supervisor has started.
     /// </summary>
     public void Watch(TaskRecord record, int pidFd, int outFd, int errFd, bool adopted)
     {
@@ -97,7 +96,7 @@ internal sealed class SupervisedTask : IDisposable
 
     /// <summary>
     /// Asks the task to stop, and kills all its processes after the grace period. The stop signal is sent only once, however often this is
-    /// called: many programs quit immediately at a second signal.
+    /// called: many applications quit immediately at a second signal.
     /// </summary>
     /// <param name="signal">0 for the task's own stop signal.</param>
     /// <param name="graceMs">A negative number for the task's own grace period.</param>

@@ -7,7 +7,7 @@ using Skep.Supervisor.Spawning;
 
 namespace Skep.Supervisor.Tasks;
 
-/// <summary>Sends the answer to a request.</summary>
+/// <summary>Sends the response to a request.</summary>
 internal delegate void Respond(ReplyCode code, string message);
 
 /// <summary>All tasks of the node that have not been removed.</summary>
@@ -31,9 +31,8 @@ internal sealed unsafe class TaskTable : IDisposable
     private readonly Dictionary<string, List<Respond>> _removing = new(StringComparer.Ordinal);
     private bool _sweeping;
 
-    /// <param name="loop">The event loop.</param>
     /// <param name="cgroups">The cgroups for the tasks.</param>
-    /// <param name="directories">The folders for the tasks.</param>
+    /// <param name="directories">The directories for the tasks.</param>
     /// <param name="nodeHash">The number that distinguishes this node from others on the machine.</param>
     public TaskTable(EventLoop loop, CgroupTree cgroups, NodeDirectories directories, ulong nodeHash)
     {
@@ -143,7 +142,7 @@ internal sealed unsafe class TaskTable : IDisposable
         respond(ReplyCode.Ok, "");
     }
 
-    /// <summary>Removes a task; kills it first if it is running. Answers when nothing is left of it.</summary>
+    /// <summary>Removes a task; kills it first if it is running. Responds when nothing is left of it.</summary>
     public void Remove(string taskId, Respond respond)
     {
         if (!_tasks.TryGetValue(taskId, out SupervisedTask? task))

@@ -2,7 +2,7 @@ namespace Skep.Supervisor.Tasks;
 
 /// <summary>
 /// Assigns user ids to tasks that name no user. Each task gets an id that no other task has, so that tasks cannot send signals to each
-/// other, or trace or read each other. The ids are between 0x70000000 and 0x7FFFFFFF, a range that people, distributions, systemd and user
+/// other, or trace or read each other. The ids are between 0x70000000 and 0x7FFFFFFF, a range that users, distributions, systemd and user
 /// namespaces do not use. Every node of a machine has its own 4,096 ids, derived from its state directory.
 /// </summary>
 internal sealed class UidPool(ulong nodeHash)

@@ -8,7 +8,7 @@ using Skep.V1;
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
-/// A command in a container, by the engine's own exec: a request that turns its connection into a stream. Without a terminal the
+/// A command in a container, run with the engine's exec API: a request that turns its connection into a stream. Without a terminal the
 /// stream has frames, as a container's log does. Source: docs.docker.com, Engine API, "Exec".
 /// </summary>
 internal sealed class ContainerExec : IExecProcess
@@ -117,11 +117,11 @@ internal sealed class ContainerExec : IExecProcess
         }
         catch (Exception e) when (e is EngineException or TaskTemporaryException)
         {
-            // The engine refuses once the command has ended. Its output and its exit code are still to be read.
+            // The engine returns an error once the command has exited. Its output and exit code must still be read.
         }
     }
 
-    // The engine has no call for it; the process is one of this machine, known by its number there.
+    // The engine has no API for this, so signal the process by its host pid.
     public async Task SignalAsync(string signal, CancellationToken ct)
     {
         JsonObject state = await _engine.SendAsync(HttpMethod.Get, $"/exec/{_id}/json", null, ct);
@@ -131,7 +131,7 @@ internal sealed class ContainerExec : IExecProcess
         }
     }
 
-    /// <summary>Closes the stream, and kills the command where it still runs: the engine would let it go on.</summary>
+    /// <summary>Closes the stream, and kills the command if it is still running, because the engine would not.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stream.DisposeAsync();
@@ -142,7 +142,7 @@ internal sealed class ContainerExec : IExecProcess
         }
         catch (Exception e) when (e is EngineException or TaskTemporaryException or OperationCanceledException or JsonException)
         {
-            // The container has gone, and the command with it.
+            // The container is gone, and so is the command.
         }
     }
 }

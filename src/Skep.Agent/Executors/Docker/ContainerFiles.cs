@@ -3,7 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace Skep.Agent.Executors.Docker;
 
-/// <summary>Copies files from and to a container, by the engine's archive calls (source: docs.docker.com, Engine API, "Archive").</summary>
+/// <summary>
+/// Copies files from and to a container, with the engine's archive calls (source: docs.docker.com, Engine API, "Archive").
+/// </summary>
 internal sealed class ContainerFiles(EngineClient engine, string container)
 {
     private const string StatHeader = "X-Docker-Container-Path-Stat";

@@ -4,7 +4,7 @@ namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
 /// Checks the limits of a new container. If the kernel does not support a limit, an engine only warns and omits it; a task must not run
-/// without a limit that it asked for.
+/// without a limit that it requested.
 /// </summary>
 internal static class ContainerLimits
 {

@@ -11,7 +11,7 @@ namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
 /// Reads a container's log. Without a terminal the engine sends frames (stream, 3 zero bytes, length, line), and with one it sends plain
-/// lines. In both cases each line begins with its time.
+/// lines. In both cases each line starts with its time.
 /// </summary>
 internal sealed class ContainerLog(EngineClient engine, string container, bool hasTerminal)
 {

@@ -7,7 +7,7 @@ using Version = System.Version;
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
-/// Converts a task to the engine's request for a new container. Every field in the spec is either used or refused by name. Source for the
+/// Converts a task to the engine's request for a new container. Every field in the spec is either used or rejected by name. Source for the
 /// meaning of the fields: moby/moby daemon/cluster/executor/container/container.go.
 /// </summary>
 internal static class ContainerRequest

@@ -5,7 +5,7 @@ namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
 /// Stops a task's container. However often the stop is requested, also after a restart of this node, the stop signal is sent only once and
-/// the grace period begins only once: many programs quit immediately at a second signal.
+/// the grace period begins only once: many applications quit immediately at a second signal.
 /// </summary>
 internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, ContainerWatch watch, EngineServices services)
 {
@@ -104,7 +104,8 @@ internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, 
         }
     }
 
-    // If the answer was lost, the engine may have sent the signal. If there was no connection, or the engine refused, it has not.
+    // If the response was lost, the engine may have sent the signal. If there was no connection, or the engine rejected the request, it has
+    // not.
     private static bool MayHaveArrived(Exception e) =>
         e is TaskTemporaryException
         && e.InnerException is not (EngineException or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError });

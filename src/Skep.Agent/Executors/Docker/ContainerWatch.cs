@@ -14,7 +14,7 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
     /// <summary>The check that first made the container unhealthy. Checks while it is stopped fail for other reasons.</summary>
     public FailedHealthCheck? FailedCheck { get; private set; }
 
-    /// <summary>Asks the engine for the container's state.</summary>
+    /// <summary>Queries the engine for the container's state.</summary>
     public async Task<Inspection> InspectAsync(CancellationToken ct)
     {
         int events = _events.Count;
@@ -46,9 +46,7 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
         _seen = null;
     }
 
-    /// <summary>
-    /// Makes the next call read the state again: the container was changed, and the event for it may still be on its way.
-    /// </summary>
+    /// <summary>Makes the next call read the state again: the container was changed, and the event for it may still be in flight.</summary>
     public void Invalidate() => _seen = null;
 
     public void Close() => services.Events.Forget(taskId);

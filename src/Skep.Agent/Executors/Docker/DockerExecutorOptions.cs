@@ -18,6 +18,5 @@ public sealed record DockerExecutorOptions
     /// <summary>The maximum number of images pulled at the same time.</summary>
     public int MaxPulls { get; init; } = 3;
 
-    /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }

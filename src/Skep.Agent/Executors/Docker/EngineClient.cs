@@ -8,13 +8,13 @@ using Docker.DotNet;
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
-/// A client for the engine's API. It uses the newest version that both sides support, and asks for it again whenever the engine was not
-/// available. It throws <see cref="EngineException"/> if the engine refuses a request, and <see cref="TaskTemporaryException"/> if it does
-/// not answer.
+/// A client for the engine's API. It uses the newest version that both sides support, and negotiates it again whenever the engine was
+/// unavailable. It throws <see cref="EngineException"/> if the engine rejects a request, and <see cref="TaskTemporaryException"/> if it
+/// does not respond.
 /// </summary>
 internal sealed class EngineClient : IDisposable
 {
-    /// <summary>The time limit for an ordinary request.</summary>
+    /// <summary>The timeout for an ordinary request.</summary>
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(2);
 
     // 49 days, the maximum for a timer; a grace period may be longer.
@@ -140,7 +140,7 @@ internal sealed class EngineClient : IDisposable
         }
     }
 
-    /// <summary>Asks only for the headers of an answer.</summary>
+    /// <summary>Sends a HEAD request.</summary>
     /// <returns>The value of one header; null if the engine finds nothing at the path.</returns>
     public Task<string?> HeadAsync(string path, string header, CancellationToken ct) => CallAsync(
         async (_, token) =>
@@ -175,7 +175,6 @@ internal sealed class EngineClient : IDisposable
 
     /// <summary>Sends a slow request without a body. It exists because the client library omits numbers that are 0 from queries.</summary>
     /// <param name="path">The path and query after the version.</param>
-    /// <param name="timeout">The time limit.</param>
     public Task PostAsync(string path, TimeSpan timeout, CancellationToken ct) => CallUnboundedAsync(
         async (_, token) =>
         {
@@ -186,11 +185,10 @@ internal sealed class EngineClient : IDisposable
         timeout,
         ct);
 
-    /// <summary>Sends a request that the client library does not know, and reads the JSON object that answers it, if any.</summary>
+    /// <summary>Sends a request that the client library does not know, and reads its JSON response, if any.</summary>
     /// <param name="method">GET, POST or DELETE.</param>
     /// <param name="path">Path and query below the version.</param>
     /// <param name="body">What is sent; null for nothing.</param>
-    /// <param name="ct">Gives up waiting.</param>
     public Task<JsonObject> SendAsync(HttpMethod method, string path, JsonObject? body, CancellationToken ct) => CallAsync(
         async (_, token) =>
         {
@@ -236,7 +234,7 @@ internal sealed class EngineClient : IDisposable
 
     private TaskTemporaryException Unreachable(Exception e)
     {
-        // Another engine may answer next time.
+        // Another engine may respond next time.
         _session = null;
         Interlocked.Increment(ref _outages);
         return new TaskTemporaryException($"the engine at {_options.Socket} is not responding: {Reason(e.GetBaseException())}", e);

@@ -4,7 +4,7 @@ using Docker.DotNet;
 
 namespace Skep.Agent.Executors.Docker;
 
-/// <summary>The engine refused a request; the message is the engine's own.</summary>
+/// <summary>The engine rejected a request; the message is the engine's own.</summary>
 internal sealed class EngineException(HttpStatusCode statusCode, string message, Exception? cause = null) : Exception(message, cause)
 {
     // Texts in an engine's errors while it shuts down, or if its containerd is not running.

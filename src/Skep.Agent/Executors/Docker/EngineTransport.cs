@@ -30,8 +30,8 @@ internal sealed class EngineTransport(string socketPath) : IDockerHandlerFactory
     internal sealed record None;
 
     /// <summary>
-    /// Prevents the HTTP client from repeating a request if the connection ends without an answer, because the engine may have executed it.
-    /// The client repeats requests without a body, so an empty body is added.
+    /// Prevents the HTTP client from repeating a request if the connection ends without a response, because the engine may have executed
+    /// it. The client repeats requests without a body, so an empty body is added.
     /// </summary>
     private sealed class SendOnce(HttpMessageHandler inner) : DelegatingHandler(inner)
     {

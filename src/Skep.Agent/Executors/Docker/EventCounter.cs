@@ -1,6 +1,6 @@
 namespace Skep.Agent.Executors.Docker;
 
-/// <summary>Counts events; those who wait find out for themselves what has happened.</summary>
+/// <summary>Counts events; waiters read the new state themselves.</summary>
 internal sealed class EventCounter
 {
     private readonly Lock _gate = new();

@@ -6,7 +6,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
-/// The check that made a container unhealthy. Its output may be confidential, and everybody who sees a task sees its error. So the output
+/// The check that made a container unhealthy. Its output may be confidential, and everyone who can see a task sees its error. So the output
 /// becomes the end of the task's log instead. Pure.
 /// </summary>
 internal sealed record FailedHealthCheck(DateTimeOffset EndedAt, long ExitCode, string Output)
@@ -14,7 +14,9 @@ internal sealed record FailedHealthCheck(DateTimeOffset EndedAt, long ExitCode, 
     private const int DefaultRetries = 3;
     private const int MaxLines = 5;
 
-    /// <summary>Null unless its checks have made the container unhealthy: engines also call every stopped container so.</summary>
+    /// <summary>
+    /// Null unless its checks have made the container unhealthy: engines also report every stopped container as unhealthy.
+    /// </summary>
     public static FailedHealthCheck? Of(ContainerInspectResponse? container) =>
         container?.State?.Health is { Status: "unhealthy", Log: [.., { ExitCode: not 0 } last] } health
         && health.FailingStreak >= (container.Config?.Healthcheck?.Retries is > 0 and var retries ? retries : DefaultRetries)

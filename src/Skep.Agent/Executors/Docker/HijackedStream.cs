@@ -20,7 +20,7 @@ internal sealed class HijackedStream : NetworkStream
     {
     }
 
-    /// <exception cref="EngineException">The engine refused.</exception>
+    /// <exception cref="EngineException">The engine rejected the request.</exception>
     public static async Task<HijackedStream> OpenAsync(string socketPath, Uri path, byte[] json, CancellationToken ct)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

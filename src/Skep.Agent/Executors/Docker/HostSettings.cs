@@ -140,7 +140,7 @@ internal static class HostSettings
         }
     }
 
-    /// <summary>Converts a line of a hosts file, which begins with the address, to the engine's name:address pairs.</summary>
+    /// <summary>Converts a line of a hosts file, which starts with the address, to the engine's name:address pairs.</summary>
     private static IEnumerable<string> Hosts(string line)
     {
         string[] parts = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);

@@ -26,7 +26,7 @@ internal sealed class LogRotation(EngineClient engine, TimeProvider time)
         }
     }
 
-    /// <summary>Adds the limits to a request without log settings, if the container that the engine made of it has none.</summary>
+    /// <summary>Adds the limits to a request without log settings, if the container that the engine created from it has none.</summary>
     /// <returns>Whether the request has changed, so that the container must be created again.</returns>
     public bool AddIfMissing(HostConfig request, HostConfig created)
     {

@@ -5,7 +5,7 @@ using ContainerInspectResponse = Docker.DotNet.Models.ContainerInspectResponse;
 
 namespace Skep.Agent.Executors.Docker;
 
-/// <summary>Chooses the engine's own network for a task. Networks across nodes are refused.</summary>
+/// <summary>Chooses the engine's own network for a task. Multi-host networks are rejected.</summary>
 internal static class TaskNetwork
 {
     /// <summary>The name of the network; null for the engine's default.</summary>

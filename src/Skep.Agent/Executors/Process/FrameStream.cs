@@ -15,7 +15,7 @@ internal sealed class FrameStream(Socket socket) : IDisposable
     private int _at;
     private int _length;
 
-    /// <summary>Introduces the agent to the supervisor, and returns the supervisor's answer.</summary>
+    /// <summary>Introduces the agent to the supervisor, and returns the supervisor's response.</summary>
     /// <param name="watch">Whether to receive every change of every task.</param>
     /// <exception cref="SupervisorUnavailableException">The supervisor uses another protocol version.</exception>
     public async Task<Welcome> GreetAsync(bool watch, CancellationToken ct)

@@ -153,7 +153,7 @@ internal sealed class ProcessController : IController, IExecController, IReachab
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    // A supervisor that hangs reports no end, and the task would count as running for ever.
+    // A supervisor that hangs reports no end, and the task would count as running forever.
     private async Task<TaskReport?> WaitForEndAsync(CancellationToken ct)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(ct);

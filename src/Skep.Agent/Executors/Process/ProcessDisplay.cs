@@ -3,10 +3,10 @@ using Skep.Supervisor.Protocol;
 
 namespace Skep.Agent.Executors.Process;
 
-/// <summary>Gives a process its display: a folder in its private view of the file system, and two variables.</summary>
+/// <summary>Gives a process its display: a directory in its private view of the file system, and two variables.</summary>
 internal static class ProcessDisplay
 {
-    // What X servers make at their start.
+    // The directory that X servers create at startup.
     private const UnixFileMode TargetMode = UnixFileMode.StickyBit
         | UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute

@@ -6,12 +6,12 @@ using Skep.V1;
 namespace Skep.Agent.Executors.Process;
 
 /// <summary>
-/// A command beside a process task: in its cgroup, its view of the files, as its user and with its privileges. The programs that enter
-/// these are util-linux's, which every distribution has.
+/// A command that runs in a process task's context: its cgroup, mount namespace, user and privileges. It enters them with util-linux tools,
+/// which every distribution has.
 /// </summary>
 internal sealed class ProcessExec : IExecProcess
 {
-    // The groups first, so that the task's end is the command's, too; then the terminal, where it has one.
+    // Join the cgroups first, so that the command ends with the task; then attach the terminal, if there is one.
     private const string Script =
         """
         while [ "$1" != -- ]; do echo $$ > "$1" || exit 126; shift; done; shift
@@ -29,7 +29,7 @@ internal sealed class ProcessExec : IExecProcess
 
     /// <param name="pid">The task's own process.</param>
     /// <param name="request">What to run.</param>
-    /// <param name="user">Another user than the task's; null for the task's own.</param>
+    /// <param name="user">A different user; null for the task's own.</param>
     /// <exception cref="TaskRejectedException">It cannot be started.</exception>
     public static ProcessExec Start(int pid, ExecRequest request, TaskUser? user)
     {
@@ -82,7 +82,7 @@ internal sealed class ProcessExec : IExecProcess
 
     public async Task<int> ReadAsync(Func<bool, ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct)
     {
-        // One piece at a time, whichever of the two it comes from.
+        // One chunk at a time, from either stream.
         using var turn = new SemaphoreSlim(1);
         async Task CopyAsync(Func<Memory<byte>, CancellationToken, ValueTask<int>> readPiece, bool isError)
         {
@@ -154,7 +154,7 @@ internal sealed class ProcessExec : IExecProcess
         _terminal?.Dispose();
     }
 
-    // A daemon that a shell started in the background ignores interrupts, and what it starts would, too.
+    // A daemon that a shell started in the background ignores interrupts, and its children would inherit that.
     private static string[] SignalWords()
     {
         const ulong InterruptAndQuit = 0b110;
@@ -165,12 +165,12 @@ internal sealed class ProcessExec : IExecProcess
     }
 }
 
-/// <summary>What a running process has that a command beside it is to have, too.</summary>
-/// <param name="Pid">Its number.</param>
+/// <summary>The context of a running process that an exec command inherits.</summary>
+/// <param name="Pid">Its pid.</param>
 /// <param name="Status">The lines of its status file.</param>
 /// <param name="Environment">Its variables, as <c>NAME=VALUE</c>.</param>
-/// <param name="Directory">Where it works.</param>
-/// <param name="CgroupFiles">What a process writes its number to that is to be in the same groups.</param>
+/// <param name="Directory">Its working directory.</param>
+/// <param name="CgroupFiles">The files to which a process writes its pid to join the same cgroups.</param>
 internal sealed record RunningProcess(
     int Pid, IReadOnlyDictionary<string, string> Status, string[] Environment, string Directory, string[] CgroupFiles)
 {
@@ -190,7 +190,7 @@ internal sealed record RunningProcess(
     public static Dictionary<string, string> StatusOf(string process) => File.ReadLines($"/proc/{process}/status")
         .Select(static l => l.Split(':', 2)).ToDictionary(static p => p[0], static p => p[1].Trim(), StringComparer.Ordinal);
 
-    /// <summary>Enters the namespaces in which it differs from this program.</summary>
+    /// <summary>The command prefix that enters the namespaces in which it differs from this process.</summary>
     public string[] EnterArguments
     {
         get
@@ -200,8 +200,10 @@ internal sealed record RunningProcess(
         }
     }
 
-    /// <summary>Takes its user and gives up what privileges it has not; nothing where this program is not root's.</summary>
-    /// <param name="other">Another user than its own.</param>
+    /// <summary>
+    /// The command prefix that assumes its user and drops the privileges that it lacks; empty unless this process runs as root.
+    /// </summary>
+    /// <param name="other">A different user than its own.</param>
     public string[] PrivilegeWords(TaskUser? other)
     {
         if (!System.Environment.IsPrivilegedProcess)

@@ -8,7 +8,7 @@ namespace Skep.Agent.Executors.Process;
 
 /// <summary>
 /// Runs tasks with the generic runtime `process`. Each is a process of the host in its own cgroup. Its parent is the node's supervisor,
-/// which continues to run when this program ends.
+/// which continues to run when the agent exits.
 /// </summary>
 public sealed class ProcessExecutor : IExecutor
 {
@@ -20,7 +20,6 @@ public sealed class ProcessExecutor : IExecutor
     private volatile ConcurrentDictionary<string, byte>? _begun = new(StringComparer.Ordinal);
 
     /// <summary>Creates the executor; the supervisor is started with the first task.</summary>
-    /// <param name="options">The settings.</param>
     public ProcessExecutor(ProcessExecutorOptions options, ILoggerFactory loggers)
     {
         _options = options;

@@ -14,10 +14,10 @@ public sealed record ProcessExecutorOptions
     /// </summary>
     public bool AllowRootTasks { get; init; }
 
-    /// <summary>The path of the supervisor's program; null for the one in the same folder as this program.</summary>
+    /// <summary>The path of the supervisor binary; null for the one next to this binary.</summary>
     public string? SupervisorBinary { get; init; }
 
-    /// <summary>The folder that is searched last for a task's program; null for none.</summary>
+    /// <summary>The directory that is searched last for a task's executable; null for none.</summary>
     public string? BinaryDirectory { get; init; }
 
     /// <summary>Variables (NAME=VALUE) that each task has, unless its service sets them.</summary>

@@ -3,7 +3,9 @@ using Skep.V1;
 
 namespace Skep.Agent.Executors.Process;
 
-/// <summary>Copies files from and to a process task, with tar in the task: it sees the task's files, with the rights of its user.</summary>
+/// <summary>
+/// Copies files from and to a process task, with tar in the task: it sees the task's files, with the permissions of its user.
+/// </summary>
 /// <param name="run">Starts a command in the task.</param>
 internal sealed class ProcessFiles(Func<ExecRequest, Task<IExecProcess>> run)
 {

@@ -205,7 +205,7 @@ internal static class ProcessRequest
         var score => (int)score,
     };
 
-    /// <summary>Who a task, or a command in it, runs as.</summary>
+    /// <summary>The user that a task, or a command in it, runs as.</summary>
     /// <exception cref="TaskRejectedException">There is no such user, or the node's flags do not allow it.</exception>
     public static TaskUser UserOf(string user, IEnumerable<string> groups, ProcessExecutorOptions options, HostUsers users)
     {

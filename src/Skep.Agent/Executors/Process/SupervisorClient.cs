@@ -25,7 +25,7 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
 
     /// <summary>
     /// Whether a supervisor may know tasks: it is running, was killed, or has left records of ended tasks. If not, no supervisor needs to
-    /// be started just to ask it.
+    /// be started just to query it.
     /// </summary>
     public bool MayKnowTasks => _session is { IsClosed: false } || launcher.MayKnowTasks;
 
@@ -59,7 +59,7 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
     /// <summary>Returns the state of a task; null if the supervisor does not know it.</summary>
     public async Task<TaskReport?> FindAsync(string taskId, CancellationToken ct) => (await SessionAsync(ct)).Find(taskId);
 
-    /// <summary>Starts a task; returns when its program is running. A task that was started before stays unchanged.</summary>
+    /// <summary>Starts a task; returns when its process is running. A task that was started before stays unchanged.</summary>
     /// <exception cref="SupervisorException">The task cannot be started.</exception>
     public async Task StartAsync(StartRequest request, CancellationToken ct)
     {
@@ -106,7 +106,7 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
             }
             catch (SupervisorGoneException)
             {
-                // The supervisor has ended, and with it the grace period: ask the next one.
+                // The supervisor has ended, and with it the grace period: repeat the request to the next one.
             }
         }
     }

@@ -11,7 +11,7 @@ internal static class SupervisorErrors
         return true;
     });
 
-    /// <exception cref="TaskRejectedException">The supervisor refused the request.</exception>
+    /// <exception cref="TaskRejectedException">The supervisor rejected the request.</exception>
     /// <exception cref="TaskTemporaryException">The supervisor is not available now.</exception>
     public static async Task<T> TranslateAsync<T>(Func<Task<T>> request)
     {

@@ -14,7 +14,7 @@ internal sealed partial class SupervisorLauncher(string stateDir, string program
 {
     private static readonly TimeSpan StartWithin = TimeSpan.FromSeconds(10);
 
-    /// <summary>The program in the same folder as this one.</summary>
+    /// <summary>The supervisor binary next to this one.</summary>
     public static string DefaultBinary => Path.Combine(AppContext.BaseDirectory, "swarmd-supervisor");
 
     /// <summary>

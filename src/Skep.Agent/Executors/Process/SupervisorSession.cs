@@ -115,9 +115,9 @@ internal sealed class SupervisorSession : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends a request and waits for the answer.</summary>
-    /// <exception cref="SupervisorException">The supervisor refused the request.</exception>
-    /// <exception cref="SupervisorGoneException">The connection ended before the answer arrived.</exception>
+    /// <summary>Sends a request and waits for the response.</summary>
+    /// <exception cref="SupervisorException">The supervisor rejected the request.</exception>
+    /// <exception cref="SupervisorGoneException">The connection ended before the response arrived.</exception>
     public async Task RequestAsync(FrameKind kind, Action<WireWriter> payload, CancellationToken ct)
     {
         var reply = new TaskCompletionSource<(ReplyCode, string)>(TaskCreationOptions.RunContinuationsAsynchronously);

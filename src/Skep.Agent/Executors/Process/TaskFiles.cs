@@ -9,7 +9,7 @@ internal static class TaskFiles
 {
     private const string Directory = "/run/secrets/";
 
-    // Leaves room for the rest of the request in the frame.
+    // Leaves space for the rest of the request in the frame.
     private const long MaxBytes = Wire.MaxFrameBytes - (1024 * 1024);
 
     /// <exception cref="TaskRejectedException">A secret or config is missing on this node, or has an invalid target.</exception>

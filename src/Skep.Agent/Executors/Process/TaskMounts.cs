@@ -66,7 +66,7 @@ internal static class TaskMounts
         {
             throw ProcessRequest.Rejected("mounts", $"'{mount.Target}': a tmpfs has no source");
         }
-        // Programs can always be run from it; no other options are supported.
+        // It is always mounted with exec; no other options are supported.
         if (TmpfsMountOptions.Of(mount).FirstOrDefault(o => o is not ["exec"]) is { } other)
         {
             throw ProcessRequest.Rejected(

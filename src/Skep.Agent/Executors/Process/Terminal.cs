@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Skep.Agent.Executors.Process;
 
-/// <summary>A pseudo terminal: a command has one end as its terminal, and this program reads and writes the other (pts(4)).</summary>
+/// <summary>A pseudo terminal: a command has one end as its terminal, and this process reads and writes the other (pts(4)).</summary>
 internal sealed partial class Terminal : IDisposable
 {
     private const nuint SetLock = 0x40045431;
@@ -24,7 +24,7 @@ internal sealed partial class Terminal : IDisposable
     /// <summary>The command's end.</summary>
     public string Path { get; }
 
-    /// <exception cref="IOException">This machine has none to give.</exception>
+    /// <exception cref="IOException">No terminal is available.</exception>
     public static Terminal Open(TerminalSize size)
     {
         SafeFileHandle handle = File.OpenHandle("/dev/ptmx", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
@@ -44,7 +44,7 @@ internal sealed partial class Terminal : IDisposable
     {
         if (size is { Columns: > 0, Rows: > 0 })
         {
-            // struct winsize: rows, columns, and two that nobody reads.
+            // struct winsize: rows, columns, and two unused fields.
             ulong window = (ushort)size.Rows | ((ulong)(ushort)size.Columns << 16);
             _ = Control(_handle, SetWindowSize, ref window);
         }
@@ -59,7 +59,7 @@ internal sealed partial class Terminal : IDisposable
         }
         catch (SocketException)
         {
-            // A terminal whose last user has gone answers with an error, where a pipe ends.
+            // After its last user closes it, a terminal returns an error where a pipe would return end of file.
             return 0;
         }
     }

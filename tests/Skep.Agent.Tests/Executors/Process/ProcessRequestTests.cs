@@ -108,7 +108,7 @@ public sealed class ProcessRequestTests
         Refuses("generic.payload: is a 'type.example/X'", t => t.Spec.Generic.Payload.TypeUrl = "type.example/X");
         Refuses("generic.payload: missing", t => t.Spec.Generic.Payload = null);
         Refuses("generic.payload: cannot be read", t => t.Spec.Generic.Payload.Value = ByteString.CopyFrom(0x0A, 0xFF));
-        Refuses("generic.payload: has fields that this node's version does not know", t =>
+        Refuses("generic.payload: has fields that this node's version does not support", t =>
             t.Spec.Generic.Payload.Value = ByteString.CopyFrom([.. t.Spec.Generic.Payload.Value, 0xF8, 0x3F, 0x01]));
     }
 

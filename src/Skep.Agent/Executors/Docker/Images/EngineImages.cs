@@ -9,7 +9,6 @@ internal static class EngineImages
 {
     /// <summary>The id and the names of an image; null if the engine does not have it.</summary>
     /// <param name="image">A name or an id.</param>
-    /// <param name="ct">Cancels the request.</param>
     public static async Task<PulledImage?> FindImageAsync(this EngineClient engine, string image, CancellationToken ct)
     {
         try

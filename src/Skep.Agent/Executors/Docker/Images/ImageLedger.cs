@@ -6,7 +6,7 @@ namespace Skep.Agent.Executors.Docker.Images;
 
 /// <summary>An image that a pull of this node has added to the engine.</summary>
 /// <param name="Id">The engine's id of the image.</param>
-/// <param name="Names">Its tags and digests after that pull. If it gets another name, somebody else may need it.</param>
+/// <param name="Names">Its tags and digests after that pull. If it gets another name, someone else may need it.</param>
 internal sealed record PulledImage(string Id, string[] Names);
 
 /// <summary>The images that a service's tasks have used on this node.</summary>

@@ -15,7 +15,7 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger 
 
     /// <summary>Pulls the image. If no task waits for it any more, the pull is cancelled.</summary>
     /// <returns>Why the image could not be pulled; null if it was pulled.</returns>
-    /// <exception cref="TaskTemporaryException">The engine does not answer.</exception>
+    /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
     public async Task<string?> PullAsync(string image, string registryAuth, CancellationToken ct)
     {
         (string image, string registryAuth) key = (image, registryAuth);
@@ -73,7 +73,7 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger 
 
     private async Task<string?> PullAndRecordAsync(string image, string registryAuth, CancellationToken ct)
     {
-        // The engine may have the same image under another name, which a pull does not tell.
+        // The engine may have the same image under another name, which a pull does not reveal.
         HashSet<string> before;
         try
         {
@@ -133,7 +133,7 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger 
         }
         catch (TaskTemporaryException e) when (e.InnerException is DockerApiException)
         {
-            // The engine has answered, so the failure comes from the registry. The image may exist on this machine already.
+            // The engine has responded, so the failure comes from the registry. The image may exist on this machine already.
             failure = e.Message;
         }
 

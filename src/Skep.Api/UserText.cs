@@ -10,6 +10,16 @@ public static class UserText
         string.Concat(text.EnumerateRunes().Take(Longest).Select(static r => System.Text.Rune.IsControl(r) ? "?" : r.ToString()))
         + (text.EnumerateRunes().Skip(Longest).Any() ? "…" : "");
 
+    /// <summary>A text in double quotes, with Go's escapes.</summary>
+    public static string Quote(string text) => '"' + string.Concat(text.Select(static c => c switch
+    {
+        '"' or '\\' => $"\\{c}",
+        '\n' => "\\n",
+        '\r' => "\\r",
+        '\t' => "\\t",
+        _ => char.IsControl(c) ? $"\\x{(int)c:x2}" : c.ToString(),
+    })) + '"';
+
     /// <summary>"1 node", "2 nodes".</summary>
     public static string Count(double count, string noun) => FormattableString.Invariant($"{count:0.###} {noun}{(count == 1 ? "" : "s")}");
 }

@@ -1,5 +1,5 @@
 using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs;
 using Skep.TestObjects;
 
 namespace Skep.Scheduling.Tests;

@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
-using Skep.Api;
+using Skep.Specs;
 
 namespace Skep.Agent.Displays;
 

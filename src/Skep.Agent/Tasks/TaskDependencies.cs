@@ -2,7 +2,7 @@ using System.Text;
 using Docker.Swarmkit.V1;
 using Skep.Agent.Displays;
 using Skep.Agent.Executors;
-using Skep.Api.Templates;
+using Skep.Specs.Templates;
 
 namespace Skep.Agent.Tasks;
 

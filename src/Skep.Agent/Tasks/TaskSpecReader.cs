@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
-using Skep.Api.Templates;
+using Skep.Specs.Templates;
 using Skep.V1;
 
 namespace Skep.Agent.Tasks;
@@ -10,7 +10,7 @@ namespace Skep.Agent.Tasks;
 internal static class TaskSpecReader
 {
     /// <summary>The type name of <see cref="ProcessSpec"/> in the payload of a generic runtime.</summary>
-    public const string ProcessTypeUrl = Api.ProcessRuntime.TypeUrl;
+    public const string ProcessTypeUrl = Specs.ProcessRuntime.TypeUrl;
 
     public static IReadOnlyList<SecretReference> Secrets(SwarmTask task) =>
         task.Spec?.Container?.Secrets ?? Process(task)?.Secrets ?? (IReadOnlyList<SecretReference>)[];

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Agent.Displays;
 using Skep.Agent.Executors;
 using Skep.Agent.Ingress;
-using Skep.Api.Templates;
+using Skep.Specs.Templates;
 
 namespace Skep.Agent.Tasks;
 

@@ -90,6 +90,7 @@ public static class CallCatalogue
         new(Skep + "Why/WhyService", Access.Managers, Answerer.LeaderForReads),
         new(Skep + "Why/ClusterStatus", Access.Managers, Answerer.LeaderForReads),
         new(Skep + "Why/WillFit", Access.Managers, Answerer.Leader),
+        new(Skep + "Plans/Plan", Access.Managers, Answerer.Leader),
         new(Skep + "Why/Fixes", Access.Managers, Answerer.LeaderForReads),
         new(Skep + "Managers/Status", Access.Managers, Answerer.LeaderForReads),
         new(Skep + "Managers/CannotManage", Access.Managers, Answerer.Leader),
@@ -117,7 +118,7 @@ public static class CallCatalogue
         new(Skep + "Moves/RebalanceService", Access.Managers, Answerer.Leader),
 
         // Rows that are ready to show.
-        .. Reads("Lists", "Services", "Tasks", "Nodes", "Secrets", "Configs", "Networks", "History"),
+        .. Reads("Lists", "Services", "Counts", "Tasks", "Nodes", "Secrets", "Configs", "Networks", "History"),
         .. Reads("StreamsOverview", "Brokers", "Topics", "Partitions", "Groups", "Status"),
         .. Reads("CoordinationOverview", "Status", "Sessions", "Browse"),
 

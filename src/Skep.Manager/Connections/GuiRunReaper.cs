@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
-using Skep.Api;
 using Skep.Manager.Loops;
+using Skep.Specs;
 using Skep.Store;
 
 namespace Skep.Manager.Connections;

@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
-using Skep.Api;
 using Skep.Manager.Control.Services;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Manager.Listing;

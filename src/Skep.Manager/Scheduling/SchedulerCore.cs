@@ -3,6 +3,7 @@ using Skep.Api;
 using Skep.Manager.Shares;
 using Skep.Manager.Volumes;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Skep.Api;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 

@@ -3,6 +3,7 @@ using System.Text;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
@@ -39,7 +40,7 @@ internal static class StoredVolumes
         : VolumeTies.Of(LocalVolumes.TiedTo(spec, task), spec.Annotations?.Name ?? "", name => Find(view, name));
 
     /// <summary>What the records require of the next task of a service that has one task at a time.</summary>
-    public static VolumeTies TiesOf(IStoreView view, Service service) => Api.NamedVolumes.HasOneTask(service.Spec)
+    public static VolumeTies TiesOf(IStoreView view, Service service) => NamedVolumes.HasOneTask(service.Spec)
         ? TiesOf(view, service.Spec, LocalVolumes.NextTask(service, slot: 1))
         : VolumeTies.None;
 

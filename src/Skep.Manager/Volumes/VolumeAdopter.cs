@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
@@ -76,7 +77,7 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
         // A service that is being scaled to zero still has the tasks of all its replicas.
         (Service? service, SwarmTask[] all) = store.Read<(Service?, SwarmTask[])>(view =>
             view.Get<Service>(serviceId) is { Spec: { Replicated: not { Replicas: 0 } } spec } found && LocalVolumes.CanTie(spec)
-                ? (found, [.. slot is > 0 && !Api.NamedVolumes.HasOneTask(spec)
+                ? (found, [.. slot is > 0 && !NamedVolumes.HasOneTask(spec)
                     ? view.TasksBySlot(serviceId, slot.Value)
                     : view.TasksByService(serviceId)])
                 : (null, []));

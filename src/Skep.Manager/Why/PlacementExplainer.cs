@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Manager.Why;

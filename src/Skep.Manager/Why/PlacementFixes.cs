@@ -4,6 +4,7 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Volumes;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 

@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.V1;
 using Kind = Skep.V1.Reason.Types.Kind;
 

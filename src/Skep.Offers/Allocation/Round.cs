@@ -1,6 +1,6 @@
-using Skep.Api;
 using Skep.Offers.Holdings;
 using Skep.Scheduling;
+using Skep.Specs;
 
 namespace Skep.Offers.Allocation;
 

@@ -1,10 +1,10 @@
-using Skep.Api;
 using Skep.Mesos;
 using Skep.Mesos.Scheduler;
 using Skep.Offers.Allocation;
 using Skep.Offers.Holdings;
 using Skep.Offers.Tasks;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Offers.Core;

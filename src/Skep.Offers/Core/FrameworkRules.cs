@@ -3,6 +3,7 @@ using Skep.Mesos;
 using Skep.Mesos.Scheduler;
 using Skep.Offers.Launching;
 using Skep.Offers.Tasks;
+using Skep.Specs;
 
 namespace Skep.Offers.Core;
 

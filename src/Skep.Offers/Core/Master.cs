@@ -4,6 +4,7 @@ using Skep.Manager.Shares;
 using Skep.Mesos.Operators;
 using Skep.Mesos.Scheduler;
 using Skep.Offers.Tasks;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 using Kind = Skep.Mesos.Scheduler.Call.Types.Type;

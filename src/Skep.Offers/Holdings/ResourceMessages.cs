@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Skep.Api;
 using Skep.Mesos;
 using Skep.Scheduling;
+using Skep.Specs;
 
 namespace Skep.Offers.Holdings;
 

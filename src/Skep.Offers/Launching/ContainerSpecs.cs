@@ -4,6 +4,7 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Mesos;
 using Skep.Offers.Holdings;
+using Skep.Specs;
 using Mode = Skep.Mesos.DockerInfo.Types.Network;
 
 namespace Skep.Offers.Launching;

@@ -4,6 +4,7 @@ using Skep.Api;
 using Skep.Mesos;
 using Skep.Offers.Holdings;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Offers.Launching;

@@ -4,6 +4,7 @@ using Skep.Api;
 using Skep.Mesos;
 using Skep.Offers.Holdings;
 using Skep.Scheduling;
+using Skep.Specs;
 
 namespace Skep.Offers.Tasks;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs;
 
 namespace Skep.Scheduling;
 

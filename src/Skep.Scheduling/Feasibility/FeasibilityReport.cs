@@ -1,5 +1,6 @@
 using System.Globalization;
 using Docker.Swarmkit.V1;
+using Skep.Specs;
 
 namespace Skep.Scheduling;
 

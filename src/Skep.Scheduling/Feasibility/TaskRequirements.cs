@@ -1,6 +1,6 @@
 using System.Text;
 using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs;
 
 namespace Skep.Scheduling;
 

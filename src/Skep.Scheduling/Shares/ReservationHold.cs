@@ -1,5 +1,5 @@
 using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Scheduling;

@@ -1,4 +1,4 @@
-using Skep.Api;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Scheduling;

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Skep.Api;
+using Skep.Specs;
 
 namespace Skep.Scheduling;
 

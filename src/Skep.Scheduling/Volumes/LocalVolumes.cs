@@ -1,5 +1,5 @@
 using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs;
 
 namespace Skep.Scheduling;
 

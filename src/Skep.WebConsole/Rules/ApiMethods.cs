@@ -45,6 +45,7 @@ internal static class ApiMethods
             ("Fixes", On<Service, FixesRequest>(View, static r => r.ServiceId).Keeping<FixesResponse, Fix>(
                 static r => r.Fixes, static (_, fix) => fix.UpdateNode is null)),
             ("ClusterStatus", Everywhere(View))),
+        .. Rows(Plans.Descriptor, ("Plan", Of<PlanRequest>(Reach, ServiceChecks.Plan))),
         .. Rows(Logs.Descriptor, ("SubscribeLogs", Of<SubscribeLogsRequest>(View.Name, RequestChecks.Logs))),
         .. Rows(
             TaskConnections.Descriptor,
@@ -103,6 +104,7 @@ internal static class ApiMethods
         .. Rows(
             Lists.Descriptor,
             ("Services", Narrowed<ServiceRowsRequest>(static r => r.AnyLabel)),
+            ("Counts", Narrowed<TaskCountsRequest>(static r => r.AnyLabel)),
             ("Tasks", Narrowed<TaskRowsRequest>(static r => r.AnyLabel)),
             ("Secrets Configs Networks", Narrowed<RowsRequest>(static r => r.AnyLabel)),
             ("History", Narrowed<HistoryRequest>(static r => r.AnyLabel)),

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.WebConsole.Rules;
@@ -31,6 +32,46 @@ internal static class ServiceChecks
         if (!ProgramOf(wanted).Equals(ProgramOf(stored.Spec)))
         {
             CheckReach(caller, wanted);
+        }
+    }
+
+    /// <summary>A plan needs the permissions of the calls that would carry it out.</summary>
+    public static void Plan(Caller caller, PlanRequest request)
+    {
+        caller.RequireSomewhere(Right.Operate);
+        PlanLimits.Check(request);
+        MethodRule.Narrowed<PlanRequest>(static r => r.AnyLabel).Check(caller, request);
+        foreach (NetworkSpec network in request.Networks)
+        {
+            RequestChecks.CreateNetwork(caller, new() { Spec = network });
+        }
+        foreach (SecretSpec secret in request.Secrets)
+        {
+            RequestChecks.CreateSecret(caller, new() { Spec = secret });
+        }
+        foreach (ConfigSpec config in request.Configs)
+        {
+            caller.Require(Right.Operate, config.Annotations, "a new config");
+        }
+
+        // A user who may create an object may also use it, so only references to stored objects are left to check.
+        foreach (PlannedService planned in request.Services)
+        {
+            Service? stored = caller.View.Get<Service>(planned.ServiceId);
+            RestoreHidden(stored, planned.Spec);
+            ServiceSpec spec = SpecReferences.Without(planned.Spec ?? new(), request);
+            if (planned.ServiceId.Length == 0)
+            {
+                Create(caller, new() { Spec = spec });
+            }
+            else
+            {
+                Update(caller, new() { ServiceId = planned.ServiceId, ServiceVersion = stored?.Meta.Version, Spec = spec });
+            }
+            if (!spec.Equals(planned.Spec))
+            {
+                CheckReach(caller, spec); // the reference to a new object changes the program
+            }
         }
     }
 

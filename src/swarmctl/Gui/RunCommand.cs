@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Specs;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;

@@ -6,6 +6,7 @@ using Skep.Api;
 using Skep.Kafka;
 using Skep.Pipelines.Definition;
 using Skep.Pipelines.Running;
+using Skep.Specs;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Services;

@@ -1,5 +1,5 @@
 using System.Net;
-using Skep.Api;
+using Skep.Specs;
 
 namespace Swarmctl.Registries;
 

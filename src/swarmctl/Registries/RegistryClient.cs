@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Skep.Api;
+using Skep.Specs;
 
 namespace Swarmctl.Registries;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;

@@ -1,6 +1,7 @@
 using System.Text;
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs;
 using Skep.V1;
 using Swarmctl.Tasks;
 using Mode = Docker.Swarmkit.V1.PortConfig.Types.PublishMode;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Skep.Specs;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 

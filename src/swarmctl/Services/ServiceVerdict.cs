@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs;
 using Swarmctl.Output;
 using State = Docker.Swarmkit.V1.UpdateStatus.Types.UpdateState;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 

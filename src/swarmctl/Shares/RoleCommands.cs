@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Skep.Api;
+using Skep.Specs;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;

@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
-using Skep.Api;
+using Skep.Specs;
 using Skep.V1;
 using Swarmctl.Output;
 

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs;
 
 namespace Swarmctl.Volumes;
 

@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
-using Skep.Api;
+using Skep.Specs;
 
 namespace Skep.Manager.Tests.Orchestration;
 

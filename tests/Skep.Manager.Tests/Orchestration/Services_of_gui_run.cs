@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
-using Skep.Api;
 using Skep.Manager.Connections;
+using Skep.Specs;
 
 namespace Skep.Manager.Tests.Orchestration;
 

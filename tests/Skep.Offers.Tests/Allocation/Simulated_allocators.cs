@@ -3,6 +3,7 @@ using Skep.Api;
 using Skep.Offers.Allocation;
 using Skep.Offers.Holdings;
 using Skep.Scheduling;
+using Skep.Specs;
 
 namespace Skep.Offers.Tests.Allocation;
 

@@ -1,12 +1,12 @@
 using CsCheck;
 using Docker.Swarmkit.V1;
-using Skep.Api;
 using Skep.Manager.Shares;
 using Skep.Mesos;
 using Skep.Offers.Holdings;
 using Skep.Offers.Tasks;
 using Skep.Offers.Tests.Support;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.TestObjects;
 using static Skep.Offers.Tests.Support.LittleCluster;
 using static Skep.Offers.Tests.Support.TestFramework;

@@ -3,6 +3,7 @@ using Skep.Mesos;
 using Skep.Mesos.Scheduler;
 using Skep.Offers.Core;
 using Skep.Offers.Tests.Support;
+using Skep.Specs;
 using static Skep.Offers.Tests.Support.TestFramework;
 using Kind = Skep.Mesos.Scheduler.Call.Types.Type;
 
@@ -181,7 +182,7 @@ public sealed class Subscriptions_of_frameworks
         Assert.Equal(200, f.Call(Update(i => i.Role = "b")));
 
         f.Launch("t");
-        Assert.Equal("b", Api.RolePaths.Of(_c.TaskOf("t").ServiceAnnotations));
+        Assert.Equal("b", RolePaths.Of(_c.TaskOf("t").ServiceAnnotations));
     }
 
     [Fact]

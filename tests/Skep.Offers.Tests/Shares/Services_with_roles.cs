@@ -3,6 +3,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Shares;
 using Skep.Offers.Tests.Support;
+using Skep.Specs;
 using Skep.TestObjects;
 using Skep.V1;
 using static Skep.Offers.Tests.Support.LittleCluster;

@@ -8,6 +8,7 @@ using Skep.Manager.Shares;
 using Skep.Manager.Why;
 using Skep.Mesos;
 using Skep.Offers.Core;
+using Skep.Specs;
 using Skep.Store;
 using Skep.TestObjects;
 using Skep.V1;

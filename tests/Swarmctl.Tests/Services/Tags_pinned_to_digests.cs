@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Docker.Swarmkit.V1;
 using Microsoft.AspNetCore.Http;
 using Skep.Api;
+using Skep.Specs;
 using Swarmctl.Registries;
 using Swarmctl.Services;
 using Swarmctl.Tests.Support;

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Agent.Tasks;
 using Skep.Api;
+using Skep.Specs;
 using Engine = Docker.DotNet.Models;
 using Version = System.Version;
 

@@ -4,6 +4,7 @@ using Docker.Swarmkit.V1;
 using Skep.Agent.Displays;
 using Skep.Agent.Tasks;
 using Skep.Api;
+using Skep.Specs;
 using Skep.V1;
 using ContainerStatus = Docker.Swarmkit.V1.ContainerStatus;
 using PortStatus = Docker.Swarmkit.V1.PortStatus;

@@ -1,3 +1,5 @@
+using Skep.Specs;
+
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>Converts image names to the engine's form.</summary>

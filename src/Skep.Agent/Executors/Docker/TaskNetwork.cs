@@ -1,6 +1,6 @@
 using System.Net;
 using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs;
 using ContainerInspectResponse = Docker.DotNet.Models.ContainerInspectResponse;
 
 namespace Skep.Agent.Executors.Docker;

@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
-using Skep.Api;
+using Skep.Specs;
 using Skep.Supervisor.Protocol;
 using Skep.V1;
 

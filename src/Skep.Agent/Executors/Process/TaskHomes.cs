@@ -4,6 +4,7 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Linux;
+using Skep.Specs;
 using Skep.Supervisor.Protocol;
 using Skep.V1;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Docker.Swarmkit.V1;
-using Skep.Api;
 using Skep.Manager.Control.Rules;
+using Skep.Specs;
 
 namespace Skep.Manager.Control;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
-using Skep.Api;
+using Skep.Specs;
 
 namespace Skep.Manager.Control.Rules;
 

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
-using Skep.Api.Templates;
+using Skep.Specs;
+using Skep.Specs.Templates;
 
 namespace Skep.Manager.Control.Rules;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Scheduling;
+using Skep.Specs;
 
 namespace Skep.Manager.Control.Rules;
 

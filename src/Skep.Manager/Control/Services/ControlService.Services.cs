@@ -3,6 +3,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Control.Rules;
 using Skep.Manager.Control.Services;
+using Skep.Specs;
 using Skep.Store;
 
 namespace Skep.Manager.Control;

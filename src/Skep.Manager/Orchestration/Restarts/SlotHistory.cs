@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
-using Skep.Api;
 using Skep.Linux;
+using Skep.Specs;
 
 namespace Skep.Manager.Orchestration;
 

@@ -1,4 +1,4 @@
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>
 /// Expands Go's text/template as far as services need it: fields, variables, pipelines, <c>if</c>, <c>with</c>, <c>range</c>, and Go's own

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>Parses the text between the braces: a pipeline, whose value may be assigned to variables.</summary>
 /// <param name="source">The text between the braces.</param>

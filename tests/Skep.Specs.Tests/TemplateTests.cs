@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
-using Skep.Api.Templates;
+using Skep.Specs.Templates;
 
-namespace Skep.Api.Tests;
+namespace Skep.Specs.Tests;
 
 public sealed class TemplateTests
 {

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>
 /// Go's <c>printf</c>: flags, width, precision, and its output for arguments of the wrong type. Formats that only Go supports are refused,

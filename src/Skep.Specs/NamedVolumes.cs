@@ -1,8 +1,7 @@
 using Docker.Swarmkit.V1;
-using Skep.Api.Templates;
-using SwarmTask = Docker.Swarmkit.V1.Task;
+using Skep.Specs.Templates;
 
-namespace Skep.Api;
+namespace Skep.Specs;
 
 /// <summary>Reads from a spec which mounts are named volumes with data on the node's own disk.</summary>
 public static class NamedVolumes

@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 
-namespace Skep.Api;
+namespace Skep.Specs;
 
 /// <summary>
 /// The default settings of services. They are added when a spec is read and never stored, so the stored spec is exactly what the user

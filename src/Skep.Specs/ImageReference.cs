@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Skep.Api;
+namespace Skep.Specs;
 
 /// <summary>
 /// The name of a container image, <c>[domain/]path[:tag][@digest]</c>, by Docker's rules: the default domain is docker.io, where a path

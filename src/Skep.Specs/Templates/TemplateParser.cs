@@ -1,4 +1,4 @@
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>Parses a template into a tree. It refuses what Go's own parser refuses.</summary>
 internal sealed class TemplateParser

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 
-namespace Skep.Api;
+namespace Skep.Specs;
 
 /// <summary>The names of the roles that share a cluster. A name is a path, as in Mesos: <c>eng/web</c> lies below <c>eng</c>.</summary>
 public static class RolePaths

@@ -1,4 +1,4 @@
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>Splits a template into text and actions, without comments and trimmed spaces.</summary>
 internal static class TemplateParts

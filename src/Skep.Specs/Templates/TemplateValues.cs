@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>Treats the values of templates as Go does: strings, whole numbers, booleans, structs, and maps with string keys.</summary>
 internal static class TemplateValues

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>The functions that every template has: Go's own, and SwarmKit's <c>join</c>.</summary>
 internal static class TemplateFunctions

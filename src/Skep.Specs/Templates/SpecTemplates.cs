@@ -2,7 +2,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
 using Skep.V1;
 
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>Expands the templates in a spec: host name, environment and mounts. Source: moby/swarmkit template/expand.go.</summary>
 public static class SpecTemplates

@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 
-namespace Skep.Api;
+namespace Skep.Specs;
 
 /// <summary>
 /// The networks that every container engine provides. The cluster has objects for them so that services can name them; they do not connect

@@ -1,4 +1,4 @@
-namespace Skep.Api;
+namespace Skep.Specs;
 
 /// <summary>
 /// How a service says that its programs have windows, and how a node says that it can show them. SwarmKit's messages have no field for

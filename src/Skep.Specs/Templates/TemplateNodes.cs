@@ -1,4 +1,4 @@
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>A part of a template.</summary>
 internal abstract record TemplateNode;

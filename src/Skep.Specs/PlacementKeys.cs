@@ -1,4 +1,6 @@
-namespace Skep.Api;
+using Skep.Api;
+
+namespace Skep.Specs;
 
 /// <summary>
 /// The node properties that placement constraints and spread preferences can use. Case matters only in the names of labels.

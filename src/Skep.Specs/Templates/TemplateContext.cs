@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
-using SwarmTask = Docker.Swarmkit.V1.Task;
+using Skep.Api;
 
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>
 /// The data for a template: <c>.Service.{ID,Name,Labels}</c>, <c>.Node.{ID,Hostname,Platform.{Architecture,OS}}</c>,

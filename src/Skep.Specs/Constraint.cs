@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 
-namespace Skep.Scheduling;
+namespace Skep.Specs;
 
 /// <summary>
 /// One placement constraint: a key, == or !=, and a value compared case-insensitively (syntax and error messages: moby/swarmkit

@@ -1,4 +1,4 @@
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>
 /// A struct in Go's sense: its fields are ordered, and a template can read them by name but cannot iterate over them like a map.

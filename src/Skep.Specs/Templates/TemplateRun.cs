@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Skep.Api.Templates;
+namespace Skep.Specs.Templates;
 
 /// <summary>Expands one parsed template.</summary>
 internal sealed class TemplateRun(TemplateContext context)

@@ -1,9 +1,10 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
 using Skep.V1;
 
-namespace Skep.Api;
+namespace Skep.Specs;
 
 /// <summary>Reads and writes the payload of a task that runs as a process of the host.</summary>
 public static class ProcessRuntime
@@ -16,6 +17,21 @@ public static class ProcessRuntime
         spec.RuntimeCase == TaskSpec.RuntimeOneofCase.Generic && spec.Generic.Payload?.TypeUrl == TypeUrl
             ? ProcessSpec.Parser.ParseFrom(spec.Generic.Payload.Value)
             : null;
+
+    /// <summary>The process of a spec; null if it has another runtime or an invalid payload.</summary>
+    public static ProcessSpec? Of(TaskSpec? spec)
+    {
+        try
+        {
+            return spec?.Generic is { Kind: NodeTraits.ProcessRuntime, Payload: { } payload } && payload.TryUnpack(out ProcessSpec process)
+                ? process
+                : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>The runtime of a spec that runs a process.</summary>
     public static GenericRuntimeSpec Pack(ProcessSpec process) =>

@@ -1,0 +1,141 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Version = Docker.Swarmkit.V1.Version;
+
+namespace Skep.Specs.Labels;
+
+/// <summary>
+/// The catalogue of the <c>skep.*</c> labels of services, and a view of those that are in effect for a service or task. A label is in
+/// effect if its value is valid and the spec was admitted at the label's level or higher.
+/// </summary>
+public readonly struct SkepLabels
+{
+    /// <summary>The prefix of all labels that Skep interprets.</summary>
+    public const string Prefix = "skep.";
+
+    /// <summary>The value of <see cref="Volumes"/> for caches, which may start empty on any node.</summary>
+    public const string PerNode = "per-node";
+
+    /// <summary>The value of <see cref="Workdir"/> that managers set.</summary>
+    public const string Private = "private";
+
+    private static readonly List<ServiceLabel> Rows = [];
+
+    // A new label needs one row here, at a level above those of the last release, and one in docs/reference/labels.md.
+
+    /// <summary>The share that the service's reservations count against.</summary>
+    public static readonly ServiceLabel Role = Row(new(
+        RolePaths.Label, Level: 1, LabelPermission.Share,
+        Validate: static value => RolePaths.Fault(value) is { } fault ? $"label {RolePaths.Label}: {fault}" : null));
+
+    /// <summary>Gives the tasks a display: <see cref="DisplayLabel.Browser"/>, or a window for any other value.</summary>
+    public static readonly ServiceLabel Gui = Row(new("skep.gui", Level: 1, ReplacesTasks: true, NeedsNode: true));
+
+    /// <summary>The user for whom <c>swarmctl gui run</c> started the service. It is removed when its program exits.</summary>
+    public static readonly ServiceLabel GuiRun = Row(new("skep.gui.run", Level: 1));
+
+    /// <summary>The pipeline that the service belongs to.</summary>
+    public static readonly ServiceLabel Pipeline = Row(new("skep.pipeline", Level: 1));
+
+    /// <summary>
+    /// Starts process tasks in their private directory. Managers set it on every new process service and it grants nothing, so it needs
+    /// neither a record of admission nor a particular node.
+    /// </summary>
+    public static readonly ServiceLabel Workdir = Row(new("skep.workdir", Level: 0, ReplacesTasks: true));
+
+    /// <summary>Lets named volumes start empty on any node.</summary>
+    public static readonly ServiceLabel Volumes = Row(new(
+        "skep.volumes", Level: 2, LabelPermission.ClusterOperator,
+        Validate: static value => value == PerNode ? null
+            : $"label skep.volumes is {UserText.Quote(UserText.Short(value))}: expected {PerNode}, which lets volumes start empty on "
+            + "any node; without the label, tasks stay with their volumes"));
+
+    private readonly Annotations? _annotations;
+    private readonly int _recorded;
+
+    private SkepLabels(Annotations? annotations, int recorded) => (_annotations, _recorded) = (annotations, recorded);
+
+    /// <summary>The catalogue.</summary>
+    public static IReadOnlyList<ServiceLabel> All => Rows;
+
+    /// <summary>The level of this build.</summary>
+    public static int Level { get; } = Rows.Max(static label => label.Level);
+
+    /// <summary>The share; <see cref="RolePaths.None"/> without one.</summary>
+    public string Share => this[Role] ?? RolePaths.None;
+
+    /// <summary>Whether named volumes may start empty on any node.</summary>
+    public bool HasPerNodeVolumes => this[Volumes] is not null;
+
+    /// <summary>Whether process tasks start in their private directory.</summary>
+    public bool HasPrivateWorkdir => this[Workdir] == Private;
+
+    /// <summary>The label in effect that needs nodes of the highest level; null if any node will do.</summary>
+    public ServiceLabel? NeededOfNode
+    {
+        get
+        {
+            ServiceLabel? highest = null;
+            foreach (ServiceLabel label in Rows)
+            {
+                highest = label.NeedsNode && label.Level > (highest?.Level ?? 0) && this[label] is not null ? label : highest;
+            }
+            return highest;
+        }
+    }
+
+    /// <summary>The value of a label; null if it is not in effect.</summary>
+    public string? this[ServiceLabel label] =>
+        label.Level <= Math.Max(_recorded, LabelLevel.Initial)
+        && _annotations?.Labels.GetValueOrDefault(label.Name) is { } value && label.Validate?.Invoke(value) is null ? value : null;
+
+    /// <summary>The labels in effect for a stored service.</summary>
+    public static SkepLabels Of(Service? service) => new(service?.Spec?.Annotations, LabelLevel.Of(service?.SpecVersion));
+
+    /// <summary>The labels that were in effect when a task was created.</summary>
+    public static SkepLabels Of(SwarmTask task) => new(task.ServiceAnnotations, LabelLevel.Of(task.SpecVersion));
+
+    /// <summary>The labels that a spec requests: those in effect once this build has admitted it.</summary>
+    public static SkepLabels Requested(ServiceSpec? spec) => new(spec?.Annotations, Level);
+
+    /// <summary>
+    /// The labels that a create or update would put into effect or change. Authorization must require their permissions for every
+    /// update, including one that only scales, because each update admits the labels that were stored without effect.
+    /// </summary>
+    /// <param name="spec">The new spec.</param>
+    /// <param name="stored">The service to update. With null, all labels of the spec are returned.</param>
+    public static IEnumerable<(ServiceLabel Label, string Value)> GrantedBy(ServiceSpec? spec, Service? stored = null) =>
+        from label in Rows
+        let value = Requested(spec)[label]
+        where value is not null && value != Of(stored)[label]
+        select (label, value);
+
+    /// <summary>The version of a spec that is being admitted. It records the level only if a label depends on it.</summary>
+    /// <param name="spec">The new spec.</param>
+    /// <param name="stored">The service to update; null for a new one.</param>
+    /// <param name="index">The version of the stored service; 0 for a new one.</param>
+    /// <param name="level">The level at which the labels were checked.</param>
+    public static Version SpecVersionOf(ServiceSpec spec, Service? stored, ulong index, int level)
+    {
+        (SkepLabels wanted, SkepLabels had) = (Requested(spec), Of(stored));
+        bool matters = had._recorded > 0 || Rows.Exists(label => label.Level > LabelLevel.Initial && wanted[label] is not null)
+            || (stored is not null && wanted.ReplacesTasksOf(had));
+        return LabelLevel.Record(index, matters ? level : 0);
+    }
+
+    /// <summary>
+    /// Whether tasks with other labels must be replaced to get these. Releases changed labels without replacing tasks, so a difference
+    /// counts only if one side has a record of admission; an upgrade alone replaces nothing.
+    /// </summary>
+    public bool ReplacesTasksOf(SkepLabels other)
+    {
+        SkepLabels mine = this;
+        return (_recorded > 0 || other._recorded > 0) && Rows.Exists(label => label.ReplacesTasks && mine[label] != other[label]);
+    }
+
+    private static ServiceLabel Row(ServiceLabel label)
+    {
+        Rows.Add(label);
+        return label;
+    }
+}

@@ -1,0 +1,57 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf.Collections;
+using Skep.V1;
+
+namespace Skep.Specs;
+
+/// <summary>Finds the networks, secrets and configs that a service spec refers to.</summary>
+public static class SpecReferences
+{
+#pragma warning disable CS0612 // old clients still set the networks of the service instead of those of its task spec
+    /// <summary>The networks of a service.</summary>
+    public static IEnumerable<NetworkAttachmentConfig> NetworksOf(ServiceSpec? spec) =>
+        spec?.Task?.Networks is { Count: > 0 } networks ? networks : spec?.Networks ?? [];
+
+    /// <summary>A copy of a spec without its references to the objects that a plan would create.</summary>
+    public static ServiceSpec Without(ServiceSpec spec, PlanRequest plan)
+    {
+        HashSet<string?> networks = [.. plan.Networks.Select(static n => n.Annotations?.Name)];
+        HashSet<string?> secrets = [.. plan.Secrets.Select(static s => s.Annotations?.Name)];
+        HashSet<string?> configs = [.. plan.Configs.Select(static c => c.Annotations?.Name)];
+        ServiceSpec rest = spec.Clone();
+        Remove(rest.Networks, n => networks.Contains(n.Target));
+        Remove(rest.Task?.Networks, n => networks.Contains(n.Target));
+        Remove(rest.Task?.Container?.Secrets, s => secrets.Contains(s.SecretId));
+        Remove(rest.Task?.Container?.Configs, c => configs.Contains(c.ConfigId));
+        Remove(rest.Task?.ResourceReferences, r => (r.ResourceType == ResourceType.Secret ? secrets : configs).Contains(r.ResourceId));
+        if (ProcessRuntime.Of(rest.Task) is { } process
+            && (Remove(process.Secrets, s => secrets.Contains(s.SecretId)) | Remove(process.Configs, c => configs.Contains(c.ConfigId))))
+        {
+            rest.Task!.Generic = ProcessRuntime.Pack(process);
+        }
+        return rest;
+    }
+#pragma warning restore CS0612
+
+    /// <summary>The secrets that a task's container or process mounts.</summary>
+    public static IEnumerable<(string Id, string Name)> SecretsOf(TaskSpec? spec) =>
+        (spec?.Container?.Secrets ?? ProcessRuntime.Of(spec)?.Secrets ?? []).Select(static s => (s.SecretId, s.SecretName));
+
+    /// <summary>The configs that a task's container or process mounts.</summary>
+    public static IEnumerable<(string Id, string Name)> ConfigsOf(TaskSpec? spec) =>
+        (spec?.Container?.Configs ?? ProcessRuntime.Of(spec)?.Configs ?? []).Select(static c => (c.ConfigId, c.ConfigName));
+
+    /// <summary>The IDs of the secrets, or of the configs, that a task uses. An ID may occur twice.</summary>
+    public static IEnumerable<string> IdsOf(TaskSpec? spec, ResourceType type) =>
+        (type == ResourceType.Secret ? SecretsOf(spec) : ConfigsOf(spec)).Select(static r => r.Id)
+            .Concat((spec?.ResourceReferences ?? []).Where(r => r.ResourceType == type).Select(static r => r.ResourceId));
+
+    private static bool Remove<T>(RepeatedField<T>? items, Func<T, bool> matches)
+    {
+        T[] kept = [.. (items ?? []).Where(item => !matches(item))];
+        bool changes = kept.Length < items?.Count;
+        items?.Clear();
+        items?.Add(kept);
+        return changes;
+    }
+}

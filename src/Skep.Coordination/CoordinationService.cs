@@ -107,7 +107,7 @@ public sealed class CoordinationService : IAsyncDisposable
         {
             _audit = new AuditFile(audit, _time, _logger);
         }
-        _listener = _options.Listen is null ? null : new Listener(_options, _member, _time, _logger);
+        _listener = _options.Listen is null ? null : new Listener(_options, _member, _logger);
         _audit?.Add(AuditLines.OfServer("serverStart", "success"));
         _ticker.Change(Period, Period);
         return Task.CompletedTask;

@@ -1,9 +1,6 @@
-using System.IO.Pipelines;
 using Docker.Swarmkit.V1;
-using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Identity;
-using Skep.Identity.Authorization;
 using Skep.Identity.Keys;
 using Skep.Manager.Allocation;
 using Skep.Manager.Attachments;
@@ -27,6 +24,7 @@ using Skep.Manager.Volumes;
 using Skep.Manager.Watch;
 using Skep.Manager.Why;
 using Skep.Store;
+using Skep.Store.Durability;
 using Skep.Store.Groups;
 using Skep.Store.Members;
 
@@ -42,33 +40,23 @@ public sealed class ManagerParts : IAsyncDisposable
     private readonly IReadOnlyList<ManagerLoop> _always;
 
     /// <summary>Creates all parts without starting them.</summary>
-    /// <param name="identity">The identity of this manager's node.</param>
-    /// <param name="keys">The manager's key file, which is locked if the cluster is autolocked.</param>
-    /// <param name="streams">The open streams of all nodes; they close when a node is removed.</param>
     /// <param name="services">The Raft groups of services, whose members must be the same as the managers.</param>
     /// <param name="fleet">Where the scheduler shares what it knows about the nodes.</param>
-    /// <param name="serviceLoops">Service loops that run while this manager is the leader.</param>
-    /// <param name="reach">Connects to a manager that wants to join.</param>
-    /// <param name="bytesOf">Reads the raw bytes of a call that follow the messages already read.</param>
-    /// <param name="random">Adds jitter to heartbeat periods.</param>
+    /// <param name="serviceLoops">Loops of the services that run while this manager leads.</param>
     public ManagerParts(
-        ClusterStore store,
+        DurableStore durable,
+        ServiceGroups services,
         NodeIdentitySource identity,
         NodeKeyFile keys,
-        ActiveStreams streams,
-        GroupMembers members,
-        ServiceGroups services,
+        ManagerTransport transport,
         SharedFleet fleet,
         IEnumerable<ManagerLoop> serviceLoops,
-        ReachMember reach,
-        ManagerAddresses addresses,
-        Func<ServerCallContext, IDuplexPipe> bytesOf,
         TimeProvider time,
-        Random random,
         ILoggerFactory logs)
     {
+        (ClusterStore store, GroupMembers members) = (durable.Store, durable.Members);
         var signer = new CertificateSigner(store, time, logs.CreateLogger<CertificateSigner>());
-        var dispatcher = new NodeDispatcher(store, identity.Current.NodeId, time, random, logs.CreateLogger<NodeDispatcher>());
+        var dispatcher = new NodeDispatcher(store, identity.Current.NodeId, time, new Random(), logs.CreateLogger<NodeDispatcher>());
         var roster = new ManagerRoster(
             members,
             id =>
@@ -89,14 +77,15 @@ public sealed class ManagerParts : IAsyncDisposable
         Why = new WhyExplainer(store, waiting, fleet, time) { Outputs = new(hub, time) };
         Moves = new MovesService(store, fleet, time, logs.CreateLogger<MovesService>());
         Nodes = dispatcher;
-        Dispatcher = new DispatcherService(dispatcher, addresses.SeenBy);
+        Dispatcher = new DispatcherService(dispatcher, transport.AddressSeenBy);
         LogBroker = new LogBrokerService(hub);
         Logs = new LogsService(hub);
-        Connections = new TaskConnectionsService(connections, bytesOf, time);
+        Connections = new TaskConnectionsService(connections, transport.BytesOf, time);
         Volumes = new VolumesService(store, new NodeVolumes(connections, time).DeleteAsync, time, logs.CreateLogger<VolumesService>());
         Watch = new WatchService(store);
         Attachments = new ResourceAllocatorService(store, time);
-        Membership = new RaftMembershipService(store, members, roster, awaited, reach, logs.CreateLogger<RaftMembershipService>());
+        Membership = new RaftMembershipService(
+            store, members, roster, awaited, transport.Reach, logs.CreateLogger<RaftMembershipService>());
         Managers = new ManagersService(store, roster, awaited, identity.Current.NodeId, time) { Dispatcher = dispatcher };
         Health = new HealthService();
         NodeHealth = new NodeHealthService(store, time);
@@ -107,14 +96,14 @@ public sealed class ManagerParts : IAsyncDisposable
         _always =
         [
             history,
-            new RemovedNodeStreams(store, streams, time, logs.CreateLogger<RemovedNodeStreams>()),
+            new RemovedNodeStreams(store, transport.Streams, time, logs.CreateLogger<RemovedNodeStreams>()),
             new ServiceGroupMembers(store, members, services, time, logs.CreateLogger<ServiceGroupMembers>()),
             new ManagerLock(store, members.TryCatchUpAsync, keys, time, logs.CreateLogger<ManagerLock>()),
         ];
         _leading =
         [
             signer,
-            new ManagerRoles(store, members, services, roster, time, logs.CreateLogger<ManagerRoles>()),
+            new PromotionLoop(store, members, services, roster, time, logs.CreateLogger<PromotionLoop>()),
             new NetworkKeyRotation(store, time, logs.CreateLogger<NetworkKeyRotation>()),
             new Allocator(store, time, logs.CreateLogger<Allocator>()),
             new Scheduler(store, fleet, time, logs.CreateLogger<Scheduler>()),

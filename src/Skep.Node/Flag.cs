@@ -3,33 +3,22 @@ using System.Globalization;
 
 namespace Skep.Node;
 
-/// <summary>Makes flags of swarmd's command line in one style.</summary>
+/// <summary>Creates swarmd's flags in a consistent style.</summary>
 public static class Flag
 {
-    /// <summary>A flag that takes a text.</summary>
-    public static Option<string> Text(string name, string description, string? value = null)
-    {
-        var option = new Option<string>(name) { Description = description, HelpName = "string" };
-        if (value is not null)
-        {
-            option.DefaultValueFactory = _ => value;
-        }
-        return option;
-    }
+    /// <summary>A flag that takes a string.</summary>
+    public static Option<string> Text(string name, string description, string? value = null, params string[] aliases) =>
+        Describe(new Option<string>(name, aliases), description, value);
 
-    /// <summary>A flag that takes the path of a file or folder.</summary>
-    public static Option<string> FilePath(string name, string description, string? value = null, params string[] aliases)
-    {
-        var option = new FilePathOption(name, aliases) { Description = description, HelpName = "string" };
-        if (value is not null)
-        {
-            option.DefaultValueFactory = _ => value;
-        }
+    /// <summary>A flag that takes the path of a file or directory.</summary>
+    public static Option<string> FilePath(string name, string description, string? value = null, params string[] aliases) =>
+        Describe(new FilePathOption(name, aliases), description, value);
 
-        return option;
-    }
+    /// <summary>A boolean flag.</summary>
+    public static Option<bool> Switch(string name, string description, params string[] aliases) =>
+        new(name, aliases) { Description = description };
 
-    /// <summary>Whether a flag's value is a path, which means another file in another working directory.</summary>
+    /// <summary>Whether a flag's value is a path, and so depends on the working directory.</summary>
     public static bool IsFilePath(Option flag) => flag is FilePathOption;
 
     /// <summary>A flag that takes a whole number.</summary>
@@ -48,19 +37,22 @@ public static class Flag
         },
     };
 
-    /// <summary>Refuses flags that are given without one that they need.</summary>
+    /// <summary>Rejects flags that are set without a flag they depend on.</summary>
     /// <exception cref="NodeStartException">One of them is.</exception>
-    internal static void Need(ParseResult flags, Option<string> needed, params Option[] users)
+    internal static void Need(ParseResult flags, Option<string> needed, string advice, params Option[] dependents)
     {
-        if (flags.GetValue(needed) is null && Array.Find(users, f => flags.GetResult(f) is { Implicit: false }) is { } lone)
+        bool IsSet(Option flag) => flag is Option<bool> on ? flags.GetValue(on) : flags.GetResult(flag) is { Implicit: false };
+        if (flags.GetValue(needed) is null && Array.Find(dependents, IsSet) is { } lone)
         {
-            throw new NodeStartException($"{lone.Name} needs {needed.Name} ({needed.Description})");
+            throw new NodeStartException($"{lone.Name} needs {needed.Name}: {advice}");
         }
     }
 
-    /// <summary>The error for an address that cannot be listened on.</summary>
-    internal static NodeStartException CannotListen(ParseResult flags, Option<string> address, Exception e) => new(
-        $"{address.Name} {flags.GetValue(address)}: {e.GetBaseException().Message}; choose another port, or stop what listens there", e);
+    private static Option<string> Describe(Option<string> flag, string description, string? value)
+    {
+        (flag.Description, flag.HelpName, flag.DefaultValueFactory) = (description, "string", value is null ? null : _ => value);
+        return flag;
+    }
 
     private sealed class FilePathOption(string name, string[] aliases) : Option<string>(name, aliases);
 }

@@ -12,7 +12,6 @@ using Skep.Node.Addresses;
 using Skep.Node.Agents;
 using Skep.Node.Listeners;
 using Skep.Node.Services;
-using Skep.Node.Services.Streams;
 using Skep.Node.Locking;
 using Skep.Node.Managers;
 using Skep.Node.Metrics;
@@ -92,7 +91,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
                 await new ForcedCluster(state, logs.CreateLogger<ForcedCluster>())
                     .RunAsync(source.Current, keys, LocalAddress.Advertised(options), ct);
             }
-            return await RunAsync(state, keys, source, ct);
+            return await RunAsync(new NodeContext(options, state, keys, source, time, logs), ct);
         }
         catch (KeyLockedException e)
         {
@@ -107,24 +106,19 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         }
     }
 
-    private async Task<bool> RunAsync(StateDirectory state, NodeKeyFile keys, NodeIdentitySource source, CancellationToken ct)
+    private async Task<bool> RunAsync(NodeContext node, CancellationToken ct)
     {
-        await using var manager = new ManagerRole(
-            () => ManagerHost.StartAsync(options, state, keys, source, logs, time, ct),
-            state,
-            keys,
-            source,
-            time,
-            logs.CreateLogger<ManagerRole>());
+        NodeIdentitySource source = node.Identity;
+        await using var manager = new ManagerLifecycle(node, () => ManagerHost.StartAsync(node, ct));
         await manager.StartAsync();
         await using MetricsServer? metrics = options.MetricsAddress is { } address
             ? await MetricsServer.StartAsync(address, logs)
             : null;
         using IDisposable? otlp = options.OtlpEndpoint is { } endpoint ? OtlpExport.Start(endpoint, source.Current.NodeId, logs) : null;
-        await using var agent = new Agents.AgentHost(
-            options, state, keys, source, () => manager.AddressFromHere, manager.RenewExpiredCertificate, logs, time);
+        await using var agent = new AgentHost(node, () => manager.AddressFromHere, manager.RenewExpiredCertificate);
         agent.Start();
-        await using var broker = BrokerOnNode.Start(options, source, agent.ConnectManager, logs, time);
+        await using var services = new NodeServiceHost();
+        await services.StartAsync(NodeServices.CreateOnNode(node), agent.NewManagerConnector, ct);
         ReadyNotice.Send($"node {source.Current.NodeId} of cluster {source.Current.ClusterId}");
         await using var health = HealthWatch.Start(
             options,
@@ -133,11 +127,11 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             time);
         var stopped = new TaskCompletionSource();
         await using CancellationTokenRegistration stopping = ct.Register(() => stopped.TrySetResult());
-        Task first = await Task.WhenAny(stopped.Task, agent.Restart, agent.Failure, manager.Failure);
+        Task first = await Task.WhenAny(stopped.Task, agent.Restart, agent.Failure, manager.Failure, services.Failure);
         if (first.IsFaulted)
         {
             // Fail stop: what the disk did not take must not be answered for.
-            string what = first == agent.Failure ? "agent" : "manager";
+            string what = first == agent.Failure ? "agent" : first == manager.Failure ? "manager" : "node's service";
             throw new NodeStartException(
                 $"this {what} cannot go on and the node stops: {first.Exception!.InnerException!.Message}", first.Exception);
         }

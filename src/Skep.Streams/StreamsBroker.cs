@@ -26,8 +26,8 @@ public sealed class StreamsBroker : IAsyncDisposable
     private readonly StreamsBrokerOptions _options;
     private readonly LocalBroker _broker;
     private readonly RequestRouter _router;
-    private readonly ConnectionListener _peers;
-    private readonly ConnectionListener _clients;
+    private readonly TcpServer _peers;
+    private readonly TcpServer _clients;
     private readonly OtherMachines _others;
     private readonly Authenticator _authenticator;
     private readonly ILogger _logger;
@@ -46,8 +46,8 @@ public sealed class StreamsBroker : IAsyncDisposable
         _broker = new LocalBroker(options, time, logger);
         _authenticator = new Authenticator(() => _broker.Metadata.Access, _broker.WaitUntilServingAsync, time, logger);
         _router = new RequestRouter(_broker);
-        _peers = new ConnectionListener(options.ListenPeers, ServePeerAsync, _broker.Faults, logger);
-        _clients = new ConnectionListener(options.Listen, ServeClientAsync, _broker.Faults, logger);
+        _peers = ConnectionListener.Open(options.ListenPeers, ServePeerAsync, _broker.Faults, logger);
+        _clients = ConnectionListener.Open(options.Listen, ServeClientAsync, _broker.Faults, logger);
         _clientsClosed = CloseClientsAsync();
         _others = new OtherMachines(_broker, ServeClientAsync, logger);
         if (IPAddress.IsLoopback(options.Listen.Address))

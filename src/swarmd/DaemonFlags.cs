@@ -111,7 +111,7 @@ internal static class DaemonFlags
         JoinAddr, JoinToken, ListenControlApi, ListenDebug, ListenMetrics, ListenRemoteApi, LogLevelName, StateDir, UnlockKey, ShowVersion,
         Config, ControlApiGroup, AllowRootTasks, IgnoreCheck, Restore, RestorePassphraseFile, RestoreAsNew,
         OtlpEndpoint, DataPlaneSocket,
-        .. NodeServices.Flags,
+        .. NodeServices.FlagGroups.SelectMany(static group => group.Flags),
     ];
 
     private static Option<uint> Ticks(string name, string description, uint value) => new(name)

@@ -26,7 +26,7 @@ public sealed class Clients_of_a_port_with_TLS : IAsyncDisposable
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
             Tls = _ => new SslServerAuthenticationOptions { ServerCertificate = _certificate },
         };
-        _listener = new Listener(options, _group.Member, TimeProvider.System, NullLogger.Instance);
+        _listener = new Listener(options, _group.Member, NullLogger.Instance);
     }
 
     public async ValueTask DisposeAsync()

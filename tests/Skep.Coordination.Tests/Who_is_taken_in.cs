@@ -29,7 +29,7 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
     /// <summary>What the log has of clients that were turned away.</summary>
     private IEnumerable<string> TurnedAway => _group.Log.Lines.Select(static l => Port().Replace(l, ":#"));
 
-    public Who_is_taken_in() => _listener = new Listener(Options, _group.Member, TimeProvider.System, NullLogger.Instance);
+    public Who_is_taken_in() => _listener = new Listener(Options, _group.Member, NullLogger.Instance);
 
     public async ValueTask DisposeAsync()
     {

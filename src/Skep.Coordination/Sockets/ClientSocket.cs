@@ -63,9 +63,6 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Ends the connection from outside.</summary>
-    public void Abort() => _socket.Dispose();
-
     void IClientLink.Wake(bool here)
     {
         TellRoom();

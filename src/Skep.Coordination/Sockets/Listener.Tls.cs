@@ -15,9 +15,9 @@ internal sealed partial class Listener
     /// <summary>Runs the TLS handshake, and adds the identity from the client's certificate.</summary>
     /// <exception cref="TurnedAwayException">The client does not use TLS, or the handshake fails.</exception>
     private async Task<Stream> SecureAsync(
-        Socket socket, Stream stream, Func<IPAddress, SslServerAuthenticationOptions> tls, List<AclId> identities)
+        Socket socket, Stream stream, Func<IPAddress, SslServerAuthenticationOptions> tls, List<AclId> identities, CancellationToken ct)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeout.CancelAfter(HandshakeTimeout);
         byte[] first = new byte[1];
         var secured = new SslStream(stream);
@@ -36,7 +36,7 @@ internal sealed partial class Listener
             }
             await secured.AuthenticateAsServerAsync(tls(Plain((socket.LocalEndPoint as IPEndPoint)?.Address)), timeout.Token);
         }
-        catch (OperationCanceledException e) when (!_stop.IsCancellationRequested)
+        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {
             throw new TurnedAwayException(
                 $"its TLS handshake did not finish within {HandshakeTimeout.TotalSeconds:0} s", "check the network for packet loss", e);

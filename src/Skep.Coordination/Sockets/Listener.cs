@@ -15,118 +15,55 @@ internal sealed partial class Listener : IAsyncDisposable
 
     /// <summary>Up to this many connections are served on the socket's I/O thread; more use the thread pool.</summary>
     private const int FewConnections = 16;
-    private static readonly TimeSpan NoHandlesPause = TimeSpan.FromMilliseconds(100);
 
     private readonly CoordinationOptions _options;
     private readonly Member _member;
-    private readonly ILogger _logger;
-    private readonly TimeProvider _time;
-    private readonly Socket _socket;
-    private readonly CancellationTokenSource _stop = new();
-    private readonly ConcurrentDictionary<ClientSocket, Task> _clients = [];
     private readonly ConcurrentDictionary<IPAddress, int> _perAddress = [];
-    private readonly Task _accepting;
+    private readonly TcpServer _server;
     private int _count;
 
-    /// <exception cref="SocketException">The address cannot be listened on.</exception>
-    public Listener(CoordinationOptions options, Member member, TimeProvider time, ILogger logger)
+    /// <exception cref="SocketException">The address cannot be bound.</exception>
+    public Listener(CoordinationOptions options, Member member, ILogger logger)
     {
-        (_options, _member, _time, _logger) = (options, member, time, logger);
-        _socket = ListeningSocket.Open(
-            options.Listen ?? throw new ArgumentException("no address to listen on was given", nameof(options)));
-        Endpoint = (IPEndPoint)_socket.LocalEndPoint!;
-        _accepting = Task.Run(AcceptAsync);
+        (_options, _member) = (options, member);
+        _server = new TcpServer(
+            options.Listen ?? throw new ArgumentException("no listen address was given", nameof(options)),
+            maxConnections: int.MaxValue, // ServeAsync applies the limits, and counts the refusals.
+            ServeAsync,
+            reason => LogNotAccepted(logger, reason),
+            (from, e) => LogFailed(logger, from, e));
     }
 
-    /// <summary>Where it listens.</summary>
-    public IPEndPoint Endpoint { get; }
+    /// <summary>The bound address.</summary>
+    public IPEndPoint Endpoint => _server.Endpoint;
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
+
+    private async Task ServeAsync(Socket socket, CancellationToken ct)
     {
-        await _stop.CancelAsync();
-        _socket.Dispose();
-        await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach ((ClientSocket client, Task serving) in _clients)
+        IPAddress address = AddressOf(socket);
+        string endpoint = EndpointOf(socket, address);
+        if (Refusal(address) is ({ } wrong, { } remedy))
         {
-            client.Abort();
-            await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _member.Refused();
+            _member.Refusals.Tell($"{address}", endpoint, wrong, remedy);
+            return;
         }
-        _stop.Dispose();
-    }
-
-    private async Task AcceptAsync()
-    {
-        while (!_stop.IsCancellationRequested)
-        {
-            Socket client;
-            try
-            {
-                client = await _socket.AcceptAsync(_stop.Token);
-            }
-            catch (SocketException e)
-            {
-                // There is no file descriptor left, or the client has gone already.
-                LogNotAccepted(_logger, e.Message);
-                await Task.Delay(NoHandlesPause, _time, _stop.Token);
-                continue;
-            }
-            IPAddress address = AddressOf(client);
-            if (Refusal(address) is ({ } wrong, { } remedy))
-            {
-                _member.Refused();
-                _member.Refusals.Tell($"{address}", EndpointOf(client, address), wrong, remedy);
-                client.Dispose();
-                continue;
-            }
-            _ = ServeAsync(client, address);
-        }
-    }
-
-    private async Task ServeAsync(Socket socket, IPAddress address)
-    {
         try
         {
-            socket.NoDelay = true;
-            string endpoint = EndpointOf(socket, address);
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             var identities = new List<AclId> { new("ip", address.ToString()) };
             if (_options.Tls is { } tls)
             {
-                try
-                {
-                    stream = await SecureAsync(socket, stream, tls, identities);
-                }
-                catch (TurnedAwayException e)
-                {
-                    _member.Refusals.Tell($"{address}", endpoint, e.Message, e.Remedy);
-                    socket.Dispose();
-                    return;
-                }
+                stream = await SecureAsync(socket, stream, tls, identities, ct);
             }
             bool mayProve = _options.Tls is not null || _options.AllowPasswordsInClear || IPAddress.IsLoopback(address);
             var peer = new ConnectionPeer(address.ToString(), endpoint, identities, mayProve);
-            var client = new ClientSocket(_member, socket, stream, peer, isOneOfFew: Volatile.Read(ref _count) <= FewConnections);
-            Task serving = client.RunAsync();
-            _clients[client] = serving;
-            try
-            {
-                await serving;
-            }
-            finally
-            {
-                _clients.TryRemove(client, out _);
-            }
+            await new ClientSocket(_member, socket, stream, peer, isOneOfFew: Volatile.Read(ref _count) <= FewConnections).RunAsync();
         }
-        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException or ObjectDisposedException)
+        catch (TurnedAwayException e)
         {
-            // The client went away, or this member stops.
-            socket.Dispose();
-        }
-        catch (Exception e)
-        {
-            // A bug in Skep; the other clients are still served.
-            LogFailed(_logger, address, e);
-            socket.Dispose();
+            _member.Refusals.Tell($"{address}", endpoint, e.Message, e.Remedy);
         }
         finally
         {
@@ -134,7 +71,7 @@ internal sealed partial class Listener : IAsyncDisposable
         }
     }
 
-    // Counts a new connection and returns null, or returns why it is rejected without counting it.
+    // Counts a new connection and returns null, or returns why it is rejected.
     private (string Wrong, string Remedy)? Refusal(IPAddress address)
     {
         int all = Interlocked.Increment(ref _count);
@@ -173,5 +110,5 @@ internal sealed partial class Listener : IAsyncDisposable
     private static partial void LogNotAccepted(ILogger logger, string reason);
 
     [LoggerMessage(EventId = 2403, Level = LogLevel.Error, Message = "The connection of the coordination client at {Address} failed")]
-    private static partial void LogFailed(ILogger logger, IPAddress address, Exception error);
+    private static partial void LogFailed(ILogger logger, EndPoint? address, Exception error);
 }

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
+using Skep.Linux;
 using Skep.Manager.Loops;
 using Skep.Store;
 using Skep.Store.Groups;
@@ -80,7 +81,7 @@ public sealed partial class ServiceGroupMembers(
 
     private static bool IsAlone(MembersView view) => view is { IsLeading: true, Members: [{ Kind: MemberKind.Voter }] };
 
-    private bool IsBusy(ServiceGroup service) => service.Members.View.IsLeading && Of(service).IdlePolls < ManagerRoles.IdlePolls;
+    private bool IsBusy(ServiceGroup service) => service.Members.View.IsLeading && Of(service).IdlePolls < PromotionLoop.IdlePolls;
 
     private Progress Of(ServiceGroup service)
     {
@@ -128,9 +129,7 @@ public sealed partial class ServiceGroupMembers(
                     break;
                 case ServiceGroupStep.Transfer transfer:
                     its.MayTransferImmediately = false;
-                    (its.SettlesSince, its.TransferPause) = (Time.GetTimestamp(), its.TransferPause * 2 < MaxTransferPause
-                        ? its.TransferPause * 2
-                        : MaxTransferPause);
+                    (its.SettlesSince, its.TransferPause) = (Time.GetTimestamp(), Backoff.Next(its.TransferPause, MaxTransferPause));
                     await service.Members.TransferAsync(transfer.To, ct);
                     LogStep(Logger, transfer.Why);
                     break;

@@ -182,7 +182,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
     }
 
     [LoggerMessage(
-        EventId = 1101,
+        EventId = 1111,
         Level = LogLevel.Debug,
         Message = "Scheduler wrote {Count} decisions made in {DecidingMs} ms; {Stale} were stale and will be retried")]
     private static partial void LogRound(ILogger logger, int count, int stale, double decidingMs);

@@ -39,12 +39,10 @@ internal static class ListenAddress
         : text.Contains(':', StringComparison.Ordinal) && !text.Contains('/', StringComparison.Ordinal) ? Parse(text, flag)
         : throw new NodeStartException($"{flag} {text}: expected a port or host:port, for instance {usualPort} or 0.0.0.0:{usualPort}");
 
-    /// <summary>How this machine itself reaches a listener.</summary>
-    public static string FromHere(IPEndPoint listener)
-    {
-        IPAddress ip = listener.Address.Equals(IPAddress.Any) || listener.Address.Equals(IPAddress.IPv6Any)
-            ? IPAddress.Loopback
-            : listener.Address;
-        return new IPEndPoint(ip, listener.Port).ToString();
-    }
+    /// <summary>Whether a listener is bound to all addresses of the machine.</summary>
+    public static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+
+    /// <summary>The address at which local clients reach a listener.</summary>
+    public static string FromHere(IPEndPoint listener) =>
+        new IPEndPoint(IsWildcard(listener.Address) ? IPAddress.Loopback : listener.Address, listener.Port).ToString();
 }

@@ -28,7 +28,7 @@ internal static class LocalAddress
     /// <summary>Tells at each call what the cluster is to be told then; the first call tells the same as <see cref="Advertise"/>.</summary>
     public static Func<string> Follow(IPEndPoint listener)
     {
-        if (!listener.Address.Equals(IPAddress.Any) && !listener.Address.Equals(IPAddress.IPv6Any))
+        if (!ListenAddress.IsWildcard(listener.Address))
         {
             return listener.ToString;
         }

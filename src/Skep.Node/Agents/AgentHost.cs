@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Docker.Swarmkit.V1;
-using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using Skep.Agent;
 using Skep.Agent.Executors;
@@ -17,9 +16,7 @@ using Skep.Identity.Tls;
 using Skep.Node.Disks;
 using Skep.Node.Metrics;
 using Skep.Node.Packages;
-using Skep.Node.Services.Offers;
-using Skep.Node.Services.Streams;
-using Skep.Node.Services.WebConsole;
+using Skep.Node.Services;
 using Skep.Node.Upgrades;
 using Skep.V1;
 
@@ -41,20 +38,13 @@ internal sealed partial class AgentHost : IAsyncDisposable
     private readonly Func<KnownManager, string> _addressOf;
     private readonly NodeUpgrade _upgrade;
     private readonly Func<string?> _managerFromHere;
-    private readonly ManagerChoice _brokersChoice;
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
 
-    public AgentHost(
-        NodeOptions options,
-        StateDirectory state,
-        NodeKeyFile keys,
-        NodeIdentitySource source,
-        Func<string?> managerFromHere,
-        Func<bool> signOwnCertificate,
-        ILoggerFactory logs,
-        TimeProvider time)
+    public AgentHost(NodeContext node, Func<string?> managerFromHere, Func<bool> signOwnCertificate)
     {
+        (NodeOptions options, StateDirectory state, NodeKeyFile keys, NodeIdentitySource source, TimeProvider time, ILoggerFactory logs) =
+            node;
         _state = state;
         _source = source;
         _time = time;
@@ -68,7 +58,6 @@ internal sealed partial class AgentHost : IAsyncDisposable
         string AddressOf(KnownManager manager) =>
             manager.NodeId == source.Current.NodeId && managerFromHere() is { } here ? here : manager.Address;
         (_remotes, _addressOf, _managerFromHere) = (remotes, AddressOf, managerFromHere);
-        _brokersChoice = new ManagerChoice(new Random(), time);
         var renewal = new NodeRenewal(
             options,
             source,
@@ -96,11 +85,11 @@ internal sealed partial class AgentHost : IAsyncDisposable
                 TlsInfo = () => source.Current.TlsInfo,
                 OnNodeChanged = OnNodeChangedAsync,
                 Hostname = options.Hostname,
-                EngineLabels = () => NodeAgent.DisplayLabels.Concat(_upgrade.Labels).Concat(OtherConsoles.LabelsOf(options))
-                    .Concat(OffersFlags.LabelsOf(options)).Append(KeyValuePair.Create(NodeTraits.DiskLabel, disk))
-                    .Append(KeyValuePair.Create(SkepMark.EngineLabel, SkepMark.Version))
-                    .Append(KeyValuePair.Create(StreamsLabel.Level, $"{Skep.Streams.Metadata.StreamsLevel.Supported}"))
-                    .Concat(StreamsFlags.Listen(options.ServiceFlags) is null ? [] : [KeyValuePair.Create(StreamsLabel.OfNode, "yes")]),
+                EngineLabels = () =>
+                [
+                    .. NodeAgent.DisplayLabels, .. _upgrade.Labels, .. NodeServices.Labels(options),
+                    new(NodeTraits.DiskLabel, disk), new(SkepMark.EngineLabel, SkepMark.Version),
+                ],
                 GenericResources = [.. GenericResourceFlag.Parse(options.GenericResources)],
                 DataPlaneSocket = options.DataPlaneSocket,
                 Random = random,
@@ -121,17 +110,19 @@ internal sealed partial class AgentHost : IAsyncDisposable
     /// <summary>Fails when the agent cannot go on, such as over a damaged file of tasks.</summary>
     public Task Failure { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Connects the broker to a manager.</summary>
-    /// <param name="wasGood">Whether the last one was; if not, another one is preferred.</param>
-    /// <exception cref="IOException">No connection is possible yet.</exception>
-    public GrpcChannel ConnectManager(bool wasGood)
+    /// <summary>Creates a connector to the managers, with its own record of which ones failed.</summary>
+    public ConnectManager NewManagerConnector()
     {
-        if (_source.Current.IsExpired(_time.GetUtcNow()))
+        var choice = new ManagerChoice(new Random(), _time);
+        return lastResponded =>
         {
-            throw new IOException("this node's certificate has expired");
-        }
-        string[] known = _remotes.All is [_, ..] all ? [.. all.Select(_addressOf)] : [AnyManager()];
-        return ManagerChannel.As(_source, _brokersChoice.Next(known, _managerFromHere(), wasGood));
+            if (_source.Current.IsExpired(_time.GetUtcNow()))
+            {
+                throw new IOException("this node's certificate has expired");
+            }
+            string[] known = _remotes.All is [_, ..] all ? [.. all.Select(_addressOf)] : [AnyManager()];
+            return ManagerChannel.As(_source, choice.Next(known, _managerFromHere(), lastResponded));
+        };
     }
 
     /// <summary>Has managers told what is wrong with this machine.</summary>
@@ -225,9 +216,9 @@ internal sealed partial class AgentHost : IAsyncDisposable
         }
     }
 
-    [LoggerMessage(EventId = 2101, Level = LogLevel.Error, Message = "The agent ended: {Reason}")]
+    [LoggerMessage(EventId = 2111, Level = LogLevel.Error, Message = "The agent ended: {Reason}")]
     private static partial void LogEnded(ILogger logger, string reason);
 
-    [LoggerMessage(EventId = 2102, Level = LogLevel.Warning, Message = "The list of managers could not be saved: {Reason}")]
+    [LoggerMessage(EventId = 2112, Level = LogLevel.Warning, Message = "The list of managers could not be saved: {Reason}")]
     private static partial void LogNotSaved(ILogger logger, string reason);
 }

@@ -2,8 +2,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Agent.Executors;
 using Skep.Agent.Executors.Docker;
 using Skep.Agent.Executors.Process;
-using Skep.Api;
-using Skep.Node.Services.Streams;
+using Skep.Node.Services;
 
 namespace Skep.Node.Agents;
 
@@ -27,7 +26,7 @@ internal static class NodeExecutors
                 StateDir = options.StateDirectory,
                 AllowRootTasks = options.AllowRootTasks,
                 BinaryDirectory = Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory),
-                Env = StreamsFlags.AddressHere(options.ServiceFlags) is { } broker ? [$"{StreamsLabel.Variable}={broker}"] : [],
+                Env = [.. NodeServices.TaskEnvironment(options.ServiceFlags)],
             },
             logs),
     ]);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Identity;
 using Skep.Identity.Tls;
+using Skep.Linux;
 using Skep.Manager.Membership;
 using Skep.Node.Addresses;
 using Skep.Store.Members;
@@ -106,7 +107,7 @@ internal sealed partial class GroupJoining(
                 }
             }
             await Task.Delay(pause, time, ct);
-            pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
+            pause = Backoff.Next(pause, MaxPause);
         }
     }
 

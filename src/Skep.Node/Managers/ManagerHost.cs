@@ -9,7 +9,6 @@ using Microsoft.Extensions.Logging;
 using Skep.Identity;
 using Skep.Identity.Authorization;
 using Skep.Identity.Files;
-using Skep.Identity.Keys;
 using Skep.Identity.Tls;
 using Skep.Manager;
 using Skep.Manager.Certificates;
@@ -30,158 +29,67 @@ using Skep.Store.Members;
 
 namespace Skep.Node.Managers;
 
-/// <summary>The manager of this node: its part in the group taken up, its listeners open, its loops running while it leads.</summary>
+/// <summary>This node's manager: its Raft member, its listeners, and the loops that run while it is the leader.</summary>
 internal sealed partial class ManagerHost : IAsyncDisposable
 {
+    private readonly NodeContext _node;
     private readonly ManagerLog _log;
     private readonly ManagerServices _services;
-    private readonly ManagerParts _parts;
-    private readonly Leadership _leadership;
-    private readonly ManagerServer _server;
-    private readonly LeadershipTransferAtStop _transfer;
-    private readonly GossipRelay _gossip;
     private readonly MemberAddressFile _addresses;
     private readonly OwnAddress _own;
-    private readonly Meter _meter;
-    private readonly RenewedMeter _usageMetrics;
-    private readonly RenewedMeter _serviceMetrics;
+    private readonly IPEndPoint _remote;
+    private readonly ManagerParts _parts;
+    private readonly LeaderWatch _watch;
+    private readonly Leadership _leadership;
+    private readonly GossipRelay _gossip;
+    private readonly ActiveStreams _streams = new();
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _joining;
-    private readonly Task _changingKeys;
+    private ManagerServer? _server;
+    private IDisposable[] _meters = [];
+    private Task _background = Task.CompletedTask;
 
     private ManagerHost(
-        ManagerLog log,
-        ManagerServices services,
-        ManagerParts parts,
-        Leadership leadership,
-        ManagerServer server,
-        GroupJoining joining,
-        DataKeyChange keyChange,
-        LeadershipTransferAtStop transfer, GossipRelay gossip, MemberAddressFile addresses, OwnAddress own, string addressFromHere)
+        NodeContext node, ManagerLog log, ManagerServices services, MemberAddressFile addresses, OwnAddress own, IPEndPoint remote)
     {
-        (_log, _services, _parts, _leadership, _server, _transfer, _gossip, _addresses, _own) =
-            (log, services, parts, leadership, server, transfer, gossip, addresses, own);
-        _meter = NodeMetrics.OfManager(log.Store);
-        DispatcherMetrics.AddTo(_meter, parts.Nodes);
-        _usageMetrics = UsageMetrics.Start(parts.Usage.Rows, TimeProvider.System);
-        _serviceMetrics = ServiceMetrics.Start(
-            () => log.Store.Members.View.IsLeading ? parts.Lists.ServiceCounts() : [], TimeProvider.System);
-        AddressFromHere = addressFromHere;
-        parts.Start();
-        gossip.Start();
-        leadership.Start();
-        own.Follow(log.Store.Members.Move);
-        _joining = Task.Run(() => joining.RunAsync(_stopping.Token));
-        _changingKeys = Task.Run(() => keyChange.RunAsync(_stopping.Token));
-        Failure = FirstFailure([log.Store.Completion, leadership.Completion, .. services.Failures]);
+        (_node, _log, _services, _addresses, _own, _remote) = (node, log, services, addresses, own, remote);
+        var transport = new ManagerTransport(
+            _streams,
+            ReachAsync,
+            context => node.Options.AdvertisedRemoteApi
+                ?? (context.Caller().ForwardedBy is null ? LocalAddress.Of(context, AddressFromHere) : own.Current),
+            static context => new DuplexPipe(context.GetHttpContext().Request.BodyReader, context.GetHttpContext().Response.BodyWriter));
+        _parts = new ManagerParts(
+            Store, log.Groups, node.Identity, node.Keys, transport, services.Fleet, services.LeaderLoops, node.Time, node.Logs);
+        _parts.Managers.ServicesBackup = services.BackUpAsync;
+        _watch = new LeaderWatch(() => Store.Members.View, Store.Members.IsConnected, NameOf, node.Time);
+        _leadership = new Leadership(Store.Members, _parts, _watch, CompleteBootstrapAsync, node.Time, node.Logger<Leadership>());
+        _gossip = new GossipRelay(Store.Store, new IPEndPoint(remote.Address, GossipRelay.Port), node.Time, node.Logger<GossipRelay>());
     }
 
-    /// <summary>Where this machine reaches the manager's remote port.</summary>
-    public string AddressFromHere { get; }
+    /// <summary>The address at which local clients reach the manager's remote API.</summary>
+    public string AddressFromHere => ListenAddress.FromHere(_remote);
 
-    /// <summary>Signs a new certificate for this manager if its own has expired, and returns whether it did.</summary>
-    public required Func<bool> RenewExpiredCertificate { get; init; }
+    /// <summary>Faults if the Raft log or a service fails; the process must then stop.</summary>
+    public Task Failure { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Fails when the log does; the process must stop then.</summary>
-    public Task Failure { get; }
+    private DurableStore Store => _log.Store;
 
-    /// <exception cref="NodeStartException">The log or an address is in the way.</exception>
-    public static async Task<ManagerHost> StartAsync(
-        NodeOptions options,
-        StateDirectory state,
-        NodeKeyFile keys,
-        NodeIdentitySource identity,
-        ILoggerFactory logs,
-        TimeProvider time,
-        CancellationToken ct)
+    /// <exception cref="NodeStartException">The Raft log cannot be opened, or an address cannot be bound.</exception>
+    public static async Task<ManagerHost> StartAsync(NodeContext node, CancellationToken ct)
     {
-        IPEndPoint remote = ListenAddress.Parse(options.RemoteApi, "--listen-remote-api");
-        string fromHere = ListenAddress.FromHere(remote);
-        string nodeId = identity.Current.NodeId;
-        var addresses = new MemberAddressFile(state, logs.CreateLogger<MemberAddressFile>());
+        IPEndPoint remote = ListenAddress.Parse(node.Options.RemoteApi, "--listen-remote-api");
+        var addresses = new MemberAddressFile(node.State, node.Logger<MemberAddressFile>());
         var own = new OwnAddress(
-            options.AdvertisedRemoteApi is { } named ? () => named : LocalAddress.Follow(remote), logs.CreateLogger<OwnAddress>());
-        (ManagerLog log, ManagerServices services) = await ManagerLog.OpenAsync(
-            options, state, keys, identity, own.Current, addresses, logs, time, ct);
-        DurableStore store = log.Store;
+            node.Options.AdvertisedRemoteApi is { } named ? () => named : LocalAddress.Follow(remote), node.Logger<OwnAddress>());
+        (ManagerLog log, ManagerServices services) = await ManagerLog.OpenAsync(node, own.Current, addresses, ct);
         try
         {
-            _ = RenewExpired(log, keys, identity, time, logs);
+            var host = new ManagerHost(node, log, services, addresses, own, remote);
+            _ = host.RenewExpiredCertificate();
             await services.StartAsync(ct);
-            var streams = new ActiveStreams();
-            var parts = new ManagerParts(
-                store.Store,
-                identity,
-                keys,
-                streams,
-                store.Members,
-                log.Groups,
-                services.Fleet,
-                services.LeaderLoops,
-                (member, address, token) => ReachAsync(identity, store.MemberId, member, address, token),
-                new ManagerAddresses(
-                    () => own.Current,
-                    context => options.AdvertisedRemoteApi
-                        ?? (context.Caller().ForwardedBy is null ? LocalAddress.Of(context, fromHere) : own.Current)),
-                static context => new DuplexPipe(context.GetHttpContext().Request.BodyReader, context.GetHttpContext().Response.BodyWriter),
-                time,
-                new Random(),
-                logs);
-            parts.Managers.ServicesBackup = services.BackUpAsync;
-            ClusterMembership Cluster() => (store.Store.Membership.Cluster is { } cluster
-                ? ClusterMembership.Of(cluster)
-                : new ClusterMembership(identity.Current.ClusterId, static _ => false)) with
-            {
-                IsFormerManager = id => store.Store.Membership.RoleOf(id) == NodeRole.Worker,
-            };
-            var admission = new CallAdmission(identity, Cluster, streams, parts.Nodes.Hear);
-            var watch = new LeaderWatch(() => store.Members.View, store.Members.IsConnected, member => NameOf(store, member), time);
-            var packages = new PackageStore(Path.Combine(state.Root, "packages"), AppContext.BaseDirectory);
-            ManagerServer server = await ManagerServer.StartAsync(
-                options,
-                remote,
-                new ServerTls(identity),
-                new ConsensusConnection(log.Host.ServeAsync, Cluster, streams),
-                new PackageDownloads(packages, time),
-                forwarder => new LeaderForwarder(store, identity, watch, forwarder, admission, () => own.Current, time),
-                added =>
-                {
-                    Add(added, parts);
-                    added.AddSingleton(new PackagesService(packages));
-                    services.AddRouteServices(added);
-                },
-                routes =>
-                {
-                    Map(routes);
-                    services.MapRoutes(routes);
-                },
-                logs,
-                time);
-            var leadership = new Leadership(
-                store.Members,
-                parts,
-                watch,
-                async token =>
-                {
-                    await ClusterBootstrap.CompleteAsync(store.Store, state, identity.Current, Settings(options), token);
-                    await new ForcedCluster(state, logs.CreateLogger<ForcedCluster>()).CompleteAsync(store, nodeId, time, token);
-                },
-                time,
-                logs.CreateLogger<Leadership>());
-            int asked = 0;
-            string PickManager() =>
-                GroupJoining.Pick(OtherManagers(state, options, nodeId), fromHere, store.Members.View.LeaderId != 0, asked++);
-            var joining = new GroupJoining(
-                store.Members, identity, own, PickManager, watch.WhyNoLeader, time, logs.CreateLogger<GroupJoining>());
-            var keyChange = new DataKeyChange(keys, log.Host.RotateDataKeyAsync, time, logs.CreateLogger<DataKeyChange>());
-            var transfer = new LeadershipTransferAtStop(store.Members, log.Groups, logs.CreateLogger<LeadershipTransferAtStop>());
-            var gossip = new GossipRelay(
-                store.Store, new IPEndPoint(remote.Address, GossipRelay.Port), time, logs.CreateLogger<GossipRelay>());
-            return new ManagerHost(
-                log, services, parts, leadership, server, joining, keyChange, transfer, gossip, addresses, own, fromHere)
-            {
-                RenewExpiredCertificate = () => RenewExpired(log, keys, identity, time, logs),
-            };
+            host._server = await host.ListenAsync();
+            host.StartLoops();
+            return host;
         }
         catch
         {
@@ -191,20 +99,30 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         }
     }
 
+    /// <summary>Signs a new certificate for this manager if its own has expired, and returns whether it did.</summary>
+    public bool RenewExpiredCertificate()
+    {
+        DateTime expiry = _node.Identity.Current.Certificate.NotAfter.ToUniversalTime();
+        bool isRenewed = OwnCertificate.RenewIfExpired(_log.FindStoredCluster, _node.Keys, _node.Identity, _node.Time);
+        if (isRenewed)
+        {
+            ILogger logger = _node.Logger<ManagerHost>();
+            LogRenewed(logger, expiry);
+        }
+        return isRenewed;
+    }
+
     public async ValueTask DisposeAsync()
     {
-        // The leaderships go first, so that the others need not wait for an election. Then end the callers, the loops, and the log.
+        // Transfer leadership first, so that the others need no election. Then stop the callers, the loops, and the log.
         await _stopping.CancelAsync();
         _own.Dispose();
-        await _joining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _changingKeys.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _transfer.RunAsync();
-        _meter.Dispose();
-        _usageMetrics.Dispose();
-        _serviceMetrics.Dispose();
+        await _background.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await new LeadershipTransferAtStop(Store.Members, _log.Groups, _node.Logger<LeadershipTransferAtStop>()).RunAsync();
+        Array.ForEach(_meters, static meter => meter.Dispose());
         await _services.DisposeAsync();
         _log.Host.Leave();
-        await _server.DisposeAsync();
+        await _server!.DisposeAsync();
         await _gossip.DisposeAsync();
         await _leadership.DisposeAsync();
         await _parts.DisposeAsync();
@@ -213,55 +131,91 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    // One that ends otherwise must not hide another's failure.
-    private static Task FirstFailure(IEnumerable<Task> parts)
+    private Task<ManagerServer> ListenAsync()
     {
-        var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        foreach (Task part in parts)
-        {
-            _ = part.ContinueWith(
-                ended => failure.TrySetException(ended.Exception!.InnerExceptions),
-                CancellationToken.None,
-                TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default);
-        }
-        return failure.Task;
+        var admission = new CallAdmission(_node.Identity, Membership, _streams, _parts.Nodes.Hear);
+        var packages = new PackageStore(Path.Combine(_node.State.Root, "packages"), AppContext.BaseDirectory);
+        return ManagerServer.StartAsync(
+            _node.Options,
+            _remote,
+            new ServerTls(_node.Identity),
+            new ConsensusConnection(_log.Host.ServeAsync, Membership, _streams),
+            new PackageDownloads(packages, _node.Time),
+            forwarder => new LeaderForwarder(Store, _node.Identity, _watch, forwarder, admission, () => _own.Current, _node.Time),
+            added =>
+            {
+                Add(added, _parts);
+                added.AddSingleton(new PackagesService(packages));
+                _services.AddRouteServices(added);
+            },
+            routes =>
+            {
+                Map(routes);
+                _services.MapRoutes(routes);
+            },
+            _node.Logs,
+            _node.Time);
     }
 
-    private static bool RenewExpired(ManagerLog log, NodeKeyFile keys, NodeIdentitySource identity, TimeProvider time, ILoggerFactory logs)
+    private void StartLoops()
     {
-        DateTime expiry = identity.Current.Certificate.NotAfter.ToUniversalTime();
-        bool isRenewed = OwnCertificate.RenewIfExpired(log.FindStoredCluster, keys, identity, time);
-        if (isRenewed)
-        {
-            ILogger logger = logs.CreateLogger<ManagerHost>();
-            LogRenewed(logger, expiry);
-        }
-        return isRenewed;
+        Meter meter = NodeMetrics.OfManager(Store);
+        DispatcherMetrics.AddTo(meter, _parts.Nodes);
+        _meters =
+        [
+            meter,
+            UsageMetrics.Start(_parts.Usage.Rows, TimeProvider.System),
+            ServiceMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Lists.ServiceCounts() : [], TimeProvider.System),
+        ];
+        _parts.Start();
+        _gossip.Start();
+        _leadership.Start();
+        _own.Follow(Store.Members.Move);
+        int attempt = 0;
+        string PickManager() => GroupJoining.Pick(OtherManagers(), AddressFromHere, Store.Members.View.LeaderId != 0, attempt++);
+        var joining = new GroupJoining(
+            Store.Members, _node.Identity, _own, PickManager, _watch.WhyNoLeader, _node.Time, _node.Logger<GroupJoining>());
+        var keyChange = new DataKeyChange(_node.Keys, _log.Host.RotateDataKeyAsync, _node.Time, _node.Logger<DataKeyChange>());
+        _background = Task.WhenAll(Task.Run(() => joining.RunAsync(_stopping.Token)), Task.Run(() => keyChange.RunAsync(_stopping.Token)));
+        Failure = Failures.First([Store.Completion, _leadership.Completion, .. _services.Failures]);
     }
 
-    [LoggerMessage(
-        EventId = 2271, Level = LogLevel.Warning, Message = "This manager's certificate expired at {Expiry:u}; it has renewed it")]
-    private static partial void LogRenewed(ILogger logger, DateTimeOffset expiry);
+    private async Task CompleteBootstrapAsync(CancellationToken ct)
+    {
+        var settings = new BootstrapSettings
+        {
+            UnlockKey = _node.Options.Autolock ? Skep.Identity.Tokens.UnlockKey.Generate() : null,
+            AddressPools = AddressPoolFlags.Read(_node.Options),
+        };
+        NodeIdentity own = _node.Identity.Current;
+        await ClusterBootstrap.CompleteAsync(Store.Store, _node.State, own, settings, ct);
+        await new ForcedCluster(_node.State, _node.Logger<ForcedCluster>()).CompleteAsync(Store, own.NodeId, _node.Time, ct);
+    }
 
-    private static async Task ReachAsync(NodeIdentitySource identity, ulong self, ulong member, string address, CancellationToken ct) =>
-        await (await ManagerLog.DialAsync(identity, self, member, address, ct)).DisposeAsync();
+    private ClusterMembership Membership() => (Store.Store.Membership.Cluster is { } cluster
+        ? ClusterMembership.Of(cluster)
+        : new ClusterMembership(_node.Identity.Current.ClusterId, static _ => false)) with
+    {
+        IsFormerManager = id => Store.Store.Membership.RoleOf(id) == NodeRole.Worker,
+    };
 
-    private static List<string> OtherManagers(StateDirectory state, NodeOptions options, string nodeId) =>
-        [.. KnownManagers.Load(state).Where(m => m.NodeId != nodeId).Select(static m => m.Address), .. options.JoinAddress is { } join
-            ? (ReadOnlySpan<string>)[join]
-            : []];
+    private async Task ReachAsync(ulong member, string address, CancellationToken ct) =>
+        await (await ManagerLog.DialAsync(_node.Identity, Store.MemberId, member, address, ct)).DisposeAsync();
 
-    private static string NameOf(DurableStore store, ulong member) => store.Store.Read(view =>
+    private List<string> OtherManagers() =>
+    [
+        .. KnownManagers.Load(_node.State).Where(m => m.NodeId != _node.Identity.Current.NodeId).Select(static m => m.Address),
+        .. _node.Options.JoinAddress is { } join ? (ReadOnlySpan<string>)[join] : [],
+    ];
+
+    private string NameOf(ulong member) => Store.Store.Read(view =>
         view.List<Docker.Swarmkit.V1.Node>().FirstOrDefault(n => MemberIds.IsOf(member, n.Id)) is { } node
             ? node.Description?.Hostname is { Length: > 0 } name ? name : node.Id
             : member.ToString("x", System.Globalization.CultureInfo.InvariantCulture));
 
-    private static BootstrapSettings Settings(NodeOptions options) => new()
-    {
-        UnlockKey = options.Autolock ? Skep.Identity.Tokens.UnlockKey.Generate() : null,
-        AddressPools = AddressPoolFlags.Read(options),
-    };
+    [LoggerMessage(
+        EventId = 2271, Level = LogLevel.Warning, Message = "This manager's certificate expired at {Expiry:u}; it has renewed it")]
+    private static partial void LogRenewed(ILogger logger, DateTimeOffset expiry);
 
     private static void Add(IServiceCollection services, ManagerParts parts)
     {

@@ -37,16 +37,10 @@ internal sealed partial class ManagerLog : IAsyncDisposable
     /// </summary>
     /// <exception cref="NodeStartException">The log cannot be opened, for a reason that the user can mend.</exception>
     public static async Task<(ManagerLog Log, ManagerServices Services)> OpenAsync(
-        NodeOptions options,
-        StateDirectory state,
-        NodeKeyFile keys,
-        NodeIdentitySource identity,
-        string address,
-        MemberAddressFile addresses,
-        ILoggerFactory logs,
-        TimeProvider time,
-        CancellationToken ct)
+        NodeContext node, string address, MemberAddressFile addresses, CancellationToken ct)
     {
+        (NodeOptions options, StateDirectory state, NodeKeyFile keys, NodeIdentitySource identity, TimeProvider time, ILoggerFactory logs) =
+            node;
         DataKeys dataKeys = keys.Read().DataKeys;
         if (dataKeys.Current is null)
         {
@@ -71,7 +65,7 @@ internal sealed partial class ManagerLog : IAsyncDisposable
             {
                 try
                 {
-                    return await OpenAsync(raft, founds, options, identity, logs, time, ct);
+                    return await OpenAsync(node, raft, founds, ct);
                 }
                 catch (LogFullException e)
                 {
@@ -116,21 +110,15 @@ internal sealed partial class ManagerLog : IAsyncDisposable
     public ValueTask DisposeAsync() => Host.DisposeAsync();
 
     private static async Task<(ManagerLog Log, ManagerServices Services)> OpenAsync(
-        RaftHostOptions raft,
-        bool founds,
-        NodeOptions options,
-        NodeIdentitySource identity,
-        ILoggerFactory logs,
-        TimeProvider time,
-        CancellationToken ct)
+        NodeContext node, RaftHostOptions raft, bool founds, CancellationToken ct)
     {
         RaftHost host = await RaftHost.OpenAsync(raft, ct);
         try
         {
-            var how = new DurableStoreOptions { Founds = founds, Time = time };
-            var log = new ManagerLog(host, await DurableStore.OpenAsync(host, how, ct), time);
-            var context = new ServiceContext(options, identity, log.Store, time, logs);
-            IReadOnlyList<IManagerService> services = NodeServices.Create(context);
+            var how = new DurableStoreOptions { Founds = founds, Time = node.Time };
+            var log = new ManagerLog(host, await DurableStore.OpenAsync(host, how, ct), node.Time);
+            var context = new ServiceContext(node.Options, node.Identity, log.Store, node.Time, node.Logs);
+            IReadOnlyList<IManagerService> services = NodeServices.CreateOnManager(context);
             return (log, await ManagerServices.OpenAsync(context, log.Groups, services, ct));
         }
         catch

@@ -1,14 +1,10 @@
-using System.CommandLine;
 using System.Net;
 using Docker.Swarmkit.V1;
 using Skep.Identity.Files;
 using Skep.Linux;
 using Skep.Node.Addresses;
 using Skep.Node.Preflight.Facts;
-using Skep.Node.Services.Coordination;
-using Skep.Node.Services.Offers;
-using Skep.Node.Services.Streams;
-using Skep.Node.Services.WebConsole;
+using Skep.Node.Services;
 using Skep.Node.StateFiles;
 
 namespace Skep.Node.Preflight;
@@ -43,25 +39,11 @@ internal sealed class PreflightFacts
     /// <exception cref="NodeStartException">A flag is no address.</exception>
     public IReadOnlyList<WantedPort> Ports()
     {
-        ParseResult flags = Options.ServiceFlags;
-        var ports = new List<WantedPort> { Port("--listen-remote-api", Listen, byManagersOnly: true) };
-        if (ConsoleFlags.Listen(flags) is { } console)
-        {
-            ports.Add(Port(ConsoleFlags.Address.Name, console, byManagersOnly: true));
-        }
-        if (CoordinationFlags.Listen(flags) is { } coordination)
-        {
-            ports.Add(Port(CoordinationFlags.Address.Name, coordination, byManagersOnly: true));
-        }
-        if (OffersFlags.Listen(flags) is { } offers)
-        {
-            ports.Add(Port(OffersFlags.Address.Name, offers, byManagersOnly: true));
-        }
-        if (StreamsFlags.Listen(flags) is { } streams)
-        {
-            ports.Add(Port(StreamsFlags.Address.Name, streams));
-            ports.Add(Port(StreamsFlags.Peers.Name, ListenAddress.Parse(flags.GetValue(StreamsFlags.Peers)!, StreamsFlags.Peers.Name)));
-        }
+        List<WantedPort> ports =
+        [
+            Port("--listen-remote-api", Listen, byManagersOnly: true),
+            .. NodeServices.Ports(Options.ServiceFlags).Select(port => Port(port.Flag, port.Address, port.IsForManagersOnly)),
+        ];
         if (Options.MetricsAddress is { } metrics)
         {
             ports.Add(Port("--listen-metrics", ListenAddress.Parse(metrics, "--listen-metrics")));

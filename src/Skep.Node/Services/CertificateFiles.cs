@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
@@ -25,14 +24,6 @@ internal static class CertificateFiles
         X509Certificate2Collection? roots = authority is null ? null : ReadCertificates($"{flags}-tls-ca", authority);
         return _ => Options(context, roots);
     }
-
-    /// <summary>The same for a service's flags, without certificates of clients; null if the flags name no files.</summary>
-    /// <exception cref="NodeStartException">A file cannot be read; the message names it.</exception>
-    public static Func<IPAddress, SslServerAuthenticationOptions>? Load(
-        ParseResult flags, Option<string> address, Option<string> certificate, Option<string> key) =>
-        flags.GetValue(certificate) is { } certificateFile && flags.GetValue(key) is { } keyFile
-            ? Load(address.Name, Path.GetFullPath(certificateFile), Path.GetFullPath(keyFile), authority: null)
-            : null;
 
     private static SslServerAuthenticationOptions Options(SslStreamCertificateContext context, X509Certificate2Collection? roots)
     {

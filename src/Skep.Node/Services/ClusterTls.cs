@@ -5,6 +5,7 @@ using Skep.Identity;
 using Skep.Identity.Certificates;
 using Skep.Identity.Tls;
 using Skep.Manager.Certificates;
+using Skep.Node.Addresses;
 using Skep.Store;
 
 namespace Skep.Node.Services;
@@ -58,7 +59,7 @@ internal sealed partial class ClusterTls(
         [.. given.Append("localhost")
             .Select(static h => h.Trim('[', ']'))
             .Where(static h => Uri.CheckHostName(h) != UriHostNameType.Unknown
-                && !(IPAddress.TryParse(h, out IPAddress? ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any))))
+                && !(IPAddress.TryParse(h, out IPAddress? ip) && ListenAddress.IsWildcard(ip)))
             .Distinct(StringComparer.OrdinalIgnoreCase)];
 
     private bool IsNew(IPAddress address)
@@ -102,7 +103,7 @@ internal sealed partial class ClusterTls(
     }
 
     [LoggerMessage(
-        EventId = 2407,
+        EventId = 2413,
         Level = LogLevel.Warning,
         Message = "Clients are shown a certificate without this manager's addresses, since {Reason}: they must expect "
             + "the name swarm-manager, or the manager needs --coordination-tls-cert or --console-tls-cert")]

@@ -92,7 +92,7 @@ internal sealed class ConsoleOnManager : IManagerService
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            throw Flag.CannotListen(_node.Options.ServiceFlags, ConsoleFlags.Address, e);
+            throw ConsoleFlags.Listener.CannotListen(_node.Options.ServiceFlags, e);
         }
     }
 

@@ -6,41 +6,47 @@ using Skep.Node.Services.WebConsole;
 
 namespace Skep.Node.Services;
 
-/// <summary>The services that a node can offer. A new service gets its line in each of the three lists.</summary>
+/// <summary>The registry of built-in services: the only place outside a service's own files that names it.</summary>
 public static class NodeServices
 {
-    /// <summary>The flags of all services, in the order in which the help text has them.</summary>
-    public static IReadOnlyList<Option> Flags => [.. ConsoleFlags.All, .. CoordinationFlags.All, .. OffersFlags.All, .. StreamsFlags.All];
+    private static readonly ServiceDefinition[] All =
+        [ConsoleFlags.Service, CoordinationFlags.Service, StreamsFlags.Service, OffersFlags.Service];
 
-    /// <summary>Reads a command line that has no other flags than those of services.</summary>
+    /// <summary>The flags of each service, in the order of the help text.</summary>
+    public static IEnumerable<(string Title, IReadOnlyList<Option> Flags)> FlagGroups => All.Select(static s => (s.Title, s.Flags));
+
+    /// <summary>Parses a command line that has only flags of services.</summary>
     public static ParseResult Parse(params string[] arguments)
     {
         var command = new RootCommand();
-        foreach (Option flag in Flags)
+        foreach (Option flag in All.SelectMany(static s => s.Flags))
         {
             command.Options.Add(flag);
         }
         return command.Parse(arguments);
     }
 
-    /// <summary>Checks the flags, and the files that they name, before anything is made.</summary>
-    /// <exception cref="NodeStartException">A flag is wrong, or does not go with another.</exception>
-    internal static void Check(ParseResult flags)
-    {
-        ConsoleFlags.Check(flags);
-        _ = CoordinationFlags.Read(flags);
-        OffersFlags.Check(flags);
-        StreamsFlags.Check(flags);
-    }
+    /// <exception cref="NodeStartException">A flag is invalid, or conflicts with another.</exception>
+    internal static void Check(ParseResult flags) => Array.ForEach(All, s => s.Check(flags));
 
-    /// <summary>Makes the services of a node that becomes a manager.</summary>
-    /// <exception cref="NodeStartException">A flag is wrong.</exception>
-    internal static IReadOnlyList<IManagerService> Create(ServiceContext node)
+    internal static IEnumerable<ServicePort> Ports(ParseResult flags) => All.SelectMany(s => s.Ports(flags));
+
+    internal static IEnumerable<KeyValuePair<string, string>> Labels(NodeOptions node) => All.SelectMany(s => s.Labels(node));
+
+    internal static IEnumerable<string> TaskEnvironment(ParseResult flags) => All.SelectMany(s => s.TaskEnvironment(flags));
+
+    /// <summary>Creates the enabled services that run on every node, one at a time.</summary>
+    internal static IEnumerable<INodeService> CreateOnNode(NodeContext node) =>
+        All.Select(s => s.CreateOnNode(node)).OfType<INodeService>();
+
+    /// <summary>Creates the services of a node that becomes a manager.</summary>
+    /// <exception cref="NodeStartException">A flag is invalid.</exception>
+    internal static IReadOnlyList<IManagerService> CreateOnManager(ServiceContext node)
     {
         var streams = new StreamsOnManager(node);
         var console = new ConsoleOnManager(node, streams.Users);
 
         // Services end in this order, and offers use coordination and the console's passwords until they do.
-        return [new OffersOnManager(node, console.BasicLogins), new CoordinationOnNode(node), streams, console];
+        return [new OffersOnManager(node, console.BasicLogins), new CoordinationOnManager(node), streams, console];
     }
 }

@@ -42,9 +42,9 @@ internal sealed class OffersOnManager : IManagerService
             Leader = Leader,
             LogIn = logins.CheckAsync,
             HasRestrictedUsers = _restrictedUsers.Exist,
-            Coordination = CoordinationFlags.Listen(flags) is { } coordination ? () => OwnCoordination(coordination) : null,
+            Coordination = CoordinationFlags.Listener.Listen(flags) is { } coordination ? () => OwnCoordination(coordination) : null,
         };
-        if (OffersFlags.Listen(flags) is { } listen)
+        if (OffersFlags.Listener.Listen(flags) is { } listen)
         {
             string host = OffersFlags.HostOf(listen, node.Options);
             var cluster = new ClusterTls(
@@ -53,12 +53,7 @@ internal sealed class OffersOnManager : IManagerService
                 ClusterTls.Hosts(host, node.Options.Hostname),
                 node.Time,
                 node.Logs.CreateLogger<ClusterTls>());
-            options = options with
-            {
-                Listen = listen,
-                Host = host,
-                Tls = OffersFlags.OwnTls(flags) ?? (flags.GetValue(OffersFlags.Tls) ? cluster.For : null),
-            };
+            options = options with { Listen = listen, Host = host, Tls = OffersFlags.Listener.Tls(flags, cluster.For) };
         }
         _offers = new OffersService(node.Store.Store, node.Fleet, options, node.Time, node.Logs);
     }
@@ -81,7 +76,7 @@ internal sealed class OffersOnManager : IManagerService
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            throw Flag.CannotListen(_node.Options.ServiceFlags, OffersFlags.Address, e);
+            throw OffersFlags.Listener.CannotListen(_node.Options.ServiceFlags, e);
         }
     }
 
@@ -121,7 +116,7 @@ internal sealed class OffersOnManager : IManagerService
     {
         Servers = [ListenAddress.FromHere(listen)],
         SessionTimeoutMs = SessionTimeoutMs,
-        Tls = CoordinationFlags.HasTls(_node.Options.ServiceFlags) ? WithoutProtocols(ClientTls.Unverified()) : null,
+        Tls = CoordinationFlags.Listener.HasTls(_node.Options.ServiceFlags) ? WithoutProtocols(ClientTls.Unverified()) : null,
         TimeProvider = _node.Time,
     };
 

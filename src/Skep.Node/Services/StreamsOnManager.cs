@@ -39,7 +39,7 @@ internal sealed class StreamsOnManager : IManagerService
         };
         _metrics = new ManagerMetrics(
             _service,
-            hasBroker: StreamsFlags.Listen(node.Options.ServiceFlags) is not null,
+            hasBroker: StreamsFlags.Listener.Listen(node.Options.ServiceFlags) is not null,
             knowsLeader: () => node.Store.Members.View.LeaderId != 0,
             node.Time);
         _overview = new StreamsOverviewService(_service, _service.NameOfNode);

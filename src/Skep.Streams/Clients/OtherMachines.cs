@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Skep.Kafka;
+using Skep.Linux;
 using Skep.Streams.Brokers;
 using Skep.Streams.Metadata;
 
@@ -17,7 +18,7 @@ namespace Skep.Streams.Clients;
 internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, CancellationToken, Task> serve, ILogger logger)
     : IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<int, ConnectionListener?> _listeners = [];
+    private readonly ConcurrentDictionary<int, TcpServer?> _listeners = [];
 
     /// <summary>Listens for all remote brokers that serve only their own machine.</summary>
     /// <param name="port">The port at which this broker serves its clients.</param>
@@ -55,7 +56,7 @@ internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, Can
 
     public async ValueTask DisposeAsync()
     {
-        foreach (ConnectionListener? listener in _listeners.Values)
+        foreach (TcpServer? listener in _listeners.Values)
         {
             if (listener is not null)
             {
@@ -64,11 +65,11 @@ internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, Can
         }
     }
 
-    private ConnectionListener? Open(IPEndPoint address, int other)
+    private TcpServer? Open(IPEndPoint address, int other)
     {
         try
         {
-            return new ConnectionListener(address, serve, broker.Faults, logger);
+            return ConnectionListener.Open(address, serve, broker.Faults, logger);
         }
         catch (SocketException e)
         {

@@ -232,7 +232,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
     /// <summary>One of them.</summary>
     internal sealed class One : IAsyncDisposable
     {
-        private readonly ManagerRoles _roles;
+        private readonly PromotionLoop _roles;
         private readonly ServiceGroupMembers _following;
         private readonly CancellationTokenSource _stopping = new();
         private readonly Task _leading;
@@ -246,7 +246,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
                 services,
                 new ManagerRoster(Managers, _ => services.Open.Select(static s => s.Members.View), TimeProvider.System),
                 TimeProvider.System,
-                NullLogger<ManagerRoles>.Instance);
+                NullLogger<PromotionLoop>.Instance);
             _following = new(store.Store, Managers, services, followersTime, NullLogger<ServiceGroupMembers>.Instance);
             _following.Start();
             _leading = Task.Run(() => FollowLeadAsync(_stopping.Token));

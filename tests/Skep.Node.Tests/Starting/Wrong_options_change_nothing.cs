@@ -39,12 +39,12 @@ public sealed class Wrong_options_change_nothing
         } },
         { "--default-addr-pool-mask-length 30: expected 1 to 29", new() { StateDirectory = Directory, DefaultAddressPoolMaskLength = 30 } },
         { "--join-token needs --join-addr", new() { StateDirectory = Directory, JoinToken = "SWMTKN-1-x" } },
-        { "--coordination 0.0.0.0:2181: without TLS it is served on the loopback only", With("--coordination", "0.0.0.0:2181") },
+        { "--coordination 0.0.0.0:2181: a non-loopback address requires TLS", With("--coordination", "0.0.0.0:2181") },
         { "--coordination zoo: expected a port or host:port", With("--coordination", "zoo") },
         { "--coordination-reads strong: expected sequential", With("--coordination", "2181", "--coordination-reads", "strong") },
         { "--coordination-tls needs --coordination:", With("--coordination-tls") },
         {
-            "--coordination-tls-cert and --coordination-tls-key go together",
+            "--coordination-tls-cert needs --coordination-tls-key",
             With("--coordination", "2181", "--coordination-tls-cert", "/none")
         },
         {
@@ -72,12 +72,12 @@ public sealed class Wrong_options_change_nothing
             With("--coordination", "2181", "--coordination-sasl-users", "/none/users")
         },
         {
-            "--coordination-audit /none/audit: expected a file in a folder that is there",
+            "--coordination-audit /none/audit: expected a file in an existing directory",
             With("--coordination", "2181", "--coordination-audit", "/none/audit")
         },
         { "--coordination-audit /tmp: expected a file", With("--coordination", "2181", "--coordination-audit", "/tmp") },
         { "--coordination-audit needs --coordination:", With("--coordination-audit", "/tmp/audit") },
-        { "--offers 0.0.0.0:5050: without TLS it is served on the loopback only", With("--offers", "0.0.0.0:5050") },
+        { "--offers 0.0.0.0:5050: a non-loopback address requires TLS", With("--offers", "0.0.0.0:5050") },
         { "--offers-insecure needs --offers", With("--offers-insecure") },
         { "--offers-tls-cert needs --offers-tls-key", With("--offers", "5050", "--offers-tls-cert", "/none") },
         { "invalid join token; --join-token", new() { StateDirectory = Directory, JoinToken = "x", JoinAddress = "127.0.0.1:4242" } },

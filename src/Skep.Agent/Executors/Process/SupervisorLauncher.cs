@@ -63,7 +63,7 @@ internal sealed partial class SupervisorLauncher(string stateDir, string program
                         $"{program} did not listen on {path} within {StartWithin.TotalSeconds:0} s");
                 }
                 await Task.Delay(pause, ct);
-                pause = pause < TimeSpan.FromMilliseconds(100) ? pause * 2 : pause;
+                pause = Backoff.Next(pause, TimeSpan.FromMilliseconds(128));
             }
         }
         finally
@@ -114,6 +114,6 @@ internal sealed partial class SupervisorLauncher(string stateDir, string program
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "started the process task supervisor, pid {Pid}")]
+    [LoggerMessage(EventId = 5120, Level = LogLevel.Information, Message = "started the process task supervisor, pid {Pid}")]
     private static partial void Started(ILogger logger, int pid);
 }

@@ -60,7 +60,7 @@ internal sealed partial class Allocator(ClusterStore store, TimeProvider time, I
     }
 
     [LoggerMessage(
-        EventId = 1201,
+        EventId = 1231,
         Level = LogLevel.Debug,
         Message = "Allocator wrote {Count} allocations; {Stale} were based on stale objects and will be retried")]
     private static partial void LogRound(ILogger logger, int count, int stale);

@@ -81,7 +81,7 @@ internal sealed partial class WriteQueue(ClusterStore store, int backlog, ILogge
         }
     }
 
-    [LoggerMessage(EventId = 5001, Level = LogLevel.Error, Message = "failed to store a node's report")]
+    [LoggerMessage(EventId = 5018, Level = LogLevel.Error, Message = "failed to store a node's report")]
     private static partial void LogRefused(ILogger logger, Exception e);
 
     private readonly record struct Item(Action<WriteTransaction> Change, Receipt Receipt);

@@ -1,8 +1,8 @@
+using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
-using Skep.Identity;
 using Skep.Identity.Tls;
 using Skep.Linux;
 using Skep.Node.Addresses;
@@ -11,87 +11,43 @@ using Skep.Streams.Brokers;
 
 namespace Skep.Node.Services.Streams;
 
-/// <summary>The broker on this node, where <c>--streams</c> asks for one. Any node can have one, manager or not.</summary>
-internal sealed partial class BrokerOnNode : IAsyncDisposable
+/// <summary>The broker that <c>--streams</c> enables, on a manager or a worker.</summary>
+internal sealed partial class BrokerOnNode(NodeContext node, IPEndPoint listen) : INodeService
 {
     private const int EIO = 5;
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
-    private readonly StreamsBrokerOptions _options;
-    private readonly ILoggerFactory _logs;
-    private readonly ILogger _logger;
-    private readonly TimeProvider _time;
+    private readonly ILogger _logger = node.Logger<BrokerOnNode>();
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _retrying = Task.CompletedTask;
+    private Task _retrying = Task.CompletedTask;
     private (StreamsBroker Broker, IDisposable Metrics)? _running;
 
-    private BrokerOnNode(StreamsBrokerOptions options, ILoggerFactory logs, TimeProvider time)
+    // A failed disk is not a failure of the node: nothing else depends on the broker's disk.
+    public Task Failure => _retrying;
+
+    public Task StartAsync(ConnectManager connect, CancellationToken ct)
     {
-        (_options, _logs, _logger, _time) = (options, logs, logs.CreateLogger<BrokerOnNode>(), time);
+        StreamsBrokerOptions options = ReadOptions(connect);
         try
         {
-            Open();
+            Open(options);
         }
         catch (IOException e) when ((e is DiskException disk ? disk.Errno : e.HResult) is Libc.ENOSPC or Libc.EDQUOT or EIO)
         {
-            // The rest of the node does not depend on this disk.
-            _retrying = RetryAsync(e);
-        }
-    }
-
-    /// <summary>Starts the broker.</summary>
-    /// <returns>null where the flags ask for none.</returns>
-    /// <exception cref="NodeStartException">It cannot start, for a reason that the user can mend.</exception>
-    public static BrokerOnNode? Start(
-        NodeOptions options, NodeIdentitySource identity, Func<bool, GrpcChannel> connectManager, ILoggerFactory logs, TimeProvider time)
-    {
-        if (StreamsFlags.Listen(options.ServiceFlags) is not { } listen)
-        {
-            return null;
-        }
-
-        IPEndPoint peers = ListenAddress.Parse(options.ServiceFlags.GetValue(StreamsFlags.Peers)!, StreamsFlags.Peers.Name);
-        var tls = new ServerTls(identity);
-        string folder = options.ServiceFlags.GetValue(StreamsFlags.Directory) is { } given
-            ? Path.GetFullPath(given)
-            : Path.Combine(options.StateDirectory, "streams");
-        (string? advertisedHost, int? advertisedPort) = StreamsFlags.Advertised(options.ServiceFlags);
-        var how = new StreamsBrokerOptions
-        {
-            Directory = folder,
-            Listen = listen,
-            AdvertisedHost = advertisedHost ?? (IPAddress.IsLoopback(listen.Address) ? null : HostOf(listen)),
-            AdvertisedPort = advertisedPort,
-            IsAdvertisedExplicitly = advertisedHost is not null,
-            ListenPeers = peers,
-            PeersHost = HostOf(peers),
-            Rack = options.ServiceFlags.GetValue(StreamsFlags.Rack) ?? "",
-            MoveBytesPerSecond = StreamsFlags.MoveBytesPerSecond(options.ServiceFlags),
-            ScrubBytesPerSecond = StreamsFlags.ScrubBytesPerSecond(options.ServiceFlags),
-            Tls = StreamsFlags.OwnTls(options.ServiceFlags)
-                ?? (options.ServiceFlags.GetValue(StreamsFlags.Tls) ? _ => tls.ForClients() : null),
-            MustLogIn = StreamsFlags.ClientsMustLogIn(options.ServiceFlags),
-            ConnectManagers = wasGood =>
-            {
-                GrpcChannel channel = connectManager(wasGood);
-                return (channel.CreateCallInvoker(), channel);
-            },
-            DialPeer = (nodeId, address, ct) => BrokerStream.DialAsync(identity, nodeId, address, ct),
-            AcceptPeer = (stream, ct) => BrokerStream.AcceptAsync(tls, stream, ct),
-        };
-        try
-        {
-            return new BrokerOnNode(how, logs, time);
+            _retrying = RetryAsync(options, e);
         }
         catch (SocketException e)
         {
             throw new NodeStartException(
-                $"--streams {listen} and --streams-peers {peers}: {e.Message}; choose another port, or stop what listens there", e);
+                $"--streams {listen} and --streams-peers {options.ListenPeers}: {e.Message}; choose another port, or stop the process that "
+                + "uses it",
+                e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            throw new NodeStartException($"--streams-dir {folder}: {e.Message}", e);
+            throw new NodeStartException($"--streams-dir {options.Directory}: {e.Message}", e);
         }
+        return Task.CompletedTask;
     }
 
     public async ValueTask DisposeAsync()
@@ -106,29 +62,59 @@ internal sealed partial class BrokerOnNode : IAsyncDisposable
         }
     }
 
-    private void Open()
+    private StreamsBrokerOptions ReadOptions(ConnectManager connect)
     {
-        var broker = new StreamsBroker(_options, _time, _logs);
+        ParseResult flags = node.Options.ServiceFlags;
+        IPEndPoint peers = StreamsFlags.ListenPeers(flags);
+        var tls = new ServerTls(node.Identity);
+        (string? advertisedHost, int? advertisedPort) = StreamsFlags.Advertised(flags);
+        return new StreamsBrokerOptions
+        {
+            Directory = Path.GetFullPath(flags.GetValue(StreamsFlags.Directory) ?? Path.Combine(node.Options.StateDirectory, "streams")),
+            Listen = listen,
+            AdvertisedHost = advertisedHost ?? (IPAddress.IsLoopback(listen.Address) ? null : HostOf(listen)),
+            AdvertisedPort = advertisedPort,
+            IsAdvertisedExplicitly = advertisedHost is not null,
+            ListenPeers = peers,
+            PeersHost = HostOf(peers),
+            Rack = flags.GetValue(StreamsFlags.Rack) ?? "",
+            MoveBytesPerSecond = StreamsFlags.MoveBytesPerSecond(flags),
+            ScrubBytesPerSecond = StreamsFlags.ScrubBytesPerSecond(flags),
+            Tls = StreamsFlags.Listener.Tls(flags, _ => tls.ForClients()),
+            MustLogIn = flags.GetValue(StreamsFlags.Login),
+            ConnectManagers = lastResponded =>
+            {
+                GrpcChannel channel = connect(lastResponded);
+                return (channel.CreateCallInvoker(), channel);
+            },
+            DialPeer = (nodeId, address, ct) => BrokerStream.DialAsync(node.Identity, nodeId, address, ct),
+            AcceptPeer = (stream, ct) => BrokerStream.AcceptAsync(tls, stream, ct),
+        };
+    }
+
+    private void Open(StreamsBrokerOptions options)
+    {
+        var broker = new StreamsBroker(options, node.Time, node.Logs);
         _running = (broker, broker.StartMetrics());
-        string advertised = _options.AdvertisedHost is { } host
-            ? $"clients on other machines are told {host}:{_options.AdvertisedPort ?? broker.Endpoint.Port}"
-            : "only this machine's clients reach it";
+        string advertised = options.AdvertisedHost is { } host
+            ? $"advertised as {host}:{options.AdvertisedPort ?? broker.Endpoint.Port}"
+            : "local clients only";
         LogServes(_logger, broker.Endpoint, advertised);
     }
 
-    private async Task RetryAsync(Exception error)
+    private async Task RetryAsync(StreamsBrokerOptions options, Exception error)
     {
         while (true)
         {
             bool isFull = error is DiskException { IsFull: true } or IOException { HResult: Libc.ENOSPC or Libc.EDQUOT };
-            LogNotStarted(_logger, _options.Directory, error.Message, isFull ? "Free some space" : "Fix that, and restart swarmd");
-            await Task.Delay(isFull ? RetryPause : Timeout.InfiniteTimeSpan, _time, _stopping.Token)
+            LogNotStarted(_logger, options.Directory, error.Message, isFull ? "Free some space" : "Fix that, and restart swarmd");
+            await Task.Delay(isFull ? RetryDelay : Timeout.InfiniteTimeSpan, node.Time, _stopping.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try
             {
                 if (!_stopping.IsCancellationRequested)
                 {
-                    Open();
+                    Open(options);
                 }
 
                 return;

@@ -3,86 +3,51 @@ using System.Globalization;
 using System.Net;
 using Skep.Api;
 using Skep.Node.Addresses;
+using Skep.Streams.Metadata;
 
 namespace Skep.Node.Services.Streams;
 
-/// <summary>The flags of a node that is a broker: declared here, and checked.</summary>
+/// <summary>The flags of the Kafka-compatible service.</summary>
 internal static class StreamsFlags
 {
-    /// <summary>Where clients are served.</summary>
-    public static readonly Option<string> Address = Flag.Text(
-        "--streams", "Serve Kafka clients on this node, at host:port, or at a port of 127.0.0.1 for this machine's clients");
+    public static readonly ListenerFlags Listener = ListenerFlags.WithExplicitTls(
+        "--streams",
+        9092,
+        "Run a Kafka-compatible broker on this node, at a port of 127.0.0.1 or at host:port",
+        tlsHelp: "Use TLS with this node's certificate. Clients must expect the node ID as the server name",
+        clientCaHelp: "PEM file with the CA certificates that verify client certificates. The certificate's name is the user name");
 
-    /// <summary>Whether clients are served by TLS with the cluster's certificates.</summary>
-    public static readonly Option<bool> Tls = new("--streams-tls")
-    {
-        Description =
-            "Serve Kafka clients over TLS, with this node's certificate of the cluster; clients must expect the node's id as its name",
-    };
-
-    /// <summary>Where records are kept.</summary>
-    public static readonly Option<string> Directory = Flag.FilePath(
-        "--streams-dir", "Folder for the records of Kafka clients; streams in the state directory if not given");
-
-    /// <summary>Where other brokers are served.</summary>
-    public static readonly Option<string> Peers = Flag.Text(
-        "--streams-peers",
-        "Address at which other nodes copy records from this one, by TLS with the cluster's certificates",
-        "0.0.0.0:4243");
-
-    /// <summary>What clients are told.</summary>
+    public static readonly Option<bool> Login = Flag.Switch(
+        "--streams-login", "Require clients to authenticate, with SASL or a client certificate", "--streams-require-auth");
     public static readonly Option<string> Advertise = Flag.Text(
-        "--streams-advertise",
-        "Host, or host:port, that Kafka clients are told for this node; this machine's address and the port of --streams if not given");
-
-    /// <summary>The place of the machine.</summary>
+        "--streams-advertise", "Host or host:port advertised to clients (default: this machine's address and the port of --streams)");
+    public static readonly Option<string> Directory = Flag.FilePath(
+        "--streams-dir", "Data directory of the broker (default: streams in the state directory)");
     public static readonly Option<string> Rack = Flag.Text(
-        "--streams-rack", "Place of this machine, such as a rack or zone: copies of a partition are spread over several");
+        "--streams-rack", "Rack or zone of this broker. The replicas of a partition are spread across racks");
 
-    /// <summary>How fast partitions that move here are copied.</summary>
-    public static readonly Option<string> MoveRate = Flag.Text(
+    private static readonly Option<string> Peers = Flag.Text(
+        "--streams-peers", "Listen address for replication between brokers, over mutual TLS", "0.0.0.0:4243", "--streams-replication-addr");
+    private static readonly Option<string> MoveRate = Flag.Text(
         "--streams-move-rate",
-        "Most bytes a second that this node copies of partitions that move to it, such as 50MiB; in-sync copies and clients have no bound",
+        "Maximum bytes per second for partitions that are reassigned to this broker. In-sync replicas and clients are not throttled",
         "50MiB");
+    private static readonly Option<string> ScrubRate = Flag.Text(
+        "--streams-scrub-rate", "Bytes per second at which stored records are verified in the background; 0 to disable", "16MiB");
+    private static readonly Option<string> ReplaceAfter = Flag.Text(
+        "--streams-replace-after", "Re-replicate an unreachable broker's partitions after this time. Set it on all managers", "10m");
 
-    /// <summary>How fast the logs are verified in the background.</summary>
-    public static readonly Option<string> ScrubRate = Flag.Text(
-        "--streams-scrub-rate", "Bytes per second at which this node verifies its records in the background; 0 turns that off", "16MiB");
-
-    /// <summary>When lost copies are replaced.</summary>
-    public static readonly Option<string> ReplaceAfter = Flag.Text(
-        "--streams-replace-after",
-        "Time after which the managers make the copies of a node that does not answer anew on others; give it to every manager",
-        "10m");
-    private static readonly Option<string> Certificate = Flag.FilePath(
-        "--streams-tls-cert", "Serve Kafka clients over TLS, with the certificate in this PEM file");
-    private static readonly Option<string> Key = Flag.FilePath("--streams-tls-key", "PEM file with the private key of that certificate");
-    private static readonly Option<string> Authority = Flag.FilePath(
-        "--streams-tls-ca", "PEM file with the root certificates of clients; the name in a client's certificate is that of its user");
-    private static readonly Option<bool> Login = new("--streams-login")
+    public static readonly ServiceDefinition Service = new(
+        "Streams (Kafka API)", [.. Listener.All, Login, Advertise, Peers, Directory, Rack, MoveRate, ScrubRate, ReplaceAfter], Check, Ports)
     {
-        Description = "Close connections of Kafka clients that neither log in nor show a certificate with a user's name",
-    };
-    private static readonly Option<bool> Insecure = new("--streams-insecure")
-    {
-        Description =
-            "Serve Kafka clients without TLS on addresses other than the loopback, too: others on the network can read and write records",
+        Labels = Labels,
+        TaskEnvironment = static flags => Listener.Listen(flags) is { } listen ? [$"{StreamsLabel.Variable}={FromHere(listen)}"] : [],
+        CreateOnNode = static node => Listener.Listen(node.Options.ServiceFlags) is { } listen ? new BrokerOnNode(node, listen) : null,
     };
 
-    /// <summary>All flags, in the order in which the help text has them.</summary>
-    public static IReadOnlyList<Option> All =>
-        [Address, Tls, Certificate, Key, Authority, Login, Insecure, Advertise, Peers, Directory, Rack, MoveRate, ScrubRate, ReplaceAfter];
-
-    /// <summary>The address where clients are served; null if this node is no broker.</summary>
-    /// <exception cref="NodeStartException">It is wrong.</exception>
-    public static IPEndPoint? Listen(ParseResult flags) => flags.GetValue(Address) is { } text ? Endpoint(text) : null;
-
-    /// <summary>Where this machine's programs reach the broker, host:port; null if this node is none.</summary>
-    /// <exception cref="NodeStartException">The address is wrong.</exception>
-    public static string? AddressHere(ParseResult flags) => Listen(flags) is not { } listen ? null
-        : listen.Address.Equals(IPAddress.Any) ? $"{IPAddress.Loopback}:{listen.Port}"
-        : listen.Address.Equals(IPAddress.IPv6Any) ? $"[{IPAddress.IPv6Loopback}]:{listen.Port}"
-        : listen.ToString();
+    /// <summary>The listen address for other brokers.</summary>
+    /// <exception cref="NodeStartException">It is invalid.</exception>
+    public static IPEndPoint ListenPeers(ParseResult flags) => ListenAddress.Parse(flags.GetValue(Peers)!, Peers.Name);
 
     /// <summary>The host and port that clients are told; null for each that is not given.</summary>
     /// <exception cref="NodeStartException">It is wrong.</exception>
@@ -104,16 +69,6 @@ internal static class StreamsFlags
             : throw new NodeStartException(
                 $"--streams-advertise {text}: expected a host or host:port, for instance kafka.example.com:9092");
     }
-
-    /// <summary>TLS with the user's own certificate; null where none is given.</summary>
-    /// <exception cref="NodeStartException">A file is wrong.</exception>
-    public static Func<IPAddress, System.Net.Security.SslServerAuthenticationOptions>? OwnTls(ParseResult flags) =>
-        flags.GetValue(Certificate) is { } certificate && flags.GetValue(Key) is { } key
-            ? CertificateFiles.Load("--streams", Path.GetFullPath(certificate), Path.GetFullPath(key), flags.GetValue(Authority))
-            : null;
-
-    /// <summary>Whether clients must say who they are.</summary>
-    public static bool ClientsMustLogIn(ParseResult flags) => flags.GetValue(Login);
 
     /// <summary>The bytes a second at which partitions that move here are copied.</summary>
     /// <exception cref="NodeStartException">It is wrong.</exception>
@@ -145,45 +100,27 @@ internal static class StreamsFlags
         }
     }
 
-    /// <exception cref="NodeStartException">A flag is wrong, or does not go with another.</exception>
-    public static void Check(ParseResult flags)
+    private static void Check(ParseResult flags)
     {
-        _ = TimeToReplace(flags);
-        _ = MoveBytesPerSecond(flags);
-        _ = ScrubBytesPerSecond(flags);
-        _ = Advertised(flags);
-        Option? lone = All.Except([Address, Peers, ReplaceAfter]).FirstOrDefault(f => flags.GetResult(f) is { Implicit: false });
-        IPEndPoint? listen = Listen(flags);
-        if (listen is null)
-        {
-            if (lone is not null)
-            {
-                throw new NodeStartException(
-                    $"{lone.Name} needs --streams: say where Kafka clients are served, for instance --streams 9092");
-            }
+        _ = (TimeToReplace(flags), MoveBytesPerSecond(flags), ScrubBytesPerSecond(flags), Advertised(flags), Ports(flags));
+        Listener.RejectTwoCertificates(flags);
+        Listener.Check(flags, Service.Flags.Except([Peers, ReplaceAfter]));
+    }
 
-            return;
-        }
+    private static ServicePort[] Ports(ParseResult flags) => Listener.Listen(flags) is null
+        ? []
+        : [.. Listener.Ports(flags, isForManagersOnly: false), new(Peers.Name, ListenPeers(flags), IsForManagersOnly: false)];
 
-        _ = ListenAddress.Parse(flags.GetValue(Peers)!, Peers.Name);
-        if (flags.GetValue(Certificate) is null != flags.GetValue(Key) is null)
+    // Managers need the feature level even if they are not brokers.
+    private static IEnumerable<KeyValuePair<string, string>> Labels(NodeOptions node)
+    {
+        yield return new(StreamsLabel.Level, $"{StreamsLevel.Supported}");
+        if (Listener.Listen(node.ServiceFlags) is not null)
         {
-            throw new NodeStartException("--streams-tls-cert and --streams-tls-key go together: give the certificate and its private key");
-        }
-
-        if (flags.GetValue(Tls) && flags.GetValue(Certificate) is not null)
-        {
-            throw new NodeStartException(
-                "--streams-tls and --streams-tls-cert do not go together: present the cluster's certificate or your own");
-        }
-
-        if (!IPAddress.IsLoopback(listen.Address) && OwnTls(flags) is null && !flags.GetValue(Tls) && !flags.GetValue(Insecure))
-        {
-            throw new NodeStartException(
-                $"--streams {flags.GetValue(Address)}: without TLS it is served on the loopback only; add --streams-tls, or "
-                + "--streams-tls-cert and --streams-tls-key, or --streams-insecure where the network is trusted");
+            yield return new(StreamsLabel.OfNode, "yes");
         }
     }
 
-    private static IPEndPoint Endpoint(string text) => ListenAddress.ParseOrLoopback(text, Address.Name, usualPort: 9092);
+    private static string FromHere(IPEndPoint listen) =>
+        listen.Address.Equals(IPAddress.IPv6Any) ? $"[{IPAddress.IPv6Loopback}]:{listen.Port}" : ListenAddress.FromHere(listen);
 }

@@ -1,66 +1,52 @@
 using System.CommandLine;
-using System.Net;
-using System.Net.Security;
 using Skep.Node.Addresses;
 using Skep.WebConsole.OpenId;
 using Skep.WebConsole.Web;
 
 namespace Skep.Node.Services.WebConsole;
 
-/// <summary>The flags of a manager that serves the console: declared here, and checked.</summary>
+/// <summary>The web console's flags.</summary>
 internal static class ConsoleFlags
 {
-    /// <summary>Where browsers are served.</summary>
-    public static readonly Option<string> Address = Flag.Text(
-        "--console", "Serve the web console while this node manages: at a port of 127.0.0.1, or with TLS at host:port");
-
     private const int MaxSecretLength = 4096;
 
+    public static readonly ListenerFlags Listener = ListenerFlags.WithAutomaticTls(
+        "--console", 8080, "Serve the web console on a manager, at a port of 127.0.0.1 or at host:port. Non-loopback addresses use TLS");
+
     private static readonly Option<string> Url = Flag.Text(
-        "--console-url", "URL by which people reach this console, such as https://skep.example.com; this machine's address if not given");
-    private static readonly Option<string> Certificate = Flag.FilePath(
-        "--console-tls-cert", "PEM file with the console's certificate; one of the cluster's own CA if not given");
-    private static readonly Option<string> Key = Flag.FilePath("--console-tls-key", "PEM file with the private key of that certificate");
-    private static readonly Option<bool> Insecure = new("--console-insecure")
-    {
-        Description = "Serve the console without TLS beyond the loopback, too: others on the network can read passwords",
-    };
-    private static readonly Option<string> Issuer = Flag.Text(
-        "--console-openid-issuer", "URL of an OpenID Connect provider by which people log in to the console");
-    private static readonly Option<string> Client = Flag.Text("--console-openid-client", "The console's client id at that provider");
+        "--console-url", "External URL of this console, such as https://skep.example.com (default: this machine's address)");
+    private static readonly Option<string> Issuer = Flag.Text("--console-openid-issuer", "URL of an OpenID Connect provider for logins");
+    private static readonly Option<string> Client = Flag.Text(
+        "--console-openid-client", "OpenID Connect client ID", null, "--console-openid-client-id");
     private static readonly Option<string> SecretFile = Flag.FilePath(
-        "--console-openid-secret-file", "File with the console's client secret, if the provider gave one");
+        "--console-openid-secret-file", "File with the OpenID Connect client secret, if there is one");
     private static readonly Option<string> Claim = Flag.Text(
-        "--console-openid-claim", "The provider's claim that holds the name of a user of the cluster", "email");
+        "--console-openid-claim", "OpenID Connect claim that contains the user name", "email");
 
-    /// <summary>All flags, in the order in which the help text has them.</summary>
-    public static IReadOnlyList<Option> All => [Address, Url, Certificate, Key, Insecure, Issuer, Client, SecretFile, Claim];
+    public static readonly ServiceDefinition Service = new(
+        "Console", [.. Listener.All, Url, Issuer, Client, SecretFile, Claim], Check, static f => Listener.Ports(f, isForManagersOnly: true))
+    {
+        Labels = static node => UrlOf(node) is { } url ? [KeyValuePair.Create(OtherConsoles.Label, url)] : [],
+    };
 
-    /// <summary>The address where browsers are served; null if they are not.</summary>
-    /// <exception cref="NodeStartException">It is wrong.</exception>
-    public static IPEndPoint? Listen(ParseResult flags) =>
-        flags.GetValue(Address) is { } text ? ListenAddress.ParseOrLoopback(text, Address.Name, usualPort: 8080) : null;
-
-    /// <summary>The origin by which people reach the console; null if there is none.</summary>
+    /// <summary>The console's external origin; null if the console is disabled.</summary>
     public static string? UrlOf(NodeOptions node)
     {
-        if (Listen(node.ServiceFlags) is not { } listen)
+        if (Listener.Listen(node.ServiceFlags) is not { } listen)
         {
             return null;
         }
-        bool isOnAll = listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any);
-        string address = isOnAll ? $"{LocalAddress.AdvertisedHost(node)}:{listen.Port}" : listen.ToString();
-        return Origin(node.ServiceFlags.GetValue(Url) ?? $"{(HasTls(node.ServiceFlags, listen) ? "https" : "http")}://{address}");
+        string address = ListenAddress.IsWildcard(listen.Address) ? $"{LocalAddress.AdvertisedHost(node)}:{listen.Port}" : $"{listen}";
+        return Origin(node.ServiceFlags.GetValue(Url) ?? $"{(Listener.HasTls(node.ServiceFlags) ? "https" : "http")}://{address}");
     }
 
-    /// <summary>How the console is served; null if it is not.</summary>
-    /// <param name="node">The flags.</param>
-    /// <param name="clusterTls">Makes TLS by the cluster's CA for some names.</param>
+    /// <summary>The console's options; null if it is disabled.</summary>
+    /// <param name="clusterTls">Issues certificates for the given hosts from the cluster CA.</param>
     /// <exception cref="NodeStartException">A file cannot be read.</exception>
     public static ConsoleOptions? Read(NodeOptions node, Func<IReadOnlyCollection<string>, ClusterTls> clusterTls)
     {
         ParseResult flags = node.ServiceFlags;
-        if (Listen(flags) is not { } listen || UrlOf(node) is not { } url)
+        if (Listener.Listen(flags) is not { } listen || UrlOf(node) is not { } url)
         {
             return null;
         }
@@ -70,30 +56,21 @@ internal static class ConsoleFlags
             Listen = listen,
             Url = url,
             Hosts = hosts,
-            Tls = HasTls(flags, listen) ? OwnTls(flags) ?? clusterTls(hosts).For : null,
+            Tls = Listener.Tls(flags, clusterTls(hosts).For),
             OpenId = OpenId(flags),
         };
     }
 
-    /// <exception cref="NodeStartException">A flag is wrong, or does not go with another.</exception>
-    public static void Check(ParseResult flags)
+    private static void Check(ParseResult flags)
     {
-        Flag.Need(flags, Address, [.. All]);
-        Flag.Need(flags, Issuer, Client, SecretFile, Claim);
-        Flag.Need(flags, Client, Issuer);
-        Flag.Need(flags, Certificate, Key);
-        Flag.Need(flags, Key, Certificate);
-        _ = (Listen(flags), OwnTls(flags), OpenId(flags), flags.GetValue(Url) is { } url ? Origin(url) : null);
+        Listener.Check(flags, Service.Flags);
+        Flag.Need(flags, Issuer, "specify the provider's URL", Client, SecretFile, Claim);
+        Flag.Need(flags, Client, "specify the client ID that the provider issued", Issuer);
+        _ = (OpenId(flags), flags.GetValue(Url) is { } url ? Origin(url) : null);
     }
-
-    private static bool HasTls(ParseResult flags, IPEndPoint listen) =>
-        flags.GetValue(Certificate) is not null || !(IPAddress.IsLoopback(listen.Address) || flags.GetValue(Insecure));
 
     private static string Origin(string url) => OtherConsoles.OriginOf(url)
         ?? throw new NodeStartException($"{Url.Name} {url}: expected a URL without a path, for instance https://skep.example.com:8443");
-
-    private static Func<IPAddress, SslServerAuthenticationOptions>? OwnTls(ParseResult flags) =>
-        CertificateFiles.Load(flags, Address, Certificate, Key);
 
     private static OpenIdOptions? OpenId(ParseResult flags) => flags.GetValue(Issuer) is not { } issuer ? null
         : OpenIdOptions.IsSafe(issuer)

@@ -23,10 +23,6 @@ internal sealed class OtherConsoles(ClusterStore store, Func<MembersView> member
             ? new UriBuilder(uri) { Host = uri.IdnHost }.Uri.GetLeftPart(UriPartial.Authority)
             : null;
 
-    /// <summary>The engine label of a node with these flags, if it has one.</summary>
-    public static IEnumerable<KeyValuePair<string, string>> LabelsOf(NodeOptions node) =>
-        ConsoleFlags.UrlOf(node) is { } url ? [KeyValuePair.Create(Label, url)] : [];
-
     public IReadOnlyList<string> Urls()
     {
         lock (_gate)

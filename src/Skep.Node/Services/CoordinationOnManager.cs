@@ -16,7 +16,7 @@ using Skep.Store.Groups;
 namespace Skep.Node.Services;
 
 /// <summary>Coordination on a manager: serves clients of ZooKeeper's protocol where <c>--coordination</c> says so.</summary>
-internal sealed partial class CoordinationOnNode : IManagerService
+internal sealed partial class CoordinationOnManager : IManagerService
 {
     private readonly ParseResult _flags;
     private readonly CoordinationOptions _how;
@@ -24,9 +24,9 @@ internal sealed partial class CoordinationOnNode : IManagerService
     private readonly ILogger _logger;
 
     /// <exception cref="NodeStartException">A flag is wrong.</exception>
-    public CoordinationOnNode(ServiceContext node)
+    public CoordinationOnManager(ServiceContext node)
     {
-        (_flags, _logger) = (node.Options.ServiceFlags, node.Logs.CreateLogger<CoordinationOnNode>());
+        (_flags, _logger) = (node.Options.ServiceFlags, node.Logs.CreateLogger<CoordinationOnManager>());
         string advertisedHost = LocalAddress.AdvertisedHost(node.Options);
         var tls = new ClusterTls(
             node.Store.Store,
@@ -35,7 +35,7 @@ internal sealed partial class CoordinationOnNode : IManagerService
             node.Time,
             node.Logs.CreateLogger<ClusterTls>());
         _how = CoordinationFlags.Read(_flags, node.Store.MemberId, tls.For);
-        if (_flags.GetValue(CoordinationFlags.Tls))
+        if (CoordinationFlags.Listener.UsesClusterCertificate(_flags))
         {
             // A manager that has left keeps its certificate for a while, and no rights with it.
             _how = _how with
@@ -44,7 +44,7 @@ internal sealed partial class CoordinationOnNode : IManagerService
                     && node.Store.Members.View.OfNode(subject.NodeId) is not null,
             };
         }
-        if (_how.Listen is { } listen && (listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any)))
+        if (_how.Listen is { } listen && ListenAddress.IsWildcard(listen.Address))
         {
             _how = _how with { AdvertisedHost = advertisedHost };
         }
@@ -73,10 +73,7 @@ internal sealed partial class CoordinationOnNode : IManagerService
         }
         catch (System.Net.Sockets.SocketException e)
         {
-            throw new NodeStartException(
-                $"--coordination {_flags.GetValue(CoordinationFlags.Address)}: {e.Message}; choose another port, or stop what listens "
-                + "there",
-                e);
+            throw CoordinationFlags.Listener.CannotListen(_flags, e);
         }
         if (_how is { Listen: { } listen, Tls: null, AllowPasswordsInClear: true })
         {
@@ -90,7 +87,7 @@ internal sealed partial class CoordinationOnNode : IManagerService
     public ValueTask DisposeAsync() => _service.DisposeAsync();
 
     [LoggerMessage(
-        EventId = 2401,
+        EventId = 2412,
         Level = LogLevel.Warning,
         Message = "--coordination-insecure: clients are served on {Address} without TLS, and their passwords and data "
             + "can be read on the way")]

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
+using Skep.Linux;
 using Skep.Manager.Loops;
 using Skep.Manager.Membership;
 using Skep.Store;
@@ -13,13 +14,13 @@ namespace Skep.Manager.Roles;
 /// manager transfers its leadership, leaves the group, and then loses the role. <see cref="RoleStep"/> derives each step from the current
 /// state, so any leader can resume where another stopped.
 /// </summary>
-public sealed partial class ManagerRoles(
+public sealed partial class PromotionLoop(
     ClusterStore store,
     GroupMembers members,
     ServiceGroups services,
     ManagerRoster roster,
     TimeProvider time,
-    ILogger<ManagerRoles> logger)
+    ILogger<PromotionLoop> logger)
     : ManagerLoop(time, logger)
 {
     /// <summary>How long a departing manager waits for a service group that has no leader.</summary>
@@ -163,9 +164,7 @@ public sealed partial class ManagerRoles(
         if (step.CanWait)
         {
             bool isLongAgo = _transferredAt == 0 || Time.GetElapsedTime(_transferredAt) > MaxTransferPause * 2;
-            _transferPause = isLongAgo
-                ? FirstTransferPause
-                : _transferPause * 2 < MaxTransferPause ? _transferPause * 2 : MaxTransferPause;
+            _transferPause = isLongAgo ? FirstTransferPause : Backoff.Next(_transferPause, MaxTransferPause);
             _transferredAt = Time.GetTimestamp();
         }
     }

@@ -1,8 +1,7 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Identity;
-using Skep.Identity.Files;
-using Skep.Identity.Keys;
+using Skep.Linux;
 using Skep.Node.StateFiles;
 
 namespace Skep.Node.Managers;
@@ -11,19 +10,13 @@ namespace Skep.Node.Managers;
 /// Runs the manager while this node's certificate says that it is one: started when the node is promoted, ended when it is demoted,
 /// and then its log goes too, which the others take no further part of.
 /// </summary>
-internal sealed partial class ManagerRole(
-    Func<Task<ManagerHost>> start,
-    StateDirectory state,
-    NodeKeyFile keys,
-    NodeIdentitySource source,
-    TimeProvider time,
-    ILogger<ManagerRole> logger)
-    : IAsyncDisposable
+internal sealed partial class ManagerLifecycle(NodeContext node, Func<Task<ManagerHost>> start) : IAsyncDisposable
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
 
-    private readonly CannotManageReport _report = new(source, state);
+    private readonly ILogger _logger = node.Logger<ManagerLifecycle>();
+    private readonly CannotManageReport _report = new(node.Identity, node.State);
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ManagerHost? _manager;
@@ -42,7 +35,7 @@ internal sealed partial class ManagerRole(
     /// <exception cref="NodeStartException">The manager cannot be started.</exception>
     public async Task StartAsync()
     {
-        NodeIdentity identity = source.Current;
+        NodeIdentity identity = node.Identity.Current;
         if (identity.Role == NodeRole.Manager)
         {
             await TakeAsync();
@@ -68,15 +61,15 @@ internal sealed partial class ManagerRole(
         {
             while (true)
             {
-                identity = await source.NextAsync(identity, ct);
+                identity = await node.Identity.NextAsync(identity, ct);
                 if (identity.Role == NodeRole.Manager && _manager is null)
                 {
-                    LogPromoted(logger);
+                    LogPromoted(_logger);
                     await TakeUntilItWorksAsync(ct);
                 }
                 else if (identity.Role == NodeRole.Worker && _manager is not null)
                 {
-                    LogDemoted(logger);
+                    LogDemoted(_logger);
                     await StopAsync();
                     ForgetManagerOrSay();
                 }
@@ -91,7 +84,7 @@ internal sealed partial class ManagerRole(
     // What keeps a promoted node from managing must not keep it from working.
     private async Task TakeUntilItWorksAsync(CancellationToken ct)
     {
-        for (TimeSpan pause = FirstPause; source.Current.Role == NodeRole.Manager;)
+        for (TimeSpan pause = FirstPause; node.Identity.Current.Role == NodeRole.Manager;)
         {
             try
             {
@@ -100,11 +93,11 @@ internal sealed partial class ManagerRole(
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
-                LogNotStarted(logger, e.Message, pause.TotalSeconds);
+                LogNotStarted(_logger, e.Message, pause.TotalSeconds);
                 await _report.SendAsync(e.Message, ct);
             }
-            await Task.Delay(pause, time, ct);
-            pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
+            await Task.Delay(pause, node.Time, ct);
+            pause = Backoff.Next(pause, MaxPause);
         }
     }
 
@@ -112,18 +105,14 @@ internal sealed partial class ManagerRole(
     {
         ManagerHost started = await start();
         _manager = started;
-        _ = started.Failure.ContinueWith(
-            ended => _failure.TrySetException(ended.Exception!.InnerException!),
-            CancellationToken.None,
-            TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
+        Failures.Forward(started.Failure, _failure);
     }
 
     // A worker's machine starts without anybody who knows the unlock key, and holds nothing that it would guard.
     private void ForgetManager()
     {
-        MemberFile.Remove(state);
-        keys.ForgetManager();
+        MemberFile.Remove(node.State);
+        node.Keys.ForgetManager();
     }
 
     private void ForgetManagerOrSay()
@@ -134,7 +123,7 @@ internal sealed partial class ManagerRole(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            LogNotForgotten(logger, e.Message);
+            LogNotForgotten(_logger, e.Message);
         }
     }
 

@@ -1,0 +1,13 @@
+using Microsoft.Extensions.Logging;
+using Skep.Identity;
+using Skep.Identity.Files;
+using Skep.Identity.Keys;
+
+namespace Skep.Node;
+
+/// <summary>What the manager, the agent and the services of a running node share.</summary>
+internal sealed record NodeContext(
+    NodeOptions Options, StateDirectory State, NodeKeyFile Keys, NodeIdentitySource Identity, TimeProvider Time, ILoggerFactory Logs)
+{
+    public ILogger<T> Logger<T>() => Logs.CreateLogger<T>();
+}

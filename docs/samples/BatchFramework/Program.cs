@@ -1,4 +1,4 @@
-// A framework that runs each line of a file as a shell command somewhere in the cluster. It ends with 0 if all of them succeed.
+// A framework that runs each line of a file as a shell command somewhere in the cluster. It exits with 0 if all of them succeed.
 using BatchFramework;
 using Skep.Mesos;
 using Skep.Mesos.Scheduler;
@@ -12,10 +12,10 @@ if (args is not ([_, _] or [_, _, _]) || !File.Exists(args[1]))
 }
 
 var waiting = new Queue<string>(File.ReadLines(args[1]).Select(line => line.Trim()).Where(line => line is not ("" or ['#', ..])));
-var launched = new Dictionary<string, string>(); // command lines, by the ids of their tasks
+var launched = new Dictionary<string, string>(); // command lines by task ID
 int failed = 0;
 
-// With a failover timeout, the tasks go on while this program looks for a new leader.
+// With a failover timeout, the tasks keep running while the framework finds the new leader.
 var info = new FrameworkInfo { Name = "batch", User = "nobody", Role = args.ElementAtOrDefault(2) ?? "*", FailoverTimeout = 60 };
 using var master = new MasterConnection(args[0].Split(','), Environment.GetEnvironmentVariable("SKEP_LOGIN"), info);
 await foreach (Event next in master.EventsAsync())
@@ -23,7 +23,7 @@ await foreach (Event next in master.EventsAsync())
     switch (next.Type)
     {
         case Event.Types.Type.Subscribed:
-            // An ACCEPT may have been lost with the last leader. The answer for such a task is TASK_LOST.
+            // An ACCEPT may have been lost in a failover. Reconciliation reports such tasks as TASK_LOST.
             IEnumerable<TaskOnAgent> tasks = launched.Keys.Select(id => new TaskOnAgent { TaskId = MesosId.Of(id) });
             await master.CallAsync(new() { Type = Kind.Reconcile, Reconcile = new() { Tasks = { tasks } } });
             break;
@@ -34,7 +34,7 @@ await foreach (Event next in master.EventsAsync())
             }
             break;
         case Event.Types.Type.Update:
-            await NoteAsync(next.Update.Status);
+            await HandleUpdateAsync(next.Update.Status);
             break;
         case Event.Types.Type.Error:
             Console.Error.WriteLine($"Error: {next.Error.Message}");
@@ -53,7 +53,7 @@ async Task AcceptAsync(Offer offer)
     double Free(string name) => offer.Resources.FirstOrDefault(r => r.Name == name && r.Role == "*")?.Scalar.Value ?? 0;
     bool runsProcesses = offer.Attributes.Any(a => a is { Name: "skep.processes", Text.Value: "yes" });
     var launch = new Operation { Type = Operation.Types.Type.Launch, Launch = new() };
-    for (double room = Math.Min(Free("cpus") / Cpus, Free("mem") / MemoryMiB); runsProcesses && room >= 1 && waiting.Count > 0; room--)
+    for (double slots = Math.Min(Free("cpus") / Cpus, Free("mem") / MemoryMiB); runsProcesses && slots >= 1 && waiting.Count > 0; slots--)
     {
         string id = Guid.NewGuid().ToString();
         launch.Launch.TaskInfos.Add(new TaskInfo
@@ -68,9 +68,9 @@ async Task AcceptAsync(Offer offer)
     await master.CallAsync(new() { Type = Kind.Accept, Accept = new() { OfferIds = { offer.Id }, Operations = { launch } } });
 }
 
-async Task NoteAsync(StatusUpdate status)
+async Task HandleUpdateAsync(StatusUpdate status)
 {
-    // An update may come twice.
+    // Updates are delivered at least once.
     if (status.State is not (RunState.TaskStaging or RunState.TaskStarting or RunState.TaskRunning)
         && launched.Remove(status.TaskId.Value, out string? command))
     {

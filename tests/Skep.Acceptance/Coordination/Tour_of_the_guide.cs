@@ -2,7 +2,7 @@ using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Coordination;
 
-/// <summary>The five minutes of docs/concepts/coordination.md.</summary>
+/// <summary>The quick start of docs/concepts/coordination.md.</summary>
 [FullOnly]
 public sealed class Tour_of_the_guide
 {

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Skep.Acceptance.Harness;
 
-/// <summary>Runs the section "Five minutes" of a guide as it stands there, in a network and among processes of its own.</summary>
+/// <summary>Runs the "Quick start" section of a guide verbatim, in its own network and PID namespaces.</summary>
 internal static partial class GuideTour
 {
     private const string EndOfFence = "=== end of fence";
@@ -10,16 +10,16 @@ internal static partial class GuideTour
 
     public static Task<string> ReadAsync(string path) => File.ReadAllTextAsync(Path.Combine(Programs.Repository, "docs", path));
 
-    /// <summary>The one fence of C# in the five minutes of a guide, or in a page that has no such section.</summary>
+    /// <summary>The only C# fence in the quick start, or in the whole page if it has no such section.</summary>
     public static async Task<string> ProgramInAsync(string page) =>
         Assert.Single(await FencesAsync(page), f => f.Language == "csharp").Text;
 
-    /// <summary>Runs the fences of bash, and expects each fence of text in the output of the one before it.</summary>
-    public static async Task FollowAsync(string page)
+    /// <summary>Runs the setup and the bash fences, and expects each text fence in the output of the fence before it.</summary>
+    public static async Task FollowAsync(string page, string setup = "")
     {
         (string Language, string Text)[] fences = await FencesAsync(page);
         string script = string.Concat(fences.Where(f => f.Language == "bash").Select(f => f.Text + $"echo '{EndOfFence}'\n"));
-        string[] said = (await RunAsync(script)).Split(EndOfFence);
+        string[] said = (await RunAsync(setup + script)).Split(EndOfFence);
         int bash = 0;
         foreach ((string language, string text) in fences)
         {
@@ -87,7 +87,7 @@ internal static partial class GuideTour
                 Directory.EnumerateFiles(directory, "*.log", SearchOption.AllDirectories).Select(
                     async f => $"--- {f}\n{await File.ReadAllTextAsync(f)}")));
 
-    [GeneratedRegex("^## Five minutes$(.*?)(?=^## |\\z)", RegexOptions.Multiline | RegexOptions.Singleline)]
+    [GeneratedRegex("^## Quick start$(.*?)(?=^## |\\z)", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Section();
 
     [GeneratedRegex("^```(\\w+)\n(.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline)]

@@ -17,5 +17,5 @@ public sealed class The_guide_to_offers
     [Fact]
     public async Task Shows_the_sample_as_it_is() =>
         Assert.Equal(
-            await GuideTour.ReadAsync("samples/BatchFramework/Program.cs"), await GuideTour.ProgramInAsync("concepts/offers-sample.md"));
+            await GuideTour.ReadAsync("samples/BatchFramework/Program.cs"), await GuideTour.ProgramInAsync("reference/offers-api.md"));
 }

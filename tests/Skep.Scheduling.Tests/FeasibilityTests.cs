@@ -215,7 +215,7 @@ public sealed class FeasibilityTests
     }
 
     [Fact]
-    public void The_report_names_every_failing_filter_with_what_is_asked_and_what_there_is()
+    public void The_report_names_every_failing_filter_with_the_required_and_available_values()
     {
         var asked = TaskRequirements.Of(
             A.Task("t").Reserving(memoryBytes: 64 * A.GiB, nanoCpus: 8_500_000_000).Constrained(

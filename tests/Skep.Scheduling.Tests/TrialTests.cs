@@ -31,7 +31,7 @@ public sealed class TrialTests
             Assert.True(counted + trial.Place(100 - counted) == placed, $"seed {seed}: counted {counted}, placed {placed}");
             if (placed < 100)
             {
-                Assert.All(trial.Fill(), n => Assert.False(Feasibility.Fits(asked, n), $"seed {seed}: {n.Node.Id} has room"));
+                Assert.All(trial.Fill(), n => Assert.False(Feasibility.Fits(asked, n), $"seed {seed}: {n.Node.Id} has capacity"));
                 Assert.Equal(
                     fleet.Nodes.Where(n => Feasibility.Fits(asked, n, FeasibilityFilters.NodeOnly)).Select(Free),
                     trial.Fill().Where(n => Feasibility.Fits(asked, n, FeasibilityFilters.NodeOnly)).Select(Free));

@@ -5,7 +5,7 @@ using Skep.Supervisor.Protocol;
 
 namespace Skep.Supervisor.Tests;
 
-/// <summary>The kernel's files are read whole: a process id that is cut in two is the id of another process.</summary>
+/// <summary>The kernel's files are read completely: a truncated process id is the id of another process.</summary>
 [Integration]
 public sealed class CgroupFilesTests : IDisposable
 {

@@ -44,7 +44,7 @@ public sealed class LogTests
     }
 
     [Fact]
-    public async Task A_follower_gets_new_lines_at_once_and_ends_with_the_task()
+    public async Task A_follower_gets_new_lines_immediately_and_ends_with_the_task()
     {
         await using var h = new SupervisorHarness();
         await h.Client.StartAsync(Shell("t", "trap 'echo last; exit' TERM; echo first; while :; do sleep 0.01; done"), h.Ct);

@@ -129,7 +129,7 @@ public sealed class ProtocolTests
     [InlineData("a/../b", false)]
     [InlineData("a//b", false)]
     [InlineData("a/", false)]
-    public void A_private_file_stays_below_its_folder(string path, bool stays) =>
+    public void A_private_file_stays_inside_its_directory(string path, bool stays) =>
         Assert.Equal(stays, StartRequest.IsPrivatePath(path));
 
     private static byte[] Bytes(StartRequest request)

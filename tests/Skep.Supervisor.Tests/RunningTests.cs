@@ -56,7 +56,7 @@ public sealed class RunningTests
     }
 
     [Fact]
-    public async Task A_named_user_groups_limits_folder_and_environment_are_honoured()
+    public async Task A_named_user_groups_limits_directory_and_environment_are_honoured()
     {
         await using var h = new SupervisorHarness();
         await h.RunAsync(Shell("t", "id -u; id -g; id -G; ulimit -n; pwd; echo $GREETING; hostname; cat /proc/self/oom_score_adj") with

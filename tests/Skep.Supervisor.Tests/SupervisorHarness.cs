@@ -110,10 +110,10 @@ internal sealed class SupervisorHarness : IAsyncDisposable
         }
     }
 
-    /// <summary>What this node's folders outside the state directory are called.</summary>
+    /// <summary>What this node's directories outside the state directory are called.</summary>
     public string RunName => NodeName.Of(StateDir);
 
-    /// <summary>The cgroup folders this node has on the machine.</summary>
+    /// <summary>The cgroup directories this node has on the machine.</summary>
     public IReadOnlyList<string> CgroupDirectories() =>
     [
         .. Directory.EnumerateDirectories("/sys/fs/cgroup", RunName,

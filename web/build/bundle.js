@@ -5,13 +5,13 @@ import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 
 const CONSOLE = "dist/console";
-const MAX_BYTES_BEFORE_FIRST_PICTURE = 56_000; // leaves 4 KB of the 60 to the first answers
+const MAX_BYTES_BEFORE_FIRST_PAINT = 56_000; // leaves 4 KB of the 60 for the first responses
 const common = { bundle: true, minify: true, format: "esm", target: "es2022" };
 
 function store(name, contents) {
-  const packed = gzipSync(contents, { level: 9 });
-  writeFileSync(`${CONSOLE}/${name}.gz`, packed);
-  return { name, bytes: packed.length };
+  const compressed = gzipSync(contents, { level: 9 });
+  writeFileSync(`${CONSOLE}/${name}.gz`, compressed);
+  return { name, bytes: compressed.length };
 }
 
 async function bundle(entry, options) {
@@ -37,6 +37,6 @@ const page = store(
 );
 
 const bytes = script.bytes + style.bytes + page.bytes;
-if (bytes > MAX_BYTES_BEFORE_FIRST_PICTURE) {
-  throw new Error(`the console loads ${bytes} bytes before its first picture; the limit is ${MAX_BYTES_BEFORE_FIRST_PICTURE}`);
+if (bytes > MAX_BYTES_BEFORE_FIRST_PAINT) {
+  throw new Error(`the console loads ${bytes} bytes before its first picture; the limit is ${MAX_BYTES_BEFORE_FIRST_PAINT}`);
 }

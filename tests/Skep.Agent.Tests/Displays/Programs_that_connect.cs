@@ -6,7 +6,7 @@ using Skep.Display;
 
 namespace Skep.Agent.Tests.Displays;
 
-/// <summary>What a task's programs meet at their display while nobody looks, and when somebody does.</summary>
+/// <summary>How a task's display treats X clients with and without a viewer.</summary>
 public sealed class Programs_that_connect : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-display-").FullName;
@@ -72,7 +72,7 @@ public sealed class Programs_that_connect : IDisposable
     }
 
     [Fact]
-    public async Task Are_all_served_when_200_come_at_once()
+    public async Task Are_all_served_when_200_connect_concurrently()
     {
         Socket[] programs = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => ConnectAsync(Cookie())));
 

@@ -6,9 +6,9 @@ namespace Skep.Agent.Tests.Executors;
 public sealed class CompositeExecutorTests
 {
     [Fact]
-    public async Task An_executor_that_has_looked_for_leftovers_is_not_asked_again_because_another_cannot()
+    public async Task An_executor_that_has_looked_for_leftovers_is_not_called_again_because_another_cannot()
     {
-        var engine = new FakeExecutor { Failure = new TaskTemporaryException("the engine does not answer") };
+        var engine = new FakeExecutor { Failure = new TaskTemporaryException("the engine is not responding") };
         var processes = new FakeExecutor();
         await using var both = new CompositeExecutor([engine, processes]);
         await Assert.ThrowsAsync<TaskTemporaryException>(() => both.RemoveOrphansAsync(new HashSet<string>(), CancellationToken.None));

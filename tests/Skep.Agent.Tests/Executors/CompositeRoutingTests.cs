@@ -9,7 +9,7 @@ public sealed class CompositeRoutingTests
     private static readonly SwarmTask Image = new() { Id = "t", Spec = new TaskSpec { Container = new ContainerSpec { Image = "x" } } };
 
     [Fact]
-    public async Task An_executor_that_does_not_answer_is_left_out_of_the_description()
+    public async Task An_executor_that_does_not_respond_is_left_out_of_the_description()
     {
         var there = new FakeExecutor
         {

@@ -107,7 +107,7 @@ public sealed class IngressRelayTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Connections_alternate_between_the_tasks_of_a_port_and_skip_one_that_does_not_answer()
+    public async Task Connections_alternate_between_the_tasks_of_a_port_and_skip_one_that_does_not_respond()
     {
         using Socket one = Listen(IPAddress.Parse("127.0.0.2"));
         using Socket two = Listen(IPAddress.Parse("127.0.0.3"), PortOf(one));
@@ -184,7 +184,7 @@ public sealed class IngressRelayTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Datagrams_reach_the_task_and_its_answers_the_client()
+    public async Task Datagrams_reach_the_task_and_its_responses_the_client()
     {
         using var task = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         int port = FreePort(ProtocolType.Udp);

@@ -9,12 +9,12 @@ using Skep.TestEngine;
 
 namespace Skep.Agent.Tests.Ingress;
 
-/// <summary>A port in ingress mode, from the assignment to a container's answer.</summary>
+/// <summary>A port in ingress mode, from the assignment to a container's response.</summary>
 [Integration]
 public sealed class PublishedServiceTests(EngineFixture fixture)
 {
     [Fact]
-    public async Task A_published_port_answers_on_this_machine_for_as_long_as_the_task_is_to_run()
+    public async Task A_published_port_responds_on_this_machine_for_as_long_as_the_task_is_to_run()
     {
         DockerEngine engine = await fixture.GetAsync();
         await using FakeManager manager = await FakeManager.StartAsync();

@@ -47,7 +47,7 @@ public sealed class The_summary_of_a_data_plane
     }
 
     [Fact]
-    public async Task Says_that_a_socket_does_not_answer_and_is_absent_without_one()
+    public async Task Says_that_a_socket_does_not_respond_and_is_absent_without_one()
     {
         string socket = Path.GetTempFileName();
         using var probe = new DataPlaneProbe(socket, TimeProvider.System);

@@ -13,7 +13,7 @@ public sealed class Usage_reports
     [InlineData(StatusCode.Unavailable, 10)]
     [InlineData(StatusCode.Unimplemented, 600)]
     [InlineData(StatusCode.PermissionDenied, 600)]
-    public async Task Go_on_after_a_failure_but_seldom_if_the_manager_lacks_the_call(StatusCode answer, int pauseSeconds)
+    public async Task Continue_after_a_failure_but_seldom_if_the_manager_lacks_the_call(StatusCode answer, int pauseSeconds)
     {
         var clock = new WatchedClock();
         using var session = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

@@ -72,7 +72,7 @@ public sealed class An_agent_with_a_slow_manager : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Gives_up_a_connection_that_is_silent_for_two_minutes()
+    public async Task Closes_a_connection_that_is_silent_for_two_minutes()
     {
         _other.HeartbeatsWaitFor = _thawed.Task;
         await using RunningAgent agent = await RegisteredAsync();

@@ -37,7 +37,7 @@ public sealed class LogSubscriptionsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_without_logs_closes_its_log_stream_only_after_the_manager_has_answered()
+    public async Task A_node_without_logs_closes_its_log_stream_only_after_the_manager_has_responded()
     {
         var broker = new FakeBroker(new SubscriptionMessage { Id = "s", Selector = new LogSelector { ServiceIds = { "web" } } });
         Task running = new LogSubscriptions(broker, "manager", _worker, NullLogger.Instance).RunAsync(_ending.Token);
@@ -46,7 +46,7 @@ public sealed class LogSubscriptionsTests : IAsyncLifetime
         Assert.True(Assert.Single(broker.Said) is { Close: true, SubscriptionId: "s" });
 
         // Whatever follows the last word on the agent's side has run by now: the word's completion ran it.
-        Assert.False(broker.LetGo.Task.IsCompleted, "the call was let go of before the broker had answered");
+        Assert.False(broker.LetGo.Task.IsCompleted, "the call was disposed before the broker responded");
         broker.Answer.SetResult(new PublishLogsResponse());
         await broker.LetGo.Task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
 
@@ -87,7 +87,7 @@ public sealed class LogSubscriptionsTests : IAsyncLifetime
 
         public Task CompleteAsync()
         {
-            // The agent goes on inline, on a thread that holds nobody up; then the test is told.
+            // The agent continues inline, on a thread that blocks nothing else; then the test is notified.
             var done = new TaskCompletionSource();
             _ = Task.Run(() =>
             {
@@ -108,7 +108,7 @@ public sealed class LogSubscriptionsTests : IAsyncLifetime
         {
             if (_read)
             {
-                // There is no second one until the stream is given up.
+                // There is no second one until the stream is abandoned.
                 await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
             }
 

@@ -49,7 +49,7 @@ public sealed class RemotesTests
     }
 
     [Fact]
-    public void While_no_manager_answers_each_other_attempt_goes_to_the_hint_whatever_the_list_is()
+    public void While_no_manager_responds_each_other_attempt_goes_to_the_hint_whatever_the_list_is()
     {
         KnownManager hint = new("", "manager.example:4242");
         var remotes = new Remotes([], new Random(1), hint: hint);
@@ -75,9 +75,9 @@ public sealed class RemotesTests
     }
 
     [Fact]
-    public void A_worker_finds_the_next_leader_before_its_tasks_are_given_up()
+    public void A_worker_finds_the_next_leader_before_its_tasks_are_rescheduled()
     {
-        // A manager is dead for good, and for three seconds the others have no leader. The managers wait 15 s for a node.
+        // A manager is permanently dead, and for three seconds the others have no leader. The managers wait 15 s for a node.
         for (int seed = 0; seed < 2000; seed++)
         {
             var random = new Random(seed);

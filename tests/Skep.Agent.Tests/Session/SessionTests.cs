@@ -53,7 +53,7 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_first_heartbeat_goes_out_at_once_and_the_next_after_the_period()
+    public async Task The_first_heartbeat_goes_out_immediately_and_the_next_after_the_period()
     {
         var time = new FakeTimeProvider();
         Welcome();
@@ -104,7 +104,7 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_manager_that_never_answers_is_given_up_after_30_seconds()
+    public async Task A_manager_that_never_responds_is_abandoned_after_30_seconds()
     {
         var time = new FakeTimeProvider();
         await using var agent = new RunningAgent(_manager, time);

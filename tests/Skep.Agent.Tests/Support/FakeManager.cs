@@ -15,7 +15,7 @@ using Skep.V1;
 
 namespace Skep.Agent.Tests.Support;
 
-/// <summary>A manager whose every answer the test decides.</summary>
+/// <summary>A manager whose every response the test decides.</summary>
 internal sealed class FakeManager : IAsyncDisposable
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
@@ -62,7 +62,7 @@ internal sealed class FakeManager : IAsyncDisposable
 
     public Func<UpdateTaskStatusRequest, StatusCode> OnReport { get; set; } = _ => StatusCode.OK;
 
-    /// <summary>What every session and every stream of assignments begins with, before what the test writes.</summary>
+    /// <summary>What every session and every stream of assignments starts with, before what the test writes.</summary>
     public (Func<SessionMessage> Session, Func<AssignmentsMessage> Assignments)? Greeting { get; set; }
 
     public bool KnowsAssignments { get; set; } = true;

@@ -59,7 +59,7 @@ internal sealed class RunningAgent : IAsyncDisposable
     /// <summary>Ends when the agent does.</summary>
     public Task Ended => _running;
 
-    /// <summary>Ends the agent; its folder stays until this is disposed.</summary>
+    /// <summary>Ends the agent; its directory stays until this is disposed.</summary>
     public async Task StopAsync()
     {
         await _stopping.CancelAsync();

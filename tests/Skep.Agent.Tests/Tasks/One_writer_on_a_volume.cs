@@ -22,7 +22,7 @@ public sealed class One_writer_on_a_volume
         manager.Assign(Kind.Complete, "", "1", FakeManager.Give(old));
         await manager.UntilReportedAsync(old.Id, TaskState.Running);
 
-        // What a node is told when it returns: both changes at once.
+        // What a node receives when it returns: both changes together.
         AssignmentChange stop = FakeManager.Give(new(old) { DesiredState = TaskState.Shutdown });
         manager.Assign(Kind.Complete, "", "2", isStillAssigned ? [FakeManager.Give(next), stop] : [FakeManager.Give(next)]);
 

@@ -59,7 +59,7 @@ public sealed class TaskStepTests
     [InlineData(TaskState.Preparing, TaskState.Rejected)]
     [InlineData(TaskState.Starting, TaskState.Failed)]
     [InlineData(TaskState.Running, TaskState.Failed)]
-    public async Task An_error_for_good_ends_the_task_by_how_far_it_had_come(TaskState state, TaskState end)
+    public async Task A_permanent_error_ends_the_task_by_how_far_it_had_come(TaskState state, TaskState end)
     {
         (TaskStatus status, StepOutcome outcome) = await StepAsync(state, TaskState.Running, new TaskRejectedException("no such thing"));
         Assert.Equal((end, "before", "no such thing", StepOutcome.Moved), (status.State, status.Message, status.Err, outcome));

@@ -61,7 +61,7 @@ public sealed class TaskStoreTests : IDisposable
         Directory.CreateDirectory(inTheWay);
         await Assert.ThrowsAsync<IOException>(async () =>
         {
-            // The file is written anew once it is mostly history.
+            // The file is written again once it is mostly history.
             for (int i = 0; i < 1_000; i++)
             {
                 await store.PutAsync([new SwarmTask { Id = "a", ServiceId = new string('x', 10_000) }], [], CancellationToken.None)
@@ -83,7 +83,7 @@ public sealed class TaskStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task An_incomplete_record_is_cut_off_wherever_it_ends()
+    public async Task An_incomplete_record_is_truncated_wherever_it_ends()
     {
         await using (TaskStore store = Open())
         {
@@ -107,7 +107,7 @@ public sealed class TaskStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Damage_before_the_end_is_refused_with_file_and_offset()
+    public async Task Corruption_before_the_end_is_refused_with_file_and_offset()
     {
         await using (TaskStore store = Open())
         {

@@ -99,7 +99,7 @@ public sealed class AuthorizerTests
         () => Authorizer.Authorize(Manager with { CommonName = "removed" }, Forward(Worker), ForNodes, Cluster));
 
     [Fact]
-    public void A_former_managers_certificate_has_only_a_workers_rights()
+    public void A_former_managers_certificate_has_only_a_workers_permissions()
     {
         ClusterMembership demoted = Cluster with { IsFormerManager = static id => id == "m1" };
 
@@ -121,7 +121,7 @@ public sealed class AuthorizerTests
         () => Authorizer.Authorize(Manager, Forward(Worker with { CommonName = "removed" }), ForNodes, Cluster));
 
     [Fact]
-    public void A_call_forwarded_for_a_caller_without_a_certificate_does_not_get_the_managers_rights()
+    public void A_call_forwarded_for_a_caller_without_a_certificate_does_not_get_the_managers_permissions()
     {
         var nobody = new CertificateFacts("", [], "");
 

@@ -35,7 +35,7 @@ public sealed class StateDirectoryTests : IDisposable
     public void A_new_node_knows_no_managers() => Assert.Empty(KnownManagers.Load(new StateDirectory(_directory.Root)));
 
     [Fact]
-    public void A_damaged_list_of_managers_is_named()
+    public void A_corrupt_list_of_managers_is_named()
     {
         var state = new StateDirectory(_directory.Root);
         File.WriteAllText(state.KnownManagers, "{half");

@@ -134,7 +134,7 @@ public sealed class NodeKeyFileTests : IDisposable
     }
 
     [Fact]
-    public void Unlocking_for_good_leaves_the_key_open_again()
+    public void Removing_the_lock_leaves_the_key_open_again()
     {
         NodeKeyFile file = Open();
         WriteNew(file);
@@ -195,7 +195,7 @@ public sealed class NodeKeyFileTests : IDisposable
         Assert.Equal(old, Assert.Single(begun.Older).ToArray());
         Assert.Same(begun, begun.BeginChange());
 
-        // Locked anew meanwhile: the pending one has to go as well, once it is in use.
+        // Locked again meanwhile: the pending one has to go as well, once it is in use.
         file.Rewrap(new KeyEncryptionKey(UnlockKey.Generate(), 8));
         DataKeys ended = file.ChangeDataKeys(static k => k.EndChange());
         Assert.Equal(begun.Pending, ended.Current);
@@ -239,7 +239,7 @@ public sealed class NodeKeyFileTests : IDisposable
     [InlineData("-----BEGIN PRIVATE KEY-----\n")]
     [InlineData("-----BEGIN PRIVATE KEY-----\nkek-version: 0\n\n????\n-----END PRIVATE KEY-----\n")]
     [InlineData("-----BEGIN PRIVATE KEY-----\nraft-dek: AAAA\n\nAAAA\n-----END PRIVATE KEY-----\n")]
-    public void A_damaged_key_file_is_named(string content)
+    public void A_corrupt_key_file_is_named(string content)
     {
         _state.Create();
         File.WriteAllText(_state.NodeKey, content);

@@ -22,7 +22,7 @@ public sealed class RenewalTests
         });
 
     [Fact]
-    public void An_overdue_certificate_is_renewed_at_once() =>
+    public void An_overdue_certificate_is_renewed_immediately() =>
         Assert.Equal(TimeSpan.Zero, RenewalSchedule.Delay(Start, Start.AddHours(10), Start.AddHours(8.5), new Random(1)));
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class RenewalTests
     }
 
     [Fact]
-    public async Task A_manager_may_ask_for_a_renewal_at_once()
+    public async Task A_manager_may_request_a_renewal_immediately()
     {
         using var run = new Run();
 
@@ -143,7 +143,7 @@ public sealed class RenewalTests
             }
         }
 
-        // The renewer arms its timer on another thread, so time goes on until it does.
+        // The renewer arms its timer on another thread, so time advances until it does.
         public async Task AdvanceUntilCalledAsync(int times, TimeSpan step)
         {
             for (int i = 0; i < 2_000 && Calls < times; i++)

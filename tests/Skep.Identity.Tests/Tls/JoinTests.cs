@@ -102,7 +102,7 @@ public sealed class JoinTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_manager_that_fails_is_asked_again_after_two_seconds()
+    public async Task A_manager_that_fails_is_retried_after_two_seconds()
     {
         _authority.NextFailure = new RpcException(new Status(StatusCode.Unavailable, "no leader"));
         Task<NodeIdentity> joining = JoinAsync(_token);
@@ -119,7 +119,7 @@ public sealed class JoinTests : IAsyncDisposable
         int tries = 0;
         NodeCertificateClient client = Client(() =>
         {
-            // The third time somebody loses patience.
+            // The third time, the caller cancels.
             if (++tries == 3)
             {
                 stop.Cancel();
@@ -289,7 +289,7 @@ public sealed class JoinTests : IAsyncDisposable
         return await Client(() => _server.Address).JoinAsync(token, availability, Stop());
     }
 
-    // The client arms its timers on other threads, so time goes on until it is done.
+    // The client arms its timers on other threads, so time advances until it is done.
     private async Task AdvanceUntilDoneAsync(Task task, TimeSpan step)
     {
         using var timeout = new CancellationTokenSource(Timeout);

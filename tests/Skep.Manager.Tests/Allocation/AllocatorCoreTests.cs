@@ -78,7 +78,7 @@ public sealed class AllocatorCoreTests : IDisposable
     }
 
     [Fact]
-    public async Task A_port_that_a_service_gives_up_is_free()
+    public async Task A_port_that_a_service_releases_is_free()
     {
         await HaveAsync(Service("a", Port(80, 8080)));
         await AllocateAsync();

@@ -15,7 +15,7 @@ public sealed class CertificateSignerTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
-    public async Task What_was_asked_before_the_signer_ran_is_signed_when_it_runs()
+    public async Task What_was_requested_before_the_signer_ran_is_signed_when_it_runs()
     {
         var ids = new List<string>();
         for (int i = 0; i < 20; i++)
@@ -32,7 +32,7 @@ public sealed class CertificateSignerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_signer_that_was_stopped_and_started_goes_on()
+    public async Task A_signer_that_was_stopped_and_started_continues()
     {
         _cluster.Signer.Start();
         await _cluster.StatusAsync(await _cluster.JoinAsync());
@@ -102,7 +102,7 @@ public sealed class CertificateSignerTests : IAsyncDisposable
             await Pause();
         }
 
-        // Either it was issued, or half a minute passed first and the node asks again.
+        // Either it was issued, or half a minute passed first and the node retries.
         if (waiting.IsFaulted)
         {
             waiting = _cluster.StatusAsync(_cluster.Store.Read(v => v.List<Node>().Single().Id));

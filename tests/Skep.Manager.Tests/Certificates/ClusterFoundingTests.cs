@@ -37,7 +37,7 @@ public sealed class ClusterFoundingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_founder_is_a_manager_of_a_cluster_with_SwarmKits_defaults()
+    public async Task The_first_manager_bootstraps_a_cluster_with_SwarmKits_defaults()
     {
         NodeIdentity firstManager = Found();
         await CompleteAsync(firstManager);
@@ -103,7 +103,7 @@ public sealed class ClusterFoundingTests : IDisposable
     }
 
     [Fact]
-    public async Task The_founders_node_has_its_certificate_without_having_asked()
+    public async Task The_first_managers_node_has_its_certificate_without_a_request()
     {
         NodeIdentity firstManager = Found();
         await CompleteAsync(firstManager);
@@ -157,7 +157,7 @@ public sealed class ClusterFoundingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_founder_that_stopped_halfway_founds_the_same_cluster_when_it_is_back()
+    public async Task An_interrupted_bootstrap_resumes_with_the_same_cluster()
     {
         NodeIdentity firstManager = Found();
 
@@ -169,7 +169,7 @@ public sealed class ClusterFoundingTests : IDisposable
     }
 
     [Fact]
-    public void A_founder_that_stopped_before_its_own_certificate_keeps_the_root()
+    public void A_bootstrap_interrupted_before_the_first_certificate_keeps_the_root()
     {
         NodeIdentity first = Found();
         File.Delete(_state.NodeKey);

@@ -115,7 +115,7 @@ public sealed class NodeBlacklistTests : IAsyncDisposable
         ulong before = _cluster.Object.EncryptionKeyLamportClock;
         rotation.Start();
 
-        // The loop arms its timer on another thread, so time goes on until it has.
+        // The loop arms its timer on another thread, so time advances until it has.
         Task<StoreCommit> changed = subscription.Commits.ReadAsync().AsTask();
         using var pause = new SemaphoreSlim(0);
         for (int i = 0; i < 1_000 && !changed.IsCompleted; i++)

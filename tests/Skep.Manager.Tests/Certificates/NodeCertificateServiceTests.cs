@@ -149,7 +149,7 @@ public sealed class NodeCertificateServiceTests : IAsyncDisposable
         () => RenewAsync("gone", CertificateCluster.NewRequest().Csr));
 
     [Fact]
-    public async Task Whoever_asks_for_a_certificate_waits_until_it_is_signed()
+    public async Task A_caller_that_requests_a_certificate_waits_until_it_is_signed()
     {
         (ByteString csr, byte[] key) = CertificateCluster.NewRequest();
         string id = await _cluster.JoinAsync(csr: csr);
@@ -224,7 +224,7 @@ public sealed class NodeCertificateServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Only_so_many_may_wait_at_once()
+    public void Only_so_many_may_wait_concurrently()
     {
         var waiters = new CertificateWaiters(2);
         CertificateWaiters.Waiter? first = waiters.Enter("a");

@@ -75,7 +75,7 @@ public sealed class AssignmentTests
     }
 
     [Fact]
-    public async Task Changes_within_a_tenth_of_a_second_go_out_together()
+    public async Task Changes_within_100_ms_go_out_together()
     {
         await using DispatchFixture f = await StartedAsync("n1");
         OpenStream<SessionMessage> session = f.OpenSession("n1");
@@ -86,7 +86,7 @@ public sealed class AssignmentTests
             await f.AddTaskAsync($"t{i}", "n1");
         }
 
-        // Commits are handed out in order: when the session shows this one, the clock may go on.
+        // Commits are delivered in order: when the session shows this one, the clock may advance.
         await f.RenameNodeAsync("n1");
         await session.Messages.NextAsync("the changes have been handed out");
         Assert.Equal(0, stream.Messages.Waiting);

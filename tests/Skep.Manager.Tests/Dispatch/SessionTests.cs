@@ -62,7 +62,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public async Task Only_changes_of_managers_roots_keys_or_the_node_are_sent_at_once()
+    public async Task Only_changes_of_managers_roots_keys_or_the_node_are_sent_immediately()
     {
         await using DispatchFixture f = await DispatchFixture.StartedAsync("n1", "n2");
         OpenStream<SessionMessage> stream = f.OpenSession("n1");

@@ -8,7 +8,7 @@ namespace Skep.Manager.Tests.Dispatch;
 public sealed class SilentNodeTests
 {
     [Fact]
-    public async Task A_heartbeat_is_due_after_the_cluster_s_period_give_or_take_half_a_second()
+    public async Task A_heartbeat_is_due_after_the_cluster_s_period_give_or_take_500_ms()
     {
         await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");
         string session = await f.RegisterAsync("n1");
@@ -67,7 +67,7 @@ public sealed class SilentNodeTests
         string session = await f.RegisterAsync("n1");
 
         f.Pass(13);
-        await f.OpenSession("n1", new() { SessionId = session }).FirstAsync("the session goes on");
+        await f.OpenSession("n1", new() { SessionId = session }).FirstAsync("the session continues");
         f.Pass(13);
 
         await f.HeartbeatAsync("n1", session);
@@ -123,7 +123,7 @@ public sealed class SilentNodeTests
     }
 
     [Fact]
-    public async Task Tasks_under_way_on_a_node_that_is_down_for_a_day_are_orphaned_and_ended_ones_stay_as_they_are()
+    public async Task Active_tasks_on_a_node_that_is_down_for_a_day_are_orphaned_and_ended_ones_stay_as_they_are()
     {
         await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");
         await f.RegisterAsync("n1");
@@ -135,7 +135,7 @@ public sealed class SilentNodeTests
         f.Time.Advance(TimeSpan.FromHours(23));
         Assert.Equal(TaskState.Running, f.StateOf("running"));
         f.Time.Advance(TimeSpan.FromHours(1));
-        await f.Store.Until(v => v.Get<SwarmTask>("running")!.Status.State == TaskState.Orphaned, "the task is given up");
+        await f.Store.Until(v => v.Get<SwarmTask>("running")!.Status.State == TaskState.Orphaned, "the task is abandoned");
         Assert.Equal(TaskState.Failed, f.StateOf("failed"));
     }
 

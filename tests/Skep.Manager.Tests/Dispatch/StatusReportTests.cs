@@ -9,7 +9,7 @@ namespace Skep.Manager.Tests.Dispatch;
 public sealed class StatusReportTests
 {
     [Fact]
-    public async Task An_answered_report_is_in_the_store_with_its_receiver_and_time()
+    public async Task An_acknowledged_report_is_in_the_store_with_its_receiver_and_time()
     {
         await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");
         await f.AddTaskAsync("t", "n1");
@@ -104,7 +104,7 @@ public sealed class StatusReportTests
     }
 
     [Fact]
-    public async Task A_thousand_tasks_reported_one_by_one_and_all_at_once_take_no_time_to_speak_of()
+    public async Task A_thousand_tasks_reported_one_by_one_and_all_together_take_no_time_to_speak_of()
     {
         await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");
         string[] ids = [.. Enumerable.Range(0, 1_000).Select(i => $"t{i}")];

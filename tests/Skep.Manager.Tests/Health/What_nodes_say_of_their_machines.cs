@@ -32,7 +32,7 @@ public sealed class What_nodes_say_of_their_machines
     }
 
     [Fact]
-    public async Task Is_cut_where_it_is_long()
+    public async Task Is_truncated_if_it_is_long()
     {
         await ReportAsync("n1", [.. Enumerable.Repeat(new string('x', 5000), 100)]);
         ShowNodeHealthResponse shown = await ShowAsync("n1");

@@ -42,7 +42,7 @@ public sealed class History_of_changes : WatchedCluster
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task It_goes_on_after_commits_that_it_has_missed(bool bySnapshot)
+    public async Task It_continues_after_commits_that_it_has_missed(bool bySnapshot)
     {
         Deploy();
         Assert.Single(OldestFirst(new() { ServiceId = "web" }));

@@ -170,7 +170,7 @@ public sealed class LogBrokerTests
     }
 
     [Fact]
-    public async Task An_agent_cannot_publish_in_another_s_name_nor_for_two_subscriptions_at_once()
+    public async Task An_agent_cannot_publish_in_another_s_name_nor_for_two_subscriptions_in_one_stream()
     {
         await using LogFixture f = await StartedAsync();
         await f.AddTaskAsync("t1", "n1");

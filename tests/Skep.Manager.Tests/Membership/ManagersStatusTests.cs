@@ -8,7 +8,7 @@ using Reachability = Docker.Swarmkit.V1.RaftMemberStatus.Types.Reachability;
 
 namespace Skep.Manager.Tests.Membership;
 
-/// <summary>What a manager answers when it is asked how they fare.</summary>
+/// <summary>The status that a manager reports for all managers.</summary>
 public sealed class ManagersStatusTests
 {
     private const string Other = "node0000000000000000000002";

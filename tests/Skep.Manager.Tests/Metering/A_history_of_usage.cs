@@ -39,7 +39,7 @@ public sealed class A_history_of_usage
     }
 
     [Fact]
-    public void Shows_a_gap_and_not_the_figures_of_an_hour_before()
+    public void Shows_a_gap_and_not_the_metrics_of_an_hour_before()
     {
         _table.Add("a", Start + 10, Cpu(8));
         _table.Add("a", Start + 3600, Cpu(1));
@@ -50,7 +50,7 @@ public sealed class A_history_of_usage
     }
 
     [Fact]
-    public void Goes_on_when_the_clock_is_set_back()
+    public void Continues_when_the_clock_is_set_back()
     {
         _table.Add("a", Start, Cpu(1));
         _table.Add("a", Start + 600, Cpu(8));
@@ -60,7 +60,7 @@ public sealed class A_history_of_usage
     }
 
     [Fact]
-    public void Gives_further_objects_longer_steps_and_then_none_until_there_is_room()
+    public void Gives_further_objects_longer_steps_and_then_none_until_there_is_capacity()
     {
         string[] ids = ["a", "b", "c"];
         Array.ForEach(ids, id => _table.Add(id, Start, Cpu(1)));

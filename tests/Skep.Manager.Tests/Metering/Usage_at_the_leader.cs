@@ -103,7 +103,7 @@ public sealed class Usage_at_the_leader : IAsyncLifetime
     [InlineData(-1)]
     [InlineData(double.NaN)]
     [InlineData(double.PositiveInfinity)]
-    public void Takes_an_impossible_figure_for_not_measured_and_ranks_it_last(double cores)
+    public void Takes_an_impossible_value_for_not_measured_and_ranks_it_last(double cores)
     {
         Report("n1", ("db1", cores));
         UsageRow last = Top(new()).Rows[^1];

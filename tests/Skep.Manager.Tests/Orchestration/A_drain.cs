@@ -62,7 +62,7 @@ public sealed class A_drain
     }
 
     [Fact]
-    public void Stops_all_tasks_at_once_when_its_deadline_is_changed_to_zero()
+    public void Stops_all_tasks_immediately_when_its_deadline_is_changed_to_zero()
     {
         StartOnN1(3);
         _manager.Drain("n1");
@@ -101,7 +101,7 @@ public sealed class A_drain
     }
 
     [Fact]
-    public void Names_the_tasks_that_are_tied_to_a_volume_and_stops_them_at_once()
+    public void Names_the_tasks_that_are_tied_to_a_volume_and_stops_them_immediately()
     {
         StartOnN1(1, static s => s.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Volume, Source = "data", Target = "/d" }));
 

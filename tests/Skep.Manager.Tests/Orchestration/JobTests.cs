@@ -34,7 +34,7 @@ public sealed class JobTests
     }
 
     [Fact]
-    public void A_job_without_restarts_gives_up_failed_tasks()
+    public void A_job_without_restarts_abandons_failed_tasks()
     {
         _manager.FateOf = t => t.Slot == 1 ? Fate.FailsAfter(1) : Fate.CompletesAfter(2);
         Create(total: 3, concurrent: 1, Condition.None);

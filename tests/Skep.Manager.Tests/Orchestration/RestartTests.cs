@@ -65,7 +65,7 @@ public sealed class RestartTests
     }
 
     [Fact]
-    public void A_slot_that_was_given_up_stays_so_under_the_next_leader()
+    public void A_slot_that_was_abandoned_stays_so_under_the_next_leader()
     {
         _manager.FateOf = _ => Fate.FailsAfter(0.5);
         Create(r => r.MaxAttempts = 3);
@@ -96,7 +96,7 @@ public sealed class RestartTests
     }
 
     [Fact]
-    public void Tasks_that_fail_at_once_use_up_their_attempts_within_the_window()
+    public void Tasks_that_fail_immediately_use_up_their_attempts_within_the_window()
     {
         _manager.FateOf = _ => Fate.FailsAfter(0.5);
         Create(r => (r.MaxAttempts, r.Window, r.Delay) = (5, LittleManager.Seconds(60), LittleManager.Seconds(5)));
@@ -106,7 +106,7 @@ public sealed class RestartTests
     }
 
     [Fact]
-    public void A_slot_that_was_given_up_stays_so_under_a_leader_that_finds_fewer_tasks_than_attempts()
+    public void A_slot_that_was_abandoned_stays_so_under_a_leader_that_finds_fewer_tasks_than_attempts()
     {
         _manager.FateOf = _ => Fate.FailsAfter(0.5);
         Create(r => (r.MaxAttempts, r.Delay) = (8, LittleManager.Seconds(1)));
@@ -135,7 +135,7 @@ public sealed class RestartTests
         _manager.FateOf = _ => Fate.Rejected;
         Create(r => r.Delay = LittleManager.Seconds(5));
         List<double> gaps = Gaps(for_: 600);
-        // The delay, then some tenths of a second until the next is rejected; from one task to the next both pass.
+        // The delay, then a few hundred milliseconds until the next is rejected; from one task to the next both pass.
         Assert.True(gaps.Count < 20, $"{gaps.Count} tasks in ten minutes");
         Assert.InRange(gaps[1], 5, 11);
         Assert.InRange(gaps[^1], 60, 65);
@@ -190,7 +190,7 @@ public sealed class RestartTests
     }
 
     [Fact]
-    public void The_tasks_of_a_node_that_is_drained_with_deadline_zero_move_at_once_but_one_runs_at_a_time()
+    public void The_tasks_of_a_node_that_is_drained_with_deadline_zero_move_immediately_but_one_runs_at_a_time()
     {
         _manager.StopsFor = TimeSpan.FromSeconds(4);
         Create(r => r.Delay = LittleManager.Seconds(30));
@@ -310,7 +310,7 @@ public sealed class RestartTests
         SwarmTask task = _manager.Running()[1];
         SwarmTask dead = task.Clone();
         dead.Status.State = TaskState.Failed;
-        // Nobody tells this manager's successor; it reads the store.
+        // This manager's successor is not notified; it reads the store.
         _manager.Write(tx => tx.Update(dead));
         _manager.StartManager();
         Assert.Equal(2, _manager.Tasks().Count(t => t.Slot == task.Slot));

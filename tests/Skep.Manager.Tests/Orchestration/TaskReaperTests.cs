@@ -79,7 +79,7 @@ public sealed class TaskReaperTests
     }
 
     [Fact]
-    public void More_than_a_thousand_slots_are_removed_at_once()
+    public void More_than_a_thousand_slots_are_removed_together()
     {
         _manager.Create(s => (s.Replicated.Replicas, s.Task.Placement) = (1500, new() { Constraints = { "node.hostname==nowhere" } }));
         _manager.Remove();

@@ -4,7 +4,7 @@ using State = Docker.Swarmkit.V1.NodeStatus.Types.State;
 
 namespace Skep.Manager.Tests.Orchestration;
 
-/// <summary>A node that is down may only be cut off, so its tasks stop only for a replacement.</summary>
+/// <summary>A node that is down may only be partitioned, so its tasks stop only for a replacement.</summary>
 public sealed class Tasks_on_a_node_that_is_down
 {
     private readonly LittleManager _manager = new(nodes: 2) { HasScheduler = true };

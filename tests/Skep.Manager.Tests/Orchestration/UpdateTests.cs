@@ -54,7 +54,7 @@ public sealed class UpdateTests
         Assert.Equal(4, RunningOf("redis:3"));
         _manager.Run(12);
         Assert.Equal(6, RunningOf("redis:3"));
-        // The delay after the last two passes as well, and then they are monitored for a second longer than the delay.
+        // The delay after the last two passes as well, and then they are monitored for 1 s longer than the delay.
         _manager.Run(7);
         Assert.Equal(State.Updating, _manager.Service().UpdateStatus.State);
         _manager.Run(15);
@@ -62,7 +62,7 @@ public sealed class UpdateTests
     }
 
     [Fact]
-    public void A_parallelism_of_0_updates_all_tasks_at_once()
+    public void A_parallelism_of_0_updates_all_tasks_in_parallel()
     {
         Create(6, u => u.Parallelism = 0);
         _manager.Update(LittleManager.Image("redis:2"));
@@ -223,7 +223,7 @@ public sealed class UpdateTests
     }
 
     [Fact]
-    public void A_new_spec_takes_the_place_of_an_update_under_way()
+    public void A_new_spec_takes_the_place_of_an_update_in_progress()
     {
         Create(6, u => u.Delay = LittleManager.Seconds(5));
         _manager.Update(LittleManager.Image("redis:2"));
@@ -247,7 +247,7 @@ public sealed class UpdateTests
     }
 
     [Fact]
-    public void Scaling_and_updating_at_once_makes_new_tasks_of_the_new_spec()
+    public void Scaling_and_updating_together_makes_new_tasks_of_the_new_spec()
     {
         Create(3);
         _manager.Update(s =>

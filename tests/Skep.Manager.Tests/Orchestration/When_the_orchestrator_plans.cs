@@ -44,7 +44,7 @@ public sealed class When_the_orchestrator_plans
     }
 
     [Fact]
-    public async Task A_large_service_rests_after_a_plan_and_then_serves_all_changes_at_once()
+    public async Task A_large_service_rests_after_a_plan_and_then_serves_all_changes_together()
     {
         const int Replicas = Orchestrator.LargeService + 1;
         await CreateAsync(Replicas);

@@ -33,7 +33,7 @@ public sealed class WholeChainTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_thousand_tasks_start_are_updated_at_once_and_are_removed()
+    public async Task A_thousand_tasks_start_are_updated_in_parallel_and_are_removed()
     {
         await _store.UpdateAsync(static tx =>
         {
@@ -112,7 +112,7 @@ public sealed class WholeChainTests : IAsyncDisposable
         }
     }
 
-    // Every task does at once what is wanted of it.
+    // Every task reaches its desired state immediately.
     private async Task PlayAgentsAsync()
     {
         using StoreSubscription commits = _store.Subscribe(100_000);

@@ -6,7 +6,7 @@ using Skep.Store.Members;
 
 namespace Skep.Manager.Tests.Recovery;
 
-/// <summary>What becomes of managers that were given up.</summary>
+/// <summary>What happens to managers that a recovery dropped.</summary>
 public sealed class LostManagersTests : IDisposable
 {
     private const string Lost = "lost00000000000000000000a1";

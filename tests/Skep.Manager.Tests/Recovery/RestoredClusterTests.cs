@@ -48,7 +48,7 @@ public sealed class RestoredClusterTests : IDisposable
     }
 
     [Fact]
-    public void As_a_new_cluster_it_keeps_only_what_people_made()
+    public void As_a_new_cluster_it_keeps_only_what_users_created()
     {
         Cluster before = _cluster.Cluster.Clone();
 

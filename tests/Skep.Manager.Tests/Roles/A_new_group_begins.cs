@@ -16,7 +16,7 @@ public sealed class A_new_group_begins
         await using ManagerGroups groups = await ManagerGroups.OfAsync(3);
         Task<ServiceGroup> first = groups[1].OpenAsync(New), second = groups[2].OpenAsync(New);
 
-        // The third manager runs an earlier build. A second question says that the first one has found no begin.
+        // The third manager runs an earlier build. A repeated query shows that the first one found no start.
         await groups.UntilAskedTwiceAsync(groups[3]);
 
         Assert.False(first.IsCompleted || second.IsCompleted);

@@ -46,7 +46,7 @@ public sealed class Groups_of_services_follow
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Of_two_managers_either_can_be_demoted_and_the_other_goes_on_with_both_groups(int demoted)
+    public async Task Of_two_managers_either_can_be_demoted_and_the_other_continues_with_both_groups(int demoted)
     {
         await using ManagerGroups groups = await ManagerGroups.OfAsync(2);
         ManagerGroups.One leaver = groups[demoted], left = groups[3 - demoted];
@@ -62,7 +62,7 @@ public sealed class Groups_of_services_follow
     }
 
     [Fact]
-    public async Task Three_become_one_and_it_goes_on_with_both_groups()
+    public async Task Three_become_one_and_it_continues_with_both_groups()
     {
         await using ManagerGroups groups = await ManagerGroups.OfAsync(3);
 

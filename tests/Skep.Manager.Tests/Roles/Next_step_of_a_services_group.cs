@@ -50,7 +50,7 @@ public sealed class Next_step_of_a_services_group
     [InlineData(true, 0, true)]
     [InlineData(false, 0, false)]
     [InlineData(true, 1000, false)]
-    public void A_learner_votes_once_it_has_caught_up_and_answers(bool caughtUp, int silenceMs, bool votes)
+    public void A_learner_votes_once_it_has_caught_up_and_responds(bool caughtUp, int silenceMs, bool votes)
     {
         Three();
         _members[2] = _members[2] with { Kind = MemberKind.Learner };

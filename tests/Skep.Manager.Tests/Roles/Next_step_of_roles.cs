@@ -51,7 +51,7 @@ public sealed class Next_step_of_roles
     }
 
     [Fact]
-    public void A_learner_that_had_caught_up_and_answers_no_more_does_not_vote()
+    public void A_learner_that_had_caught_up_and_stopped_responding_does_not_vote()
     {
         Three();
         Add("four", MemberKind.Learner);
@@ -183,7 +183,7 @@ public sealed class Next_step_of_roles
     }
 
     [Fact]
-    public void A_leader_that_is_demoted_hands_the_lead_to_who_is_furthest_of_those_that_answer()
+    public void A_leader_that_is_demoted_hands_the_lead_to_who_is_furthest_of_those_that_respond()
     {
         Three();
         _nodes[0].Spec.DesiredRole = NodeRole.Worker;

@@ -37,7 +37,7 @@ public sealed class SchedulerCoreTests
     }
 
     [Fact]
-    public void A_task_without_place_says_why_once_and_is_placed_when_there_is_room()
+    public void A_task_without_place_says_why_once_and_is_placed_when_there_is_capacity()
     {
         Have(A.Node("a", memoryBytes: A.GiB));
         SwarmTask task = A.Task("t").Reserving(memoryBytes: 2 * A.GiB);

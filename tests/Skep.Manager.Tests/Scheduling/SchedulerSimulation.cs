@@ -15,7 +15,7 @@ public sealed class SchedulerSimulation
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void Nothing_is_ever_over_committed_and_only_tasks_with_no_room_wait() =>
+    public void Nothing_is_ever_over_committed_and_only_tasks_that_do_not_fit_wait() =>
         Gen.Int[0, int.MaxValue].Sample(seed => new World(seed).Live(rounds: 12), iter: 150);
 
     [Fact]
@@ -154,7 +154,7 @@ public sealed class SchedulerSimulation
 
         private SwarmTask RandomTask(string id)
         {
-            // Tasks of a service ask the same.
+            // Tasks of a service have the same requirements.
             int kind = _random.Next(8);
             SwarmTask task = A.Task(id, "s" + kind);
             task = kind % 2 == 0 ? task.Reserving(A.GiB * (kind / 2), 500_000_000L * kind) : task;
@@ -198,7 +198,7 @@ public sealed class SchedulerSimulation
                 var asked = TaskRequirements.Of(task);
                 IEnumerable<Node> may = task.NodeId.Length == 0 ? _nodes.Values : _nodes.Values.Where(n => n.Id == task.NodeId);
                 Node? room = may.FirstOrDefault(n => Feasibility.Fits(asked, State(n)));
-                Assert.True(room is null, $"{at}: {task.Id} of {task.ServiceId} waits though {room?.Id} has room");
+                Assert.True(room is null, $"{at}: {task.Id} of {task.ServiceId} waits though {room?.Id} has capacity");
                 Assert.True(task.Status.Err.Length > 0 || task.NodeId.Length > 0, $"{at}: {task.Id} waits without a reason");
             }
         }

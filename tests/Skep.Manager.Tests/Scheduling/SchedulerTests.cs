@@ -23,7 +23,7 @@ public sealed class SchedulerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Tasks_there_at_the_start_are_placed_at_once()
+    public async Task Tasks_there_at_the_start_are_placed_immediately()
     {
         await HaveAsync(A.Node("a"));
         await HaveAsync(A.Task("t"));
@@ -83,7 +83,7 @@ public sealed class SchedulerTests : IAsyncDisposable
     [InlineData(0, 50)]
     [InlineData(100, 100)]
     [InlineData(100_000, 1_000)]
-    public void Steady_changes_wait_longer_the_more_tasks_have_no_place_and_a_second_at_most(int unplaced, int waitMs)
+    public void Steady_changes_wait_longer_the_more_tasks_have_no_place_and_at_most_one_second(int unplaced, int waitMs)
     {
         var debounce = new Debounce(_time) { Unplaced = unplaced };
         TimeSpan waited = TimeSpan.Zero;

@@ -36,7 +36,7 @@ internal static class Waiting
         }
     }
 
-    /// <summary>Lets the clock go on until a message comes.</summary>
+    /// <summary>Advances the clock until a message arrives.</summary>
     public static async Task<T> NextAsync<T>(this Stream<T> stream, FakeTimeProvider time, string phase)
         where T : class
     {

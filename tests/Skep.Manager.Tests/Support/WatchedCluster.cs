@@ -56,7 +56,7 @@ public abstract class WatchedCluster
     protected void Reject(string image) =>
         Cluster.FateOf = t => t.Spec.Container.Image == image ? new(FateKind.Rejected, default) : Fate.Runs;
 
-    /// <summary>Makes commits that mean nothing to people.</summary>
+    /// <summary>Makes commits that mean nothing to users.</summary>
     protected async Task CommitAsync(int commits)
     {
         for (int i = 0; i < commits; i++)

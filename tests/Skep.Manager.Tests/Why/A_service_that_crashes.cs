@@ -111,7 +111,7 @@ public sealed class A_service_that_crashes : WatchedCluster
     }
 
     [Fact]
-    public void Is_failing_once_its_restart_policy_gives_up()
+    public void Is_failing_once_its_restart_policy_is_exhausted()
     {
         Cluster.FateOf = _ => Fate.FailsAfter(1);
         Deploy(Scale(1) + (s => s.Task.Restart.MaxAttempts = 3));

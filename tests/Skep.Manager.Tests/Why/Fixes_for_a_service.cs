@@ -39,7 +39,7 @@ public sealed class Fixes_for_a_service : WatchedCluster
     }
 
     [Fact]
-    public void An_update_that_asks_too_much_goes_on_rolling_with_less()
+    public void An_update_that_requires_too_much_continues_rolling_with_less()
     {
         Deploy(Reserve(1));
         Cluster.Update(Reserve(64));
@@ -99,8 +99,8 @@ public sealed class Fixes_for_a_service : WatchedCluster
 
     [Theory]
     [InlineData("fails")]
-    [InlineData("has no room")]
-    public void An_update_that_cannot_go_on_is_rolled_back(string trouble)
+    [InlineData("does not fit")]
+    public void An_update_that_cannot_continue_is_rolled_back(string trouble)
     {
         Reject("bad");
         Deploy(s => s.Update = new() { Parallelism = 1 });
@@ -110,7 +110,7 @@ public sealed class Fixes_for_a_service : WatchedCluster
     }
 
     [Fact]
-    public void Tasks_that_were_given_up_are_tried_again()
+    public void Tasks_that_were_abandoned_are_tried_again()
     {
         Reject("redis:1");
         Deploy(s => s.Task.Restart.Condition = RestartPolicy.Types.RestartCondition.None);

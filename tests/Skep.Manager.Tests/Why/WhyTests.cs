@@ -11,7 +11,7 @@ using NodeHealth = Docker.Swarmkit.V1.NodeStatus.Types.State;
 
 namespace Skep.Manager.Tests.Why;
 
-/// <summary>What waits says why, and what would mend it.</summary>
+/// <summary>Pending tasks and services explain why, and how to fix it.</summary>
 public sealed class WhyTests : IDisposable
 {
     private const long GiB = 1L << 30;
@@ -337,7 +337,7 @@ public sealed class WhyTests : IDisposable
     }
 
     [Fact]
-    public async Task A_service_nobody_asked_a_task_of()
+    public async Task A_service_with_zero_replicas()
     {
         await Create(s => s.Replicated.Replicas = 0);
         ServiceExplanation explained = (await _why.WhyService(new() { Service = "web" }, null!)).Service;

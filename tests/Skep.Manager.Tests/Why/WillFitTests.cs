@@ -9,7 +9,7 @@ using Skep.V1;
 
 namespace Skep.Manager.Tests.Why;
 
-/// <summary>Before a service is created or changed, its manager tells how many of its tasks would have room.</summary>
+/// <summary>Before a service is created or changed, its manager reports how many of its tasks would fit.</summary>
 public sealed class WillFitTests : IDisposable
 {
     private readonly ControlCluster _cluster = new();
@@ -104,7 +104,7 @@ public sealed class WillFitTests : IDisposable
     }
 
     [Fact]
-    public async Task An_update_that_starts_first_needs_room_beside_the_running_tasks()
+    public async Task An_update_that_starts_first_needs_capacity_beside_the_running_tasks()
     {
         static void StartFirst(ServiceSpec s) => s.Update = new() { Parallelism = 1, Order = UpdateConfig.Types.UpdateOrder.StartFirst };
 
@@ -119,7 +119,7 @@ public sealed class WillFitTests : IDisposable
     [InlineData(1, 4, 5)]
     [InlineData(2, 3, 5)]
     [InlineData(0, 0, 5)]
-    public async Task An_update_waits_for_tasks_without_room_and_leaves_the_others_as_they_are(uint parallelism, int fitting, int held)
+    public async Task An_update_waits_for_tasks_that_do_not_fit_and_leaves_the_others_as_they_are(uint parallelism, int fitting, int held)
     {
         Service service = await Running(5, Memory(2));
         WillFitResponse answer = await Ask(Spec(5, Memory(4), s => s.Update = new() { Parallelism = parallelism }), service);
@@ -142,7 +142,7 @@ public sealed class WillFitTests : IDisposable
     [Theory]
     [InlineData(4, 4, 4)]
     [InlineData(0, 50, 5)]
-    public async Task A_job_wants_as_many_tasks_as_may_run_at_once(ulong concurrent, ulong wanted, ulong fitting)
+    public async Task A_job_wants_as_many_tasks_as_may_run_concurrently(ulong concurrent, ulong wanted, ulong fitting)
     {
         WillFitResponse answer = await Ask(
             Spec(0, s => s.ReplicatedJob = new() { MaxConcurrent = concurrent, TotalCompletions = 50 }, Memory(2)));

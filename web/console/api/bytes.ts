@@ -1,15 +1,15 @@
 // Protobuf's JSON carries bytes as base64.
 export type Bytes = Uint8Array<ArrayBuffer>;
 
-const CHARACTERS_AT_ONCE = 8192; // a call takes a limited number of arguments
+const CHUNK_CHARACTERS = 8192; // a call takes a limited number of arguments
 
 export const encodeText = (text: string): Bytes => new TextEncoder().encode(text);
 export const decodeText = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
 export function toBase64(bytes: Uint8Array): string {
   let binary = "";
-  for (let at = 0; at < bytes.length; at += CHARACTERS_AT_ONCE) {
-    binary += String.fromCharCode(...bytes.subarray(at, at + CHARACTERS_AT_ONCE));
+  for (let at = 0; at < bytes.length; at += CHUNK_CHARACTERS) {
+    binary += String.fromCharCode(...bytes.subarray(at, at + CHUNK_CHARACTERS));
   }
   return btoa(binary);
 }

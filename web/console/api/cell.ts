@@ -19,7 +19,7 @@ export class Cell<T> {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Calls the listener at once and after each change, until the returned function is called. */
+  /** Calls the listener immediately and after each change, until the returned function is called. */
   follow(listener: () => void): () => void {
     this.#listeners.add(listener);
     listener();

@@ -38,7 +38,7 @@ export function endSession(notice: string): void {
   loginNotice.set(notice);
 }
 
-/** Calls a method once. It never tries again, because a change without an answer may have been made. */
+/** Calls a method once. It never retries, because a change without a response may have been applied. */
 export async function call<M extends Method>(method: M, request: Request<M>): Promise<Answer<M>> {
   const response = await fetch(`${connection.state.value.origin}/api/v1/${method}`, {
     method: "POST",

@@ -25,12 +25,12 @@ export interface Call {
 }
 
 interface ConnectionState {
-  /** Where the manager that answered last serves the console. */
+  /** Where the manager that responded last serves the console. */
   origin: string;
   isOpen: boolean;
   hasFailed?: boolean;
   hello?: ConsoleHello;
-  /** The manager that answered before this one. */
+  /** The previous manager. */
   movedFrom?: string;
 }
 

@@ -18,7 +18,7 @@ test("the latest update of each source is shown with the others, unless the sour
   assert.deepEqual(shown, ["services", "nodes"]);
 });
 
-test("a person who has just acted sees updates at once", (t) => {
+test("a user who has just acted sees updates immediately", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const redraws = new Redraws();
   const shown: string[] = [];

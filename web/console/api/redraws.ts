@@ -10,7 +10,7 @@ export class Redraws {
   #timer?: ReturnType<typeof setTimeout>;
   #attentiveUntil = 0;
 
-  /** The person has used the pointer or a key, and may be about to act on what the page shows. */
+  /** The user has used the pointer or a key, and may be about to act on what the page shows. */
   noteInput(now: number): void {
     this.#attentiveUntil = now + ATTENTION_MS;
     this.#showAll();

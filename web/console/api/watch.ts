@@ -6,7 +6,7 @@ import { isFinal } from "./errors";
 import { Redraws } from "./redraws";
 
 const TYPING_PAUSE_MS = 150;
-const STALE_PATIENCE_MS = 8000; // longer than an election
+const STALE_TIMEOUT_MS = 8000; // longer than an election
 
 const isVisible = new Cell(!document.hidden);
 document.addEventListener("visibilitychange", () => isVisible.set(!document.hidden));
@@ -16,7 +16,7 @@ for (const input of ["pointermove", "click", "keydown"]) {
   addEventListener(input, () => redraws.noteInput(performance.now()), { capture: true });
 }
 
-/** Why some answer on the page may be out of date; empty if none is. */
+/** Why some response on the page may be out of date; empty if none is. */
 export const staleness = new Cell("");
 const staleCalls = new Map<Call, string>();
 let leaving: number | undefined;
@@ -26,7 +26,7 @@ function markStale(call: Call, reason?: string): void {
   else staleCalls.delete(call);
   staleness.set([...staleCalls.values()][0] ?? "");
   if (staleness.value) {
-    leaving ??= window.setInterval(() => connection.leave(Date.now()), STALE_PATIENCE_MS);
+    leaving ??= window.setInterval(() => connection.leave(Date.now()), STALE_TIMEOUT_MS);
   } else {
     clearInterval(leaving);
     leaving = undefined;
@@ -38,13 +38,13 @@ export interface Watched<T> {
   error?: string;
 }
 
-/** Whether a manager answers and someone can see the tab. */
+/** Whether a manager is responding and the tab is visible. */
 export function useIsLive(): boolean {
   const { isOpen } = useCell(connection.state);
   return useCell(isVisible) && isOpen;
 }
 
-/** Follows the answer to a request; `false` asks nothing. The last answer stays while the request changes or no manager answers. */
+/** Watches a request's response; `false` sends nothing. The last response stays while the request changes or no manager responds. */
 export function useWatch<M extends Method>(method: M, request: Request<M> | false): Watched<Answer<M>> {
   const [watched, setWatched] = useState<Watched<Answer<M>>>({});
   const isLive = useIsLive();

@@ -24,7 +24,7 @@ export function ClusterPage() {
   const isReady = needed.every(({ answer, error }) => answer ?? error);
   const error = needed.find((watched) => watched.error)?.error;
 
-  // The history and the charts come after the first picture.
+  // The history and the charts load after the first paint.
   const [isPainted, setPainted] = useState(false);
   useEffect(() => {
     if (isReady) performance.mark("first-picture");

@@ -14,13 +14,13 @@ interface Props {
   services?: ServiceRows;
   nodes?: NodeRows;
   managers?: ManagersStatus;
-  /** Whether all questions were answered. */
+  /** Whether all requests have a response. */
   isComplete: boolean;
 }
 
 /** What is wrong, why, and what to do. */
 export function Troubles({ services, nodes, managers, isComplete }: Props) {
-  // Warnings tell what a node could do better. They stand on its page.
+  // Warnings are only advice, and are shown on the node's page.
   const illNodes =
     nodes?.rows?.filter((node) => node.state !== "READY" || node.findings?.some((finding) => finding.level === "ERROR")) ?? [];
   const moreNodes = (nodes?.total ?? 0) - illNodes.length;

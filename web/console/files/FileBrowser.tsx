@@ -12,43 +12,43 @@ import { Ago } from "../parts/Time";
 import type { InTask } from "../tasks/TaskChoice";
 import { bytes, NOTHING, outOf, visible } from "../text/format";
 import { type Entry, normalPath } from "./listing";
-import { download, listFolder, upload } from "./transfer";
+import { download, listDirectory, upload } from "./transfer";
 
 const MAX_ROWS = 500;
 
-function useFolder(taskId: string) {
-  const [folder, setFolder] = useState<Watched<Entry[]> & { path: string }>({ path: "/" });
+function useDirectory(taskId: string) {
+  const [directory, setDirectory] = useState<Watched<Entry[]> & { path: string }>({ path: "/" });
   function open(path: string) {
     const opening = { path };
-    const finish = (result: Watched<Entry[]>) => setFolder((shown) => (shown === opening ? { path, ...result } : shown));
-    setFolder(opening);
-    listFolder(taskId, path).then(
+    const finish = (result: Watched<Entry[]>) => setDirectory((shown) => (shown === opening ? { path, ...result } : shown));
+    setDirectory(opening);
+    listDirectory(taskId, path).then(
       (answer) => finish({ answer }),
       (error: unknown) => finish({ error: `Cannot list ${path}: ${messageOf(error)}` }),
     );
   }
   useEffect(() => open("/"), []);
-  return { ...folder, open };
+  return { ...directory, open };
 }
 
 export function FileBrowser({ taskId }: InTask) {
-  const folder = useFolder(taskId);
-  const [typed, setTyped] = useState(folder.path);
+  const directory = useDirectory(taskId);
+  const [typed, setTyped] = useState(directory.path);
   const transfer = useAction();
   const save = (path: string) => transfer.run(() => download(taskId, normalPath(path)));
 
   function open(path: string) {
     setTyped(normalPath(path));
-    folder.open(normalPath(path));
+    directory.open(normalPath(path));
   }
 
   function send(file: File) {
-    const run = () => upload(taskId, folder.path, file).then(() => open(folder.path));
+    const run = () => upload(taskId, directory.path, file).then(() => open(directory.path));
     const done = `Uploaded ${file.name}.`;
-    if (folder.answer?.some(({ name }) => name === file.name)) {
+    if (directory.answer?.some(({ name }) => name === file.name)) {
       ask({
         title: `Replace ${file.name}?`,
-        body: <p>{folder.path} holds a file of this name.</p>,
+        body: <p>{directory.path} holds a file of this name.</p>,
         submit: "Replace",
         isDangerous: true,
         run,
@@ -62,7 +62,7 @@ export function FileBrowser({ taskId }: InTask) {
   return (
     <>
       <div class="toolbar">
-        <button disabled={folder.path === "/"} onClick={() => open(`${folder.path}/..`)}>
+        <button disabled={directory.path === "/"} onClick={() => open(`${directory.path}/..`)}>
           Up
         </button>
         <input
@@ -82,14 +82,14 @@ export function FileBrowser({ taskId }: InTask) {
         {transfer.isBusy && <State tone="busy">copying</State>}
       </div>
       <ErrorNote error={transfer.error} />
-      {folder.answer ? (
+      {directory.answer ? (
         <Entries
-          entries={folder.answer}
-          onOpen={(name) => open(`${folder.path}/${name}`)}
-          onSave={(name) => save(`${folder.path}/${name}`)}
+          entries={directory.answer}
+          onOpen={(name) => open(`${directory.path}/${name}`)}
+          onSave={(name) => save(`${directory.path}/${name}`)}
         />
       ) : (
-        <Pending error={folder.error} />
+        <Pending error={directory.error} />
       )}
     </>
   );
@@ -104,7 +104,7 @@ function Entries({ entries, onOpen, onSave }: { entries: Entry[]; onOpen: (name:
     ) : (
       <button class="link" onClick={() => onOpen(name)}>
         {visible(name)}
-        {kind === "folder" ? "/" : " →"}
+        {kind === "directory" ? "/" : " →"}
       </button>
     );
   return (

@@ -5,18 +5,18 @@ import { tmpdir } from "node:os";
 import { test } from "node:test";
 import { listCommand, normalPath, readListing } from "./listing";
 
-test("a listing has folders first, and every name as it is", (t) => {
-  const folder = mkdtempSync(`${tmpdir()}/it's $a folder`);
-  t.after(() => rmSync(folder, { recursive: true }));
-  mkdirSync(`${folder}/z`);
-  writeFileSync(`${folder}/-two\nlines `, "abc");
-  const [program = "", ...args] = listCommand(folder);
+test("a listing has directories first, and every name as it is", (t) => {
+  const directory = mkdtempSync(`${tmpdir()}/it's $a directory`);
+  t.after(() => rmSync(directory, { recursive: true }));
+  mkdirSync(`${directory}/z`);
+  writeFileSync(`${directory}/-two\nlines `, "abc");
+  const [program = "", ...args] = listCommand(directory);
 
   const entries = readListing(execFileSync(program, args, { encoding: "utf8" }));
 
   assert.deepEqual(
     entries.map(({ kind, name }) => `${kind} ${name}`),
-    ["folder z", "file -two\nlines "],
+    ["directory z", "file -two\nlines "],
   );
   assert.equal(entries[1]?.size, 3);
 });

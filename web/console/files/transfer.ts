@@ -35,8 +35,8 @@ function collect(method: "Exec" | "Copy", request: ConnectionRequest, maxBytes: 
   });
 }
 
-export async function listFolder(taskId: string, folder: string): Promise<Entry[]> {
-  const output = await collect("Exec", { task_id: taskId, exec: { command: listCommand(folder) } }, MAX_LISTING_BYTES);
+export async function listDirectory(taskId: string, directory: string): Promise<Entry[]> {
+  const output = await collect("Exec", { task_id: taskId, exec: { command: listCommand(directory) } }, MAX_LISTING_BYTES);
   return readListing(await output.text());
 }
 
@@ -50,20 +50,20 @@ export async function download(taskId: string, path: string): Promise<void> {
   else saveFile(`${name}.tar`, archive);
 }
 
-export async function upload(taskId: string, folder: string, file: File): Promise<void> {
+export async function upload(taskId: string, directory: string, file: File): Promise<void> {
   const { packTar } = await loadLibrary("archive");
   const archive = await packTar([{ header: { name: file.name, size: file.size }, body: await readFile(file, MAX_TRANSFER_BYTES) }]);
   await new Promise<void>((resolve, reject) => {
     const channel = openChannel(
       "Copy",
-      { task_id: taskId, copy: { path: folder, into_task: true } },
+      { task_id: taskId, copy: { path: directory, into_task: true } },
       {
         onPath({ is_folder }) {
           if (is_folder) {
             void channel.write(archive).then(() => channel.send({ input_ended: true }));
           } else {
             channel.close();
-            reject(new Error(`${folder} is not a folder of the task.`));
+            reject(new Error(`${directory} is not a directory of the task.`));
           }
         },
         onEnd: ({ error }) => (error ? reject(new Error(error)) : resolve()),

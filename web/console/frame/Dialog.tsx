@@ -23,10 +23,10 @@ const dismiss = () => question.set(undefined);
 route.follow(dismiss);
 token.follow(dismiss);
 
-/** Asks for a change in a dialog, and makes it. */
+/** Confirms a change in a dialog, and applies it. */
 export const ask = (asked: Question): void => question.set(asked);
 
-/** Asks before it does what `swarmctl NOUN remove NAME` does. */
+/** Confirms, then does what `swarmctl NOUN remove NAME` does. */
 export function askToRemove(noun: string, name: string, consequence: string, run: Question["run"]): void {
   ask({
     title: `Remove the ${noun} ${name}?`,

@@ -24,7 +24,7 @@ export function Frame() {
   const subject = `${path}/${rest[0] ?? ""}`;
   const main = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
-    // Keyboards and screen readers go on at the top of the new page.
+    // Keyboards and screen readers continue at the top of the new page.
     main.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [subject]);

@@ -14,7 +14,7 @@ async function logOut(): Promise<void> {
     () => UNCONFIRMED,
   );
   endSession(notice);
-  goTo(); // the next person may have no right to this page
+  goTo(); // the next user may have no permission for this page
 }
 
 export function Menu({ current }: { current: string }) {

@@ -16,8 +16,8 @@ function apply(): void {
 theme.follow(apply);
 system.addEventListener("change", apply);
 
-/** A colour of look/variables.css, for libraries that draw without CSS. */
-export function colourOf(variable: string): string {
+/** A color of look/variables.css, for libraries that draw without CSS. */
+export function colorOf(variable: string): string {
   const probe = document.body.appendChild(document.createElement("i"));
   probe.style.color = `var(${variable})`;
   const { color } = getComputedStyle(probe);

@@ -15,7 +15,7 @@ declare const LIBRARY_FILES: Record<keyof Libraries, string>; // set by build/bu
 const loads = new Map<string, Promise<unknown>>();
 let failures = 0;
 
-/** Loads a library once, from the manager that answers at this moment. */
+/** Loads a library once, from the current manager. */
 export function loadLibrary<N extends keyof Libraries>(name: N): Promise<Libraries[N]> {
   if (!loads.has(name)) loads.set(name, download(name));
   return loads.get(name) as Promise<Libraries[N]>;

@@ -5,7 +5,7 @@ import { LogBuffer, MAX_LINES } from "./buffer";
 const message = (text: string, seconds = "40") => ({ data: btoa(`${text}\n`), timestamp: `2026-01-01T00:00:${seconds}Z` });
 const texts = (buffer: LogBuffer) => buffer.lines.map((line) => line.text);
 
-test("lines stand in the order of their times, however many digits those have", () => {
+test("lines are sorted by time, however many digits those have", () => {
   const buffer = new LogBuffer();
   for (const seconds of ["01.500001", "01", "01.500"]) buffer.add(message(seconds, seconds));
   assert.deepEqual(texts(buffer), ["01", "01.500", "01.500001"]);
@@ -19,10 +19,10 @@ test("a new subscription repeats no line, and loses none that equals an earlier 
   assert.deepEqual(texts(buffer), ["a", "a", "a", "b"]);
 });
 
-test("only the newest lines stay, and a long one is cut", () => {
+test("only the newest lines stay, and a long one is truncated", () => {
   const buffer = new LogBuffer();
   for (let i = 0; i < 3 * MAX_LINES; i++) buffer.add(message(String(i)));
   buffer.add(message("x".repeat(100_000)));
   assert.equal(buffer.lines.length, MAX_LINES);
-  assert.match(texts(buffer).at(-1) ?? "", /^x{4096}… \(cut\)$/);
+  assert.match(texts(buffer).at(-1) ?? "", /^x{4096}… \(truncated\)$/);
 });

@@ -4,11 +4,11 @@ import { visible } from "../text/format";
 
 export const MAX_LINES = 2000;
 const MAX_LINE_LENGTH = 4096;
-const OVERLAP_MS = 30_000; // for lines that were under way, and for nodes whose clocks differ
+const OVERLAP_MS = 30_000; // for lines that were in flight, and for nodes whose clocks differ
 
 export interface Line {
   number: number;
-  /** With nine digits of a second, so that times sort as text. */
+  /** With nine fractional digits, so that times sort as text. */
   time: string;
   taskId: string;
   isStderr: boolean;
@@ -42,7 +42,7 @@ export class LogBuffer {
     for (const whole of decodeText(fromBase64(data))
       .replace(/\r?\n$/, "")
       .split(/\r?\n/)) {
-      const text = visible(whole.length > MAX_LINE_LENGTH ? `${whole.slice(0, MAX_LINE_LENGTH)}… (cut)` : whole);
+      const text = visible(whole.length > MAX_LINE_LENGTH ? `${whole.slice(0, MAX_LINE_LENGTH)}… (truncated)` : whole);
       const line = { ...source, text, number: this.#count++ };
       const expected = this.#expectedAgain.get(identityOf(line));
       if (expected) this.#expectedAgain.set(identityOf(line), expected - 1);

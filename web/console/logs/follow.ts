@@ -9,7 +9,7 @@ import { type Line, LogBuffer, MAX_LINES } from "./buffer";
 const DRAW_EVERY_MS = 200;
 const RETRY_MS = 2000;
 
-/** Follows the logs of about so many tasks. After a pause, or with another manager, it goes on where it stopped. */
+/** Follows the logs of about this many tasks. After a pause or a change of manager, it resumes where it stopped. */
 export function useLog(selector: LogSelector, tasks: number, isPaused: boolean) {
   const [buffer] = useState(() => new LogBuffer());
   const [lines, setLines] = useState<Line[]>([]);
@@ -26,7 +26,7 @@ export function useLog(selector: LogSelector, tasks: number, isPaused: boolean) 
       setLines(buffer.lines);
     }
     setError(undefined);
-    // A tail of -n-1 asks for the last n lines of each task.
+    // A tail of -n-1 requests the last n lines of each task.
     const options = { follow: true, since: buffer.resume(), tail: String(-Math.ceil(MAX_LINES / Math.max(tasks, 1)) - 1) };
     const stream = new Stream(
       connection,

@@ -2,7 +2,7 @@ import type { ComponentChildren } from "preact";
 
 export type Tone = "good" | "busy" | "warning" | "bad" | "idle";
 
-/** A state has a shape and a word beside its colour. */
+/** A state has a shape and a word beside its color. */
 export function State({ tone, children }: { tone: Tone; children: ComponentChildren }) {
   return <span class={`state ${tone}`}>{children}</span>;
 }
@@ -15,7 +15,7 @@ export function ErrorNote({ error }: { error?: string }) {
   ) : null;
 }
 
-/** Stands in for an answer that has not come. */
+/** A placeholder for a pending response. */
 export function Pending({ error }: { error?: string }) {
   return error ? (
     <ErrorNote error={error} />

@@ -15,7 +15,7 @@ async function apply(fix: Fix): Promise<void> {
   announce(`Done: ${fix.title ?? ""}`);
 }
 
-/** A button for each change that would get the service going. */
+/** A button for each change that would unblock the service. */
 export function Fixes({ service, isBrief }: { service: ServiceRow; isBrief?: boolean }) {
   const rights = useRights();
   const action = useAction();

@@ -8,7 +8,7 @@ interface Props<N extends keyof Libraries> {
   attach: (library: Libraries[N], element: HTMLElement, onEnd: (why: string) => void) => () => void;
 }
 
-/** A terminal or a screen. It takes all keys but Shift+Escape, and connects again only when it is asked to. */
+/** A terminal or a screen. It captures all keys but Shift+Escape, and reconnects only on request. */
 export function Attached<N extends keyof Libraries>({ name, attach }: Props<N>) {
   const { library, error } = useLibrary(name);
   const place = useRef<HTMLDivElement>(null);

@@ -1,5 +1,5 @@
 import { encodeText } from "../api/bytes";
-import { colourOf } from "../frame/theme";
+import { colorOf } from "../frame/theme";
 import type { Libraries } from "../libraries/load";
 import { Attached } from "./Attached";
 import { openChannel } from "./channel";
@@ -20,7 +20,7 @@ function openShell(taskId: string, { Terminal, FitAddon }: Libraries["terminal"]
     scrollback: SCROLLBACK_LINES,
     screenReaderMode: true,
     minimumContrastRatio: 4.5,
-    theme: { background: colourOf("--terminal"), foreground: colourOf("--terminal-text") },
+    theme: { background: colorOf("--terminal"), foreground: colorOf("--terminal-text") },
   });
   const fit = new FitAddon();
   terminal.loadAddon(fit);

@@ -23,7 +23,7 @@ function toneOf({ state, ended, lost }: TaskRow): Tone {
   return ended ? "idle" : state === "PENDING" ? "warning" : "busy";
 }
 
-/** The tasks of a service or a node, each with its life on a common time line. */
+/** The tasks of a service or a node, each with its lifetime on a common timeline. */
 export function TaskList({ service, nodeId }: { service?: ServiceRow; nodeId?: string }) {
   const [shown, setShown] = useState("all");
   const list = useList("Lists/Tasks", { service_id: service?.id, node_id: nodeId, without_ended: shown !== "all" }, TASKS_ON_A_PAGE);

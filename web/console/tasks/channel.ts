@@ -35,7 +35,7 @@ export function openChannel(method: "Exec" | "Copy" | "Look", request: Connectio
   return {
     send: (frame: ClientFrame) => stream.send(frame),
     close: () => stream.cancel(),
-    /** Sends input in pieces, behind all earlier input. */
+    /** Sends input in chunks, after all earlier input. */
     write: (bytes: Uint8Array) =>
       (written = written.then(async () => {
         for (let at = 0; at < bytes.length; at += PIECE_BYTES) await stream.send({ input: toBase64(bytes.subarray(at, at + PIECE_BYTES)) });

@@ -35,7 +35,7 @@ test("a quoted word holds no character that steers a terminal", () => {
   assert.doesNotMatch(joinWords(WORDS), /(?!\n)\p{Cc}/u);
 });
 
-test("a line may go on behind a backslash, also with Windows' line ends", () => {
+test("a line may continue after a backslash, also with Windows' line ends", () => {
   assert.deepEqual(splitWords('a \\\r\n  b"c \\"d"\\ e'), ["a", 'bc "d e']);
 });
 

@@ -1,6 +1,6 @@
 import type { HistoryRow } from "@contracts";
 import type uPlot from "uplot";
-import { colourOf } from "../frame/theme";
+import { colorOf } from "../frame/theme";
 import { clockTime } from "../parts/Time";
 
 export const PLOT_HEIGHT = 140;
@@ -16,7 +16,7 @@ interface Plotted {
 }
 
 export function plotOptions(width: number, { lines, format, isBytes, changes, onPoint }: Plotted): uPlot.Options {
-  const [accent, fill, quiet, line, bad] = ["--accent", "--accent-wash", "--quiet", "--line", "--bad"].map(colourOf);
+  const [accent, fill, quiet, line, bad] = ["--accent", "--accent-wash", "--quiet", "--line", "--bad"].map(colorOf);
   const axis = { stroke: quiet, font: `11px ${getComputedStyle(document.body).fontFamily}`, ticks: { show: false } };
   const series = [
     { stroke: accent, fill },
@@ -55,12 +55,12 @@ export function plotOptions(width: number, { lines, format, isBytes, changes, on
   };
 }
 
-function mark(plot: uPlot, change: HistoryRow, colour = ""): void {
+function mark(plot: uPlot, change: HistoryRow, color = ""): void {
   const { left, top, width, height } = plot.bbox;
   const x = Math.round(plot.valToPos(Date.parse(change.at ?? "") / 1000, "x", true));
   if (x < left || x > left + width) return;
   plot.ctx.save();
-  plot.ctx.fillStyle = colour;
+  plot.ctx.fillStyle = color;
   plot.ctx.fillRect(x, top, 1, height);
   plot.ctx.restore();
 }

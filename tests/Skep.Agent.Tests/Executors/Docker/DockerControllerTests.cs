@@ -121,7 +121,7 @@ public sealed class DockerControllerTests(EngineFixture fixture)
     }
 
     [Fact]
-    public async Task An_engine_that_does_not_answer_is_a_temporary_error()
+    public async Task An_engine_that_does_not_respond_is_a_temporary_error()
     {
         await using DockerRun run = await NewRunAsync();
         await using var executor = new Agent.Executors.Docker.DockerExecutor(

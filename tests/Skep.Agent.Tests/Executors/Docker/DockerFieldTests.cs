@@ -51,7 +51,7 @@ public sealed class DockerFieldTests(EngineFixture fixture)
     }
 
     [Fact]
-    public async Task Limits_rights_and_the_rest_reach_the_engine()
+    public async Task Limits_privileges_and_the_rest_reach_the_engine()
     {
         await using var run = new DockerRun(await fixture.GetAsync());
         JsonElement container = await InspectAsync(run, NewTask(t =>

@@ -83,7 +83,7 @@ public sealed class EngineDifferencesTests
     }
 
     [Fact]
-    public async Task A_published_port_on_the_hosts_network_runs_and_people_see_the_engines_warning()
+    public async Task A_published_port_on_the_hosts_network_runs_and_users_see_the_engines_warning()
     {
         await using FakeEngine engine = await FakeEngine.StartAsync();
         engine.Warnings = ["Published ports are discarded when using host network mode"];

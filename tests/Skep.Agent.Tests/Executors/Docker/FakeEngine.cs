@@ -40,7 +40,7 @@ internal sealed class FakeEngine : IAsyncDisposable
     /// <summary>Changes what it makes of a request.</summary>
     public Action<JsonObject> Making { get; set; } = _ => { };
 
-    /// <summary>The end of paths whose requests it carries out while the answer is lost.</summary>
+    /// <summary>The path suffix of requests that it executes but whose response is lost.</summary>
     public string? LosesAnswersTo { get; set; }
 
     /// <summary>Awaited before a container is stopped, with its name.</summary>

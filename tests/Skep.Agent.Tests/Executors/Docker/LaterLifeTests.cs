@@ -107,7 +107,7 @@ public sealed class LaterLifeTests
     }
 
     [Fact]
-    public async Task Steps_whose_answer_was_lost_are_recognised_as_done()
+    public async Task Steps_whose_response_was_lost_are_recognised_as_done()
     {
         await using FakeEngine engine = await FakeEngine.StartAsync();
         IController controller = engine.NewLife().CreateController(_task, new Given());

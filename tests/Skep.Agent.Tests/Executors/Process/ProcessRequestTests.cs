@@ -123,7 +123,7 @@ public sealed class ProcessRequestTests
     }
 
     [Fact]
-    public void A_task_finds_the_programs_and_services_of_its_node_unless_its_own_spec_says_otherwise()
+    public void A_task_finds_the_binaries_and_services_of_its_node_unless_its_own_spec_says_otherwise()
     {
         var options = new ProcessExecutorOptions
         {

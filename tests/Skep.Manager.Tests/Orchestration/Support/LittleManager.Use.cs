@@ -13,7 +13,7 @@ internal sealed partial class LittleManager
 {
     public const string Web = "web";
 
-    /// <summary>Creates a service; three replicas that are restarted after a second where nothing else is said.</summary>
+    /// <summary>Creates a service; three replicas that are restarted after 1 s by default.</summary>
     public void Create(Action<ServiceSpec>? change = null, string id = Web)
     {
         var spec = new ServiceSpec

@@ -194,7 +194,7 @@ internal sealed partial class LittleManager
 
     private static void Wait(Task task)
     {
-        Assert.True(task.IsCompleted, "a store in memory answers at once");
+        Assert.True(task.IsCompleted, "a store in memory responds immediately");
         task.GetAwaiter().GetResult();
     }
 

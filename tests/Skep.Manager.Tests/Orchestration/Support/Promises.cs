@@ -17,7 +17,7 @@ internal sealed class Promises
         manager.OnQuiet = CheckMoment;
     }
 
-    /// <summary>Every service has exactly the tasks it asks for, of its spec and running, and nothing else is left.</summary>
+    /// <summary>Every service has exactly the tasks it specifies, of its spec and running, and nothing else is left.</summary>
     public void CheckRest()
     {
         List<Service> services = _manager.Store.Read(static v => v.List<Service>().ToList());
@@ -101,7 +101,7 @@ internal sealed class Promises
                     .Where(t => JobTasks.IterationOf(t) == NewTask.JobIterationOf(service))
                     .DistinctBy(static t => t.Slot).Count();
                 Require(
-                    busy <= (job.MaxConcurrent == 0 ? int.MaxValue : (int)job.MaxConcurrent), $"{busy} tasks of job {service.Id} at once");
+                    busy <= (job.MaxConcurrent == 0 ? int.MaxValue : (int)job.MaxConcurrent), $"{busy} tasks of job {service.Id} concurrently");
             }
             if (service.Spec.Replicated is not null)
             {

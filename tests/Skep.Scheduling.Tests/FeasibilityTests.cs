@@ -231,7 +231,7 @@ public sealed class FeasibilityTests
                 "constraint node.labels.zone==a: requires node.labels.zone==a, has none",
             ],
             failures.Select(f => f.ToString()));
-        Assert.Equal(64 * A.GiB, failures[1].AskedAmount);
+        Assert.Equal(64 * A.GiB, failures[1].RequestedAmount);
         Assert.Equal(8 * A.GiB, failures[1].AvailableAmount);
     }
 

@@ -21,7 +21,7 @@ public sealed record BootstrapSettings
     public TimeSpan CertificateExpiry { get; init; } = CertificateProfile.DefaultExpiry;
 
     /// <summary>The default address pools.</summary>
-    public DefaultPools AddressPools { get; init; } = DefaultPools.Usual;
+    public DefaultPools AddressPools { get; init; } = DefaultPools.Default;
 
     /// <summary>UDP port of overlay networks; 0 selects the engine's default.</summary>
     public uint VxlanUdpPort { get; init; }

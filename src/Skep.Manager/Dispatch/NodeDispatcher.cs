@@ -221,7 +221,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
     {
         try
         {
-            List<string> ids = Store.Read(view => view.TasksByNode(nodeId).Where(StatusChanges.IsUnderWay).Select(t => t.Id).ToList());
+            List<string> ids = Store.Read(view => view.TasksByNode(nodeId).Where(StatusChanges.IsActive).Select(t => t.Id).ToList());
             await _writes.WriteAsync(
                 [.. ids.Select(id => (Action<WriteTransaction>)(tx => StatusChanges.Orphan(tx, id, NodeId, Time.GetUtcNow())))],
                 ct);

@@ -37,7 +37,7 @@ internal static class RebalancePlanner
         Group GroupOf(List<NodeState> members, int level) => new(level < requested.SpreadKeys.Count
             ? [.. members.GroupBy(n => ConstraintMatching.ValueOf(requested.SpreadKeys[level], n.Node) ?? "")
                 .Select(g => GroupOf([.. g], level + 1))]
-            : [.. members.Select(n => new Group(n.Node.Id, [.. byNode[n.Node.Id]], spec, Room.On(n, requested)))]);
+            : [.. members.Select(n => new Group(n.Node.Id, [.. byNode[n.Node.Id]], spec, NodeCapacity.On(n, requested)))]);
     }
 
     // The first of several replicas on one volume name has the data that the service keeps when it is scaled down.

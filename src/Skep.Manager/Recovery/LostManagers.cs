@@ -55,10 +55,10 @@ public static class LostManagers
 
     private static Task OrphanTasksAsync(ClusterStore store, string nodeId, TimeProvider time, CancellationToken ct) =>
         store.BatchAsync(
-            store.Read(v => v.TasksByNode(nodeId).Where(IsUnderWay).Select(static t => t.Id).ToList()),
+            store.Read(v => v.TasksByNode(nodeId).Where(IsActive).Select(static t => t.Id).ToList()),
             (tx, id) =>
             {
-                if (tx.Get<SwarmTask>(id) is { } stored && IsUnderWay(stored))
+                if (tx.Get<SwarmTask>(id) is { } stored && IsActive(stored))
                 {
                     tx.Update(Orphaned(stored, time.GetUtcNow()));
                 }
@@ -66,7 +66,7 @@ public static class LostManagers
             ct);
 
     /// <summary>Whether a task may still be running.</summary>
-    internal static bool IsUnderWay(SwarmTask task) => (task.Status?.State ?? TaskState.New) < TaskState.Complete;
+    internal static bool IsActive(SwarmTask task) => (task.Status?.State ?? TaskState.New) < TaskState.Complete;
 
     /// <summary>The task as orphaned: no node will report on it again.</summary>
     internal static SwarmTask Orphaned(SwarmTask stored, DateTimeOffset now)

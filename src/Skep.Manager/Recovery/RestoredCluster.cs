@@ -40,7 +40,7 @@ public sealed record RestoredCluster(
         int givenUp = 0;
         for (int i = 0; i < store.Tasks.Count; i++)
         {
-            if (gone.Contains(store.Tasks[i].NodeId) && LostManagers.IsUnderWay(store.Tasks[i]))
+            if (gone.Contains(store.Tasks[i].NodeId) && LostManagers.IsActive(store.Tasks[i]))
             {
                 store.Tasks[i] = LostManagers.Orphaned(store.Tasks[i], now);
                 Stamp(store.Tasks[i].Meta ??= new(), index, now);
@@ -67,7 +67,7 @@ public sealed record RestoredCluster(
         var root = RootCa.Create(time);
         StoreSnapshot store = content.Store;
         List<Node> dropped = [.. store.Nodes];
-        int givenUp = store.Tasks.Count(LostManagers.IsUnderWay);
+        int givenUp = store.Tasks.Count(LostManagers.IsActive);
         store.Nodes.Clear();
         store.Tasks.Clear();
         cluster.Id = Ids.New();

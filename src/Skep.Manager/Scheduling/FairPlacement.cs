@@ -18,7 +18,7 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
     public List<Placed> Placed { get; } = [];
 
     /// <summary>The unplaced tasks of each group, with the reason if their share held them back.</summary>
-    public List<(TaskRequirements Asked, List<SwarmTask> Tasks, RoleShortage? Shortage)> Left { get; } = [];
+    public List<(TaskRequirements Requested, List<SwarmTask> Tasks, RoleShortage? Shortage)> Left { get; } = [];
 
     /// <summary>Places groups of tasks with identical requirements.</summary>
     public void Run(IEnumerable<List<SwarmTask>> groups)
@@ -40,18 +40,18 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
                 queue.Dequeue();
                 waitingRoles -= queue.Count == 0 ? 1 : 0;
             }
-            order.Give(place, group.Asked.Quantities.Times(group.Done - before));
+            order.Give(place, group.Requested.Quantities.Times(group.Done - before));
         }
     }
 
     // False once the group needs no further turn.
     private bool TakeTurn(Group group, bool isAlone)
     {
-        Quantities each = group.Asked.Quantities;
+        Quantities each = group.Requested.Quantities;
         int waiting = group.Tasks.Count - group.Done;
         int wanted = isAlone ? waiting : (int)Math.Clamp(SharePerTurn / each.ShareOf(fleet.Roles.Total), 1, waiting);
-        int allowed = Math.Min(wanted, fleet.Roles.RoomFor(group.Role).Holds(each));
-        TaskRequirements requested = group.Asked.With(volumes.TiesOf(group.Tasks[0]));
+        int allowed = Math.Min(wanted, fleet.Roles.CapacityFor(group.Role).Holds(each));
+        TaskRequirements requested = group.Requested.With(volumes.TiesOf(group.Tasks[0]));
         int placed = Place(requested, group.Tasks.GetRange(group.Done, allowed));
         group.Done += placed;
         if (placed < wanted)
@@ -86,7 +86,7 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
 
     private sealed record Group(string Role, List<SwarmTask> Tasks)
     {
-        public TaskRequirements Asked { get; } = TaskRequirements.Of(Tasks[0]);
+        public TaskRequirements Requested { get; } = TaskRequirements.Of(Tasks[0]);
 
         public int Done { get; set; }
     }

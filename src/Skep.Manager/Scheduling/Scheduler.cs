@@ -177,7 +177,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
             // The change that made them stale is still in the queue.
             debounce.Touch();
         }
-        forVolumes.ForEach(d => LogWaitsForVolume(Logger, ObjectNames.ServiceAndSlot(d.Task), d.Volume!.Summary, d.Volume.Mend));
+        forVolumes.ForEach(d => LogWaitsForVolume(Logger, ObjectNames.ServiceAndSlot(d.Task), d.Volume!.Summary, d.Volume.Advice));
         LogRound(Logger, decisions.Count, stale.Count, decidingMs);
     }
 

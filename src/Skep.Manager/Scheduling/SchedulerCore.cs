@@ -101,10 +101,10 @@ internal sealed class SchedulerCore
         WaitingForVolumes = forVolumes;
         Fleet.Unplaced =
         [
-            .. bound.GroupBy(static u => (u.Asked.ServiceId, u.LacksRoomInCluster))
+            .. bound.GroupBy(static u => (u.Requested.ServiceId, u.LacksClusterCapacity))
                 .Select(static all => all.First() with { Tasks = all.Count(), NodeIds = [.. all.SelectMany(static u => u.NodeIds!)] }),
             .. placement.Left.Where(static left => left.Shortage is not { IsKeptForOthers: false })
-                .Select(static left => new Unplaced(left.Asked, left.Tasks.Count, left.Shortage is not null)),
+                .Select(static left => new Unplaced(left.Requested, left.Tasks.Count, left.Shortage is not null)),
         ];
         return decisions;
     }

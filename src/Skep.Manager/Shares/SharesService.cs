@@ -20,7 +20,7 @@ public sealed class SharesService(ClusterStore store, Func<RoleLedger> ledger) :
             let used = roles.UsedBy(name)
             select new RoleShare
             {
-                Setting = settings.GetValueOrDefault(name) ?? StoredShares.Usual(name),
+                Setting = settings.GetValueOrDefault(name) ?? StoredShares.Default(name),
                 UsedNanoCpus = used.NanoCpus,
                 UsedMemoryBytes = used.MemoryBytes,
                 Share = used.ShareOf(roles.Total),
@@ -47,7 +47,7 @@ public sealed class SharesService(ClusterStore store, Func<RoleLedger> ledger) :
 
     public override async Task<RemoveShareResponse> Remove(RemoveShareRequest request, ServerCallContext context)
     {
-        RoleSetting usual = StoredShares.Usual(request.Name);
+        RoleSetting usual = StoredShares.Default(request.Name);
         await WriteAsync(tx => StoredShares.Put(
             tx,
             StoredShares.Find(tx, request.Name).Equals(usual)

@@ -24,7 +24,7 @@ public static class StoredShares
     public static StoredKind<StoredReservation> Reservations { get; } = new("skep.reservation.v1", StoredReservation.Parser);
 
     /// <summary>The default settings of a share.</summary>
-    public static RoleSetting Usual(string role) => new() { Name = role, Weight = 1 };
+    public static RoleSetting Default(string role) => new() { Name = role, Weight = 1 };
 
     /// <summary>Validates settings; null if they are valid.</summary>
     /// <param name="roles">How many shares have settings, this one included.</param>
@@ -37,17 +37,17 @@ public static class StoredShares
             $"the resources kept for {setting.Name} would exceed its limit",
         _ when setting.KeepNanoCpus + setting.KeepMemoryBytes > 0 && RolePaths.ParentOf(setting.Name) is not null =>
             $"resources can be kept only for a top-level share, such as {setting.Name.Split('/')[0]}",
-        _ when roles > MaxRoles && !setting.Equals(Usual(setting.Name)) => $"only {MaxRoles} shares can have settings: remove one",
+        _ when roles > MaxRoles && !setting.Equals(Default(setting.Name)) => $"only {MaxRoles} shares can have settings: remove one",
         _ => null,
     };
 
     /// <summary>A share's settings.</summary>
-    public static RoleSetting Find(IStoreView view, string role) => Roles.Find(view, KeyOf(role)) ?? Usual(role);
+    public static RoleSetting Find(IStoreView view, string role) => Roles.Find(view, KeyOf(role)) ?? Default(role);
 
     /// <summary>Stores a share's settings; defaults are not stored.</summary>
     public static void Put(WriteTransaction tx, RoleSetting setting)
     {
-        if (setting.Equals(Usual(setting.Name)))
+        if (setting.Equals(Default(setting.Name)))
         {
             Roles.Remove(tx, KeyOf(setting.Name));
         }

@@ -31,7 +31,7 @@ internal sealed class VolumeAdoption(Service service, IReadOnlyCollection<SwarmT
         Node? node = nodeOf(user.NodeId);
         bool isReleased = volume.CopyOn(user.NodeId)?.Released == true;
         bool adopts = Runs(user)
-            ? !isReleased || !(HasSuccessor(user, tasks) || IsAway(node))
+            ? !isReleased || !(HasSuccessor(user, tasks) || IsUnavailable(node))
             : !isReleased && (own is null || (own.NodeId != user.NodeId && own.Since.ToDateTimeOffset() < user.CreatedAt()));
         return adopts ? volume.Tie(name, node ?? new() { Id = user.NodeId }, now) : volume;
     }
@@ -40,7 +40,8 @@ internal sealed class VolumeAdoption(Service service, IReadOnlyCollection<SwarmT
     public static bool IsLive(SwarmTask task) => task.IsWanted() && NodeState.Holds(task);
 
     /// <summary>Whether the tied tasks of a node are about to be stopped or replaced, so that their volumes may be released.</summary>
-    public static bool IsAway(Node? node) => TaskFacts.IsUnreachable(node) || node!.Spec?.Availability == NodeSpec.Types.Availability.Drain;
+    public static bool IsUnavailable(Node? node) =>
+        TaskFacts.IsUnreachable(node) || node!.Spec?.Availability == NodeSpec.Types.Availability.Drain;
 
     /// <summary>Whether a newer task is about to replace this one.</summary>
     public static bool HasSuccessor(SwarmTask task, IEnumerable<SwarmTask> others) => others.Any(

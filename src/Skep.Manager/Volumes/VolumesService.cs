@@ -120,7 +120,7 @@ public sealed partial class VolumesService(
     // Such a task would continue to write, and its service would adopt the copy again.
     private static void CheckNoTaskStays(IStoreView view, string volume, StoredVolumeCopy copy)
     {
-        if (!VolumeAdoption.IsAway(view.Get<Node>(copy.NodeId)) && view.TasksByNode(copy.NodeId).FirstOrDefault(Stays) is { } task)
+        if (!VolumeAdoption.IsUnavailable(view.Get<Node>(copy.NodeId)) && view.TasksByNode(copy.NodeId).FirstOrDefault(Stays) is { } task)
         {
             throw Refusal.Precondition(
                 $"task {ObjectNames.ServiceAndSlot(task)} is using volume {volume} on node {NameOf(view, copy)}: drain the node or "

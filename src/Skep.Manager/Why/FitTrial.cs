@@ -83,7 +83,7 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
         RoleLedger roles = ledger.Copy();
         string role = RolePaths.Of(service.Spec.Annotations);
         roles.Take(ledger.RoleOf(service.Id), ledger.UsedByService(service.Id).Times(-1));
-        int allowed = roles.RoomFor(role).Holds(task.Quantities);
+        int allowed = roles.CapacityFor(role).Holds(task.Quantities);
         if ((ulong)allowed < response.FittingTasks)
         {
             roles.Take(role, task.Quantities.Times(allowed));

@@ -67,7 +67,7 @@ internal static class PlacementExplainer
         }
         FilterExplanation? lack = wait.Node is null ? null : Explain(wait.Failure, task, [wait.Node]);
         string summary = lack is null ? wait.Summary : $"{wait.Summary}: {lack.Summary}";
-        string advice = lack is null ? wait.Mend : $"{lack.Mend} {wait.Mend}";
+        string advice = lack is null ? wait.Advice : $"{lack.Mend} {wait.Advice}";
         var filter = new FilterExplanation
         {
             Filter = NameOf(FeasibilityFilters.Volume),
@@ -80,7 +80,7 @@ internal static class PlacementExplainer
 
     /// <summary>Explains why a task's share cannot admit it.</summary>
     public static Reason Explain(RoleShortage shortage) =>
-        new() { Kind = Reason.Types.Kind.NoShare, Summary = shortage.Summary, Mend = shortage.Mend };
+        new() { Kind = Reason.Types.Kind.NoShare, Summary = shortage.Summary, Mend = shortage.Advice };
 
     private static string NameOf(FeasibilityFilters filter) => filter switch
     {
@@ -165,7 +165,7 @@ internal static class PlacementExplainer
         {
             NearestNode = name,
             Summary = failure is null ? $"{filter} fails on {Count(nodes.Count)}"
-                : $"requires {failure.Asked} ({failure.What}); "
+                : $"requires {failure.Requested} ({failure.What}); "
                 + $"{name}{(nodes.Count > 1 ? $" and {nodes.Count - 1} more" : "")}: {failure.Available}",
             Mend = FeasibilityReport.Remedy(filter, task),
         };

@@ -107,15 +107,15 @@ internal sealed class PlacementFixes
     // task then does not fit and blocks the update. A trial does not detect this.
     private bool CanStartFirstStall()
     {
-        List<TaskRequirements> Asked(bool isPlaced) =>
+        List<TaskRequirements> Requested(bool isPlaced) =>
         [
             .. _present.Tasks.Where(t => t.IsWanted() && !t.HasEnded() && (t.NodeId.Length > 0) == isPlaced)
                 .DistinctBy(static t => t.SpecVersion?.Index).Select(TaskRequirements.Of),
         ];
-        List<TaskRequirements> placed = Asked(isPlaced: true);
+        List<TaskRequirements> placed = Requested(isPlaced: true);
         return _service.Spec.Replicated is not null
             && UpdateSettings.Of(_service.Spec, rollback: false).StartFirst
-            && Asked(isPlaced: false).Exists(w => placed.Exists(p => w.MemoryBytes <= p.MemoryBytes && w.NanoCpus <= p.NanoCpus));
+            && Requested(isPlaced: false).Exists(w => placed.Exists(p => w.MemoryBytes <= p.MemoryBytes && w.NanoCpus <= p.NanoCpus));
     }
 
     private static ServiceSpec StoppingFirst(ServiceSpec spec)

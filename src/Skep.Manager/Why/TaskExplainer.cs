@@ -214,7 +214,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         Slot slot = cluster.SlotOf(task);
         PlannedTask planned = slot.Tasks.First(t => t.Id == task.Id);
         int at = slot.Tasks.IndexOf(planned);
-        PlannedTask? old = slot.Tasks.Take(at).LastOrDefault(t => !t.IsWanted && !TaskFacts.IsOutOfTheWay(t.Task, cluster.NodeOf(t.Task)));
+        PlannedTask? old = slot.Tasks.Take(at).LastOrDefault(t => !t.IsWanted && !TaskFacts.NoLongerBlocks(t.Task, cluster.NodeOf(t.Task)));
         if (old is not null)
         {
             return new()

@@ -39,7 +39,7 @@ internal sealed class Round
 
     /// <summary>How much a role may get of an agent, reservations aside. Where a service waits, only what is kept for it.</summary>
     public static Quantities RoomOn(Agent agent, string role, RoleLedger roles) =>
-        agent.IsAwaited ? roles.RoomFor(role).Min(roles.StillKept(role)) : roles.RoomFor(role);
+        agent.IsAwaited ? roles.CapacityFor(role).Min(roles.StillKept(role)) : roles.CapacityFor(role);
 
     /// <summary>What a client would be offered of an agent, apart from its filters; null if that is too little.</summary>
     public static Bundle? OfferOf(Agent agent, Client client, Quantities room)

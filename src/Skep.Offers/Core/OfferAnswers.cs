@@ -181,7 +181,7 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
     private LaunchRefusedException? Claim(TaskRecord task, NodeBook node, Fleet fleet)
     {
         if (node.Count(fleet, books.IngressPorts) is not { } state || !node.Agent.Free.Contains(task.Resources)
-            || !fleet.Roles.RoomFor(task.Role).Contains(task.Resources.Unreserved.Quantities))
+            || !fleet.Roles.CapacityFor(task.Role).Contains(task.Resources.Unreserved.Quantities))
         {
             return new(
                 "the offer was rescinded: its resources are not free any more", StatusReason.ReasonInvalidOffers, RunState.TaskDropped);

@@ -95,10 +95,10 @@ internal sealed class Offering(Books books)
     // task would fit without them are not offered until it is placed.
     private void LetServicesGoFirst(Fleet fleet, RoleLedger roles)
     {
-        foreach ((TaskRequirements task, int count, _, _) in fleet.Unplaced.Where(static u => u.LacksRoomInCluster))
+        foreach ((TaskRequirements task, int count, _, _) in fleet.Unplaced.Where(static u => u.LacksClusterCapacity))
         {
             string role = roles.RoleOf(task.ServiceId);
-            roles.Take(role, task.Quantities.Times(count).Min(roles.RoomFor(role)));
+            roles.Take(role, task.Quantities.Times(count).Min(roles.CapacityFor(role)));
         }
         if (_awaitedFound is { } found && found.For == fleet.Unplaced && books.NowMs - found.AtMs < Allocator.IntervalMs)
         {
@@ -106,7 +106,7 @@ internal sealed class Offering(Books books)
         }
         _awaitedFound = (fleet.Unplaced, books.NowMs);
         var awaited = new HashSet<Agent>();
-        foreach (Unplaced waiting in fleet.Unplaced.Where(static u => !u.LacksRoomInCluster).Take(MaxWaitingServices))
+        foreach (Unplaced waiting in fleet.Unplaced.Where(static u => !u.LacksClusterCapacity).Take(MaxWaitingServices))
         {
             awaited.UnionWith([.. NodesFor(waiting, fleet).Where(agent => !awaited.Contains(agent)).Take(waiting.Tasks)]);
         }
@@ -121,9 +121,9 @@ internal sealed class Offering(Books books)
         from node in waiting.NodeIds?.Select(books.Nodes.GetValueOrDefault).OfType<NodeBook>() ?? books.Nodes.Values
         where node.Agent.IsAwaited || !node.Used.IsEmpty
         let number = fleet.NumberOf(node.Agent.Id)
-        where number >= 0 && fleet.NodeOnly(waiting.Asked)[number] && WouldFit(waiting.Asked, fleet[number], node)
+        where number >= 0 && fleet.NodeOnly(waiting.Requested)[number] && WouldFit(waiting.Requested, fleet[number], node)
         orderby node.Agent.IsAwaited descending,
-            (waiting.Asked.Quantities - node.Free.Unreserved.Quantities).ShareOf(waiting.Asked.Quantities)
+            (waiting.Requested.Quantities - node.Free.Unreserved.Quantities).ShareOf(waiting.Requested.Quantities)
         select node.Agent;
 
     private string WhyNotSubscribed(Framework framework) =>

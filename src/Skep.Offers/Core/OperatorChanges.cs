@@ -72,7 +72,7 @@ internal sealed class OperatorChanges(Books books, Subscriptions subscriptions, 
     private NodeBook NodeOf(MesosId id) =>
         books.Nodes.GetValueOrDefault(id.Value) ?? throw new CallRefusedException(400, $"there is no agent '{UserText.Short(id.Value)}'");
 
-    private RoleSetting SettingOf(string role) => books.Roles.GetValueOrDefault(role) ?? StoredShares.Usual(role);
+    private RoleSetting SettingOf(string role) => books.Roles.GetValueOrDefault(role) ?? StoredShares.Default(role);
 
     private RoleSetting WithQuota(QuotaConfig config, bool force)
     {
@@ -105,7 +105,7 @@ internal sealed class OperatorChanges(Books books, Subscriptions subscriptions, 
         {
             // The next call may come before the commit does.
             books.Roles[setting.Name] = setting;
-            if (setting.Equals(StoredShares.Usual(setting.Name)))
+            if (setting.Equals(StoredShares.Default(setting.Name)))
             {
                 books.Roles.Remove(setting.Name);
             }

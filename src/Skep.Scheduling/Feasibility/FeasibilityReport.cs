@@ -105,7 +105,7 @@ public static class FeasibilityReport
                 int active = state.ActiveTasksOf(task.ServiceId);
                 to.Add(new(filter, "replicas on this node", $"at most {task.MaxReplicas}", $"{active} already")
                 {
-                    AskedAmount = (long)task.MaxReplicas,
+                    RequestedAmount = (long)task.MaxReplicas,
                     AvailableAmount = active,
                 });
                 break;
@@ -133,7 +133,7 @@ public static class FeasibilityReport
             to.Add(new(FeasibilityFilters.Resources, "CPUs", Cpus(
                 task.NanoCpus), $"{Cpus(state.FreeNanoCpus)} free of {Cpus(total?.NanoCpus ?? 0)}")
             {
-                AskedAmount = task.NanoCpus,
+                RequestedAmount = task.NanoCpus,
                 AvailableAmount = state.FreeNanoCpus,
             });
         }
@@ -142,7 +142,7 @@ public static class FeasibilityReport
             to.Add(new(FeasibilityFilters.Resources, "memory", Size(
                 task.MemoryBytes), $"{Size(state.FreeMemoryBytes)} free of {Size(total?.MemoryBytes ?? 0)}")
             {
-                AskedAmount = task.MemoryBytes,
+                RequestedAmount = task.MemoryBytes,
                 AvailableAmount = state.FreeMemoryBytes,
             });
         }
@@ -154,7 +154,7 @@ public static class FeasibilityReport
                 to.Add(new(FeasibilityFilters.Resources, $"generic resource {kind}", count.ToString(
                     CultureInfo.InvariantCulture), $"{free} free")
                 {
-                    AskedAmount = count,
+                    RequestedAmount = count,
                     AvailableAmount = free,
                 });
             }

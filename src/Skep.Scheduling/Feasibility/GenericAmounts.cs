@@ -42,7 +42,7 @@ public sealed class GenericAmounts
     }
 
     /// <summary>The requested counts by kind. Named units cannot be requested.</summary>
-    public static IReadOnlyList<KeyValuePair<string, long>> Asked(IEnumerable<GenericResource> reservations)
+    public static IReadOnlyList<KeyValuePair<string, long>> Requested(IEnumerable<GenericResource> reservations)
     {
         Dictionary<string, long>? requested = null;
         foreach (GenericResource r in reservations)

@@ -18,7 +18,7 @@ public sealed class TaskRequirements
         {
             NanoCpus = Math.Max(0, reserved.NanoCpus);
             MemoryBytes = Math.Max(0, reserved.MemoryBytes);
-            Generic = GenericAmounts.Asked(reserved.Generic);
+            Generic = GenericAmounts.Requested(reserved.Generic);
         }
         if (spec.Placement is { } placement)
         {

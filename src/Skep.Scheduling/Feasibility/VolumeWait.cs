@@ -5,9 +5,9 @@ namespace Skep.Scheduling;
 
 /// <summary>Why a task waits for a volume, for its status, the log and <c>why</c>. Pure.</summary>
 /// <param name="Summary">Names the volume and its node.</param>
-/// <param name="Mend">The commands that help.</param>
+/// <param name="Advice">The commands that help.</param>
 /// <param name="Node">The volume's node, if it is ready and another filter rejects it.</param>
-public sealed record VolumeWait(string Summary, string Mend, NodeState? Node = null)
+public sealed record VolumeWait(string Summary, string Advice, NodeState? Node = null)
 {
     /// <summary>The text for the task's status.</summary>
     public string Status => Node is null ? $"no suitable node ({Summary})" : $"no suitable node ({Summary}: {NoSuitableNode.Of(Failure)})";

@@ -20,7 +20,7 @@ public sealed class Trial
         foreach (NodeState node in copies)
         {
             _nodes[node.Node.Id] = node;
-            _free += Room.On(node, requested);
+            _free += NodeCapacity.On(node, requested);
         }
     }
 
@@ -38,10 +38,10 @@ public sealed class Trial
     {
         if (_nodes.TryGetValue(task.NodeId, out NodeState? node))
         {
-            int before = Room.On(node, _requested);
+            int before = NodeCapacity.On(node, _requested);
             if (node.Remove(task.Id))
             {
-                _free += Room.On(node, _requested) - before;
+                _free += NodeCapacity.On(node, _requested) - before;
             }
         }
     }
@@ -51,9 +51,9 @@ public sealed class Trial
     {
         if (_nodes.TryGetValue(task.NodeId, out NodeState? node) && NodeState.Holds(task))
         {
-            int before = Room.On(node, _requested);
+            int before = NodeCapacity.On(node, _requested);
             node.Put(task);
-            _free += Room.On(node, _requested) - before;
+            _free += NodeCapacity.On(node, _requested) - before;
         }
     }
 
@@ -62,7 +62,7 @@ public sealed class Trial
     {
         foreach (NodeState node in _nodes.Values)
         {
-            node.Fill(_requested, Room.On(node, _requested));
+            node.Fill(_requested, NodeCapacity.On(node, _requested));
         }
         return _nodes.Values;
     }

@@ -103,7 +103,7 @@ public sealed class RoleLedger
     }
 
     /// <summary>A share's remaining capacity: within its own and its ancestors' limits, excluding what is kept for others.</summary>
-    public Quantities RoomFor(string role)
+    public Quantities CapacityFor(string role)
     {
         if (!_hasBounds)
         {
@@ -129,7 +129,7 @@ public sealed class RoleLedger
     /// <summary>Why a share cannot get these resources; null if it can.</summary>
     public RoleShortage? Shortage(string role, Quantities requested)
     {
-        if (RoomFor(role).Contains(requested))
+        if (CapacityFor(role).Contains(requested))
         {
             return null;
         }

@@ -6,9 +6,9 @@ namespace Skep.Scheduling;
 /// <summary>Why a share cannot get resources.</summary>
 /// <param name="Status">The text for a task's status. It contains no number that changes with each task, so it is rarely written.</param>
 /// <param name="Summary">The explanation with current usage.</param>
-/// <param name="Mend">How to fix it.</param>
+/// <param name="Advice">How to fix it.</param>
 /// <param name="IsKeptForOthers">Whether the cause is resources kept for other shares, and not a limit.</param>
-public sealed record RoleShortage(string Status, string Summary, string Mend, bool IsKeptForOthers)
+public sealed record RoleShortage(string Status, string Summary, string Advice, bool IsKeptForOthers)
 {
     internal static RoleShortage OfLimit(RoleSetting role, Quantities used, Quantities requested, bool ofCpu)
     {

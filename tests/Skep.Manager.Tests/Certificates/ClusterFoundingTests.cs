@@ -15,14 +15,14 @@ using State = Docker.Swarmkit.V1.IssuanceStatus.Types.State;
 
 namespace Skep.Manager.Tests.Certificates;
 
-public sealed class ClusterFoundingTests : IDisposable
+public sealed class ClusterBootstrapTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-founding-").FullName;
     private readonly ClusterStore _store = new(TimeProvider.System);
     private readonly StateDirectory _state;
     private readonly NodeKeyFile _keys;
 
-    public ClusterFoundingTests()
+    public ClusterBootstrapTests()
     {
         _state = new StateDirectory(_directory);
         _keys = new NodeKeyFile(_state, TimeProvider.System);

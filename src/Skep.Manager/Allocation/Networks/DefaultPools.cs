@@ -12,7 +12,7 @@ public sealed record DefaultPools(IReadOnlyList<string> Pools, uint SubnetSize)
     private const uint SmallestSubnet = 29;
 
     /// <summary>The default pools.</summary>
-    public static DefaultPools Usual { get; } = new(["10.0.0.0/8"], 24);
+    public static DefaultPools Default { get; } = new(["10.0.0.0/8"], 24);
 
     /// <summary>Reads the user's settings; an empty list and null mean the default.</summary>
     /// <param name="pools">Networks; one string may contain several, separated by commas.</param>
@@ -22,13 +22,13 @@ public sealed record DefaultPools(IReadOnlyList<string> Pools, uint SubnetSize)
     /// <exception cref="FormatException">A value cannot be used; the message names it.</exception>
     public static DefaultPools Parse(IReadOnlyList<string> pools, uint? subnetSize, string poolFlag, string sizeFlag)
     {
-        uint size = subnetSize ?? Usual.SubnetSize;
+        uint size = subnetSize ?? Default.SubnetSize;
         if (size is 0 or > SmallestSubnet)
         {
             throw new FormatException($"{sizeFlag} {size}: expected 1 to {SmallestSubnet}, for example 24 for subnets of 256 addresses");
         }
         var read = new List<Subnet>();
-        foreach (string text in (pools.Count > 0 ? pools : Usual.Pools).SelectMany(static p => p.Split(',')))
+        foreach (string text in (pools.Count > 0 ? pools : Default.Pools).SelectMany(static p => p.Split(',')))
         {
             if (Subnet.Parse(text.Trim()) is not { IsV6: false, PrefixLength: > 0 } pool)
             {

@@ -18,14 +18,14 @@ internal sealed class NetworkTable
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly HashSet<uint> _vxlans = [];
     private uint _nextVxlan = IngressVxlan + 1;
-    private IReadOnlyList<string> _pools = DefaultPools.Usual.Pools;
-    private int _subnetSize = (int)DefaultPools.Usual.SubnetSize;
+    private IReadOnlyList<string> _pools = DefaultPools.Default.Pools;
+    private int _subnetSize = (int)DefaultPools.Default.SubnetSize;
 
     /// <summary>Reads the default pools from the cluster object.</summary>
     public void Configure(Cluster cluster)
     {
-        _pools = cluster.DefaultAddressPool.Count > 0 ? [.. cluster.DefaultAddressPool] : DefaultPools.Usual.Pools;
-        _subnetSize = (int)(cluster.SubnetSize > 0 ? cluster.SubnetSize : DefaultPools.Usual.SubnetSize);
+        _pools = cluster.DefaultAddressPool.Count > 0 ? [.. cluster.DefaultAddressPool] : DefaultPools.Default.Pools;
+        _subnetSize = (int)(cluster.SubnetSize > 0 ? cluster.SubnetSize : DefaultPools.Default.SubnetSize);
     }
 
     /// <summary>Whether a network has its subnets and ids.</summary>

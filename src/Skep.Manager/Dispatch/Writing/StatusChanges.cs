@@ -11,7 +11,7 @@ namespace Skep.Manager.Dispatch.Writing;
 internal static class StatusChanges
 {
     /// <summary>Whether the task's node may still change its state.</summary>
-    public static bool IsUnderWay(SwarmTask task) => task.Status?.State is >= TaskState.Assigned and <= TaskState.Running;
+    public static bool IsActive(SwarmTask task) => task.Status?.State is >= TaskState.Assigned and <= TaskState.Running;
 
     /// <summary>Stores an agent's status report, unless the task has a later state already: observed states never go back.</summary>
     /// <returns>Whether anything was changed.</returns>
@@ -77,7 +77,7 @@ internal static class StatusChanges
     /// <summary>Marks a task as orphaned: its node has been down for so long that the task's state is unknown.</summary>
     public static void Orphan(WriteTransaction tx, string taskId, string appliedBy, DateTimeOffset now)
     {
-        if (tx.Get<SwarmTask>(taskId) is { } task && IsUnderWay(task)
+        if (tx.Get<SwarmTask>(taskId) is { } task && IsActive(task)
             && tx.Get<Node>(task.NodeId)?.Status?.State is null or NodeStatus.Types.State.Down)
         {
             SwarmTask changed = task.Clone();

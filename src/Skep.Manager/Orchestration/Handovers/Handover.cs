@@ -17,7 +17,7 @@ internal static class Handover
     {
         List<PlannedTask> others = [.. slot.Wanted.Where(t => t != old)];
         bool stopsFirst = cause == HandoverCause.NodeDown || !plan.Settings.StartFirst;
-        bool waits = stopsFirst || others.Count > 0 || RestartSupervisor.IsInTheWay(plan, slot);
+        bool waits = stopsFirst || others.Count > 0 || RestartSupervisor.HasBlockingTask(plan, slot);
         return plan.Replace(slot, others, waits ? TaskState.Ready : plan.Goal, new(old.Id, cause, stopsFirst), nodeId);
     }
 

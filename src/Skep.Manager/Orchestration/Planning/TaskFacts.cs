@@ -37,7 +37,7 @@ internal static class TaskFacts
     /// Whether a task that should stop no longer delays its successor: it has ended, was never sent to an agent, or its node sends no
     /// reports.
     /// </summary>
-    public static bool IsOutOfTheWay(SwarmTask task, Node? node) =>
+    public static bool NoLongerBlocks(SwarmTask task, Node? node) =>
         task.HasEnded() || task.Observed() < TaskState.Assigned || IsUnreachable(node);
 
     private static DateTimeOffset TimeOf(Timestamp? time) =>

@@ -106,7 +106,7 @@ internal sealed class TaskReaper(ClusterStore store, TimeProvider time) : StoreW
     private static void Remove(WriteTransaction tx, string taskId)
     {
         if (tx.Get<SwarmTask>(taskId) is { } task
-            && TaskFacts.IsOutOfTheWay(task, task.NodeId.Length == 0 ? null : tx.Get<Node>(task.NodeId)))
+            && TaskFacts.NoLongerBlocks(task, task.NodeId.Length == 0 ? null : tx.Get<Node>(task.NodeId)))
         {
             tx.Remove<SwarmTask>(taskId);
         }

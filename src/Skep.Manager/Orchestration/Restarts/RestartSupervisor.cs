@@ -52,7 +52,7 @@ internal static class RestartSupervisor
             {
                 continue;
             }
-            if (until <= plan.Now && IsInTheWay(plan, slot, task))
+            if (until <= plan.Now && HasBlockingTask(plan, slot, task))
             {
                 until = StopDeadline(plan, slot, task);
             }
@@ -69,7 +69,7 @@ internal static class RestartSupervisor
     }
 
     /// <summary>Whether an older task of the slot must stop first.</summary>
-    public static bool IsInTheWay(ServicePlan plan, Slot slot, PlannedTask? newer = null)
+    public static bool HasBlockingTask(ServicePlan plan, Slot slot, PlannedTask? newer = null)
     {
         foreach (PlannedTask task in slot.Tasks)
         {
@@ -77,7 +77,7 @@ internal static class RestartSupervisor
             {
                 return false;
             }
-            if (!task.IsWanted && !TaskFacts.IsOutOfTheWay(task.Task, plan.NodeOf(task)))
+            if (!task.IsWanted && !TaskFacts.NoLongerBlocks(task.Task, plan.NodeOf(task)))
             {
                 return true;
             }
@@ -157,7 +157,7 @@ internal static class RestartSupervisor
     // The timeout starts at the stop request, which is the old task's last change and may come long after the new task was created.
     private static DateTimeOffset StopDeadline(ServicePlan plan, Slot slot, PlannedTask task) => slot.Tasks
         .TakeWhile(t => t != task)
-        .Where(t => !t.IsWanted && !TaskFacts.IsOutOfTheWay(t.Task, plan.NodeOf(t)))
+        .Where(t => !t.IsWanted && !TaskFacts.NoLongerBlocks(t.Task, plan.NodeOf(t)))
         .Max(old =>
         {
             TimeSpan grace = ServiceDefaults.StopGracePeriodOf(old.Task.Spec) + StopMargin;

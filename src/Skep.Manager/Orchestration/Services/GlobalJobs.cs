@@ -27,7 +27,7 @@ internal static class GlobalJobs
             {
                 if (JobTasks.StateOf(plan, slot) == JobSlotState.Free)
                 {
-                    plan.Create(slot, RestartSupervisor.IsInTheWay(plan, slot) ? TaskState.Ready : TaskState.Complete);
+                    plan.Create(slot, RestartSupervisor.HasBlockingTask(plan, slot) ? TaskState.Ready : TaskState.Complete);
                 }
                 JobTasks.KeepRunning(plan, slot);
             }

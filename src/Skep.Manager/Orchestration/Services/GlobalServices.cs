@@ -51,7 +51,7 @@ internal static class GlobalServices
         }
         else
         {
-            plan.Create(slot, RestartSupervisor.IsInTheWay(plan, slot) ? TaskState.Ready : TaskState.Running);
+            plan.Create(slot, RestartSupervisor.HasBlockingTask(plan, slot) ? TaskState.Ready : TaskState.Running);
         }
     }
 

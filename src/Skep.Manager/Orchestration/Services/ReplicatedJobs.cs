@@ -47,7 +47,7 @@ internal static class ReplicatedJobs
             {
                 slots[key] = slot = new(key);
             }
-            plan.Create(slot, RestartSupervisor.IsInTheWay(plan, slot) ? TaskState.Ready : TaskState.Complete);
+            plan.Create(slot, RestartSupervisor.HasBlockingTask(plan, slot) ? TaskState.Ready : TaskState.Complete);
             running++;
         }
         foreach (Slot slot in slots.Values)

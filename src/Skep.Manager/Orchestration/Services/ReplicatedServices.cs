@@ -101,7 +101,7 @@ internal static class ReplicatedServices
             {
                 slots[key] = slot = new(key);
             }
-            plan.Create(slot, RestartSupervisor.IsInTheWay(plan, slot) ? TaskState.Ready : TaskState.Running);
+            plan.Create(slot, RestartSupervisor.HasBlockingTask(plan, slot) ? TaskState.Ready : TaskState.Running);
             filled.Add(slot);
         }
     }

@@ -101,7 +101,7 @@ internal sealed class Promises
                     .Where(t => JobTasks.IterationOf(t) == NewTask.JobIterationOf(service))
                     .DistinctBy(static t => t.Slot).Count();
                 Require(
-                    busy <= (job.MaxConcurrent == 0 ? int.MaxValue : (int)job.MaxConcurrent), $"{busy} tasks of job {service.Id} concurrently");
+                    busy <= (job.MaxConcurrent == 0 ? int.MaxValue : (int)job.MaxConcurrent), $"{busy} tasks of job {service.Id} active");
             }
             if (service.Spec.Replicated is not null)
             {

@@ -7,13 +7,13 @@ using Skep.Display;
 namespace Skep.Agent.Tests.Displays;
 
 /// <summary>How a task's display treats X clients with and without a viewer.</summary>
-public sealed class Programs_that_connect : IDisposable
+public sealed class X_clients_that_connect : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-display-").FullName;
     private readonly FakeTimeProvider _time = new();
     private TaskDisplay _display;
 
-    public Programs_that_connect() => _display = Open(waits: true);
+    public X_clients_that_connect() => _display = Open(waits: true);
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 

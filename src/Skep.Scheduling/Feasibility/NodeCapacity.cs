@@ -1,7 +1,7 @@
 namespace Skep.Scheduling;
 
 /// <summary>Counts how many identical tasks fit on a node, without placing them one by one. Pure.</summary>
-public static class Room
+public static class NodeCapacity
 {
     /// <summary>How many such tasks fit; <see cref="int.MaxValue"/> if nothing limits them.</summary>
     public static int On(NodeState node, TaskRequirements task)

@@ -6,10 +6,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Cluster;
 
-/// <summary>
-/// Unary gRPC calls, each of which changes the cluster's objects on three managers. Pipelined commands without gRPC are
-/// measured by Skep.Bench.Raft.
-/// </summary>
+/// <summary>Unary gRPC writes against three managers. Skep.Bench.Raft measures pipelined commands without gRPC.</summary>
 internal static class CallBench
 {
     private const int DataSizeBytes = 128;
@@ -27,7 +24,7 @@ internal static class CallBench
         Console.WriteLine(
             $"configs of {DataSizeBytes} bytes created by unary gRPC calls at the leader of three managers; medians of {rounds} "
             + $"rounds of {seconds} s");
-        Console.WriteLine($"{"outstanding",11} {"calls/s",9} {"p50 ms",8} {"p99 ms",8} {"CPU us a call",14} {"load",6}");
+        Console.WriteLine($"{"outstanding",11} {"calls/s",9} {"p50 ms",8} {"p99 ms",8} {"CPU us per call",14} {"load",6}");
         foreach (int outstanding in (int[])[1, 64, 512])
         {
             await CallAsync(cluster, outstanding, WarmingUp);

@@ -3,7 +3,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Cluster;
 
-/// <summary>What a short command takes from its start to its end, and what a manager costs while nothing happens.</summary>
+/// <summary>Measures the run time of a short command, and the resource usage of an idle manager.</summary>
 internal static class CliBench
 {
     private const string GoMs = "7-9";
@@ -18,7 +18,7 @@ internal static class CliBench
         {
             double ms = await OnceAsync();
 
-            // The first ones bring the program into memory.
+            // The first runs load the binary into the page cache.
             if (i >= 5)
             {
                 all.Add(ms);
@@ -30,17 +30,17 @@ internal static class CliBench
         Console.WriteLine(
             $"swarmctl node ls, a whole process, {runs} runs: median {median:0.0} ms, best {all[0]:0.0}, p90 "
             + $"{all[all.Count * 9 / 10]:0.0}; load {Machine.Load}");
-        Console.WriteLine($"Go's took {GoMs} ms (recorded, not run beside): {median / GoWorstMs:0.00}x of {GoWorstMs} ms");
+        Console.WriteLine($"Go's took {GoMs} ms (recorded separately): {median / GoWorstMs:0.00}x of {GoWorstMs} ms");
 
-        // The compiler's work for what was new in the first minute is not an idle manager's.
+        // Exclude JIT compilation in the first minute from the idle measurement.
         await Task.Delay(TimeSpan.FromSeconds(60));
         double before = Machine.CpuSeconds(cluster.ManagerPid);
         long began = Stopwatch.GetTimestamp();
         await Task.Delay(TimeSpan.FromSeconds(idleSeconds));
         double cpu = (Machine.CpuSeconds(cluster.ManagerPid) - before) / Stopwatch.GetElapsedTime(began).TotalSeconds;
         Console.WriteLine(
-            $"idle manager with 3 nodes over {idleSeconds} s: {cpu:P2} of one core after a minute of rest (wanted: 1 %), "
-            + $"{Machine.RssMb(cluster.ManagerPid):0} MB (wanted: 120 MB); load {Machine.Load}");
+            $"idle manager with 3 nodes over {idleSeconds} s: {cpu:P2} of one core after a minute of rest, "
+            + $"{Machine.RssMb(cluster.ManagerPid):0} MB; load {Machine.Load}");
     }
 
     private static async Task<double> OnceAsync()
@@ -53,6 +53,6 @@ internal static class CliBench
         double ms = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
         return process.ExitCode == 0 && output.Split('\n').Count(static l => l.Contains("READY", StringComparison.Ordinal)) == 3
             ? ms
-            : throw new InvalidOperationException($"swarmctl node ls ended with {process.ExitCode} and said\n{output}");
+            : throw new InvalidOperationException($"swarmctl node ls exited with {process.ExitCode} and printed\n{output}");
     }
 }

@@ -6,8 +6,8 @@ using Skep.TestEngine;
 namespace Skep.Bench.Cluster;
 
 /// <summary>
-/// How long it takes until as many containers run as a service is told to have: three of our nodes on one engine, and that
-/// engine's own swarm, in turns. The engine has a network namespace of its own, so that its bridges meet nobody else's.
+/// Measures the time to scale a service: three Skep nodes on one engine, alternating with that engine's own swarm. The engine has its own
+/// network namespace to isolate its bridges.
 /// </summary>
 internal static class DockerBench
 {
@@ -30,11 +30,12 @@ internal static class DockerBench
     private static async Task CompareAsync(DockerEngine engine, LocalCluster cluster, int replicas, int runs)
     {
         string version = (await engine.GetAsync("/version")).GetProperty("Version").GetString()!;
-        Console.WriteLine($"1 -> {replicas} containers RUNNING on Docker Engine {version}, from the start of swarmctl or docker; in turns");
+        Console.WriteLine(
+            $"1 -> {replicas} containers RUNNING on Docker Engine {version}, from the start of swarmctl or docker; alternating");
         Console.WriteLine($"{"run",4} {"ours s",8} {"docker service scale s",24} {"load",6}");
         List<double> ours = [], theirs = [];
 
-        // One round before those that count: both have much to compile, cache and create once.
+        // One warm-up round.
         for (int run = 0; run <= runs; run++)
         {
             double our = await OursAsync(cluster, $"ours-{run}", replicas);

@@ -1,8 +1,8 @@
-// A cluster of three nodes on this machine, made of the published programs (./run --build; another folder: SKEP_BIN).
-//   scale [tasks] [runs]      1 -> 1,000 process tasks RUNNING
-//   docker [replicas] [runs]  1 -> 100 containers RUNNING on a private engine, beside `docker service scale` on the same one
-//   calls [rounds] [seconds]  unary gRPC calls a second that change something, on three managers
-//   cli [runs] [idle s]       `swarmctl node ls`, a whole process each, and what an idle manager costs
+// Benchmarks a three-node cluster on this machine (./run --build, or set SKEP_BIN).
+//   scale [tasks] [runs]      time from 1 to 1,000 running process tasks
+//   docker [replicas] [runs]  time from 1 to 100 running containers on a private engine, compared with `docker service scale`
+//   calls [rounds] [seconds]  unary gRPC writes per second, on three managers
+//   cli [runs] [idle s]       run time of `swarmctl node ls`, and the resource usage of an idle manager
 // usage: Skep.Bench.Cluster [scale | docker | calls | cli | all] [numbers]
 using System.Globalization;
 using Skep.Bench.Cluster;
@@ -11,7 +11,7 @@ using Skep.Bench.Shared;
 CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 string what = args.Length > 0 ? args[0] : "all";
 int Number(int place, int otherwise) => args.Length > place ? int.Parse(args[place]) : otherwise;
-Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load} when it began");
+Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load} at start");
 switch (what)
 {
     case "scale":
@@ -31,6 +31,6 @@ switch (what)
         await CallBench.RunAsync(3, 3);
         return await DockerBench.RunAsync(100, 3);
     default:
-        Console.Error.WriteLine($"Error: there is no \"{what}\" here: scale, docker, calls, cli or all");
+        Console.Error.WriteLine($"Error: unknown benchmark \"{what}\"; expected scale, docker, calls, cli or all");
         return 255;
 }

@@ -3,16 +3,14 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Cluster;
 
-/// <summary>How long it takes until as many host processes run as a service is told to have.</summary>
+/// <summary>Measures the time to scale a service of process tasks.</summary>
 internal static class ScaleBench
 {
-    private const double TargetSeconds = 5;
-
     public static async Task RunAsync(int tasks, int runs)
     {
         await using LocalCluster cluster = await LocalCluster.StartAsync();
         Console.WriteLine();
-        Console.WriteLine($"1 -> {tasks:N0} process tasks RUNNING on 3 nodes, from the start of swarmctl; wanted: under {TargetSeconds} s");
+        Console.WriteLine($"1 -> {tasks:N0} process tasks RUNNING on 3 nodes, from the start of swarmctl");
         Console.WriteLine(
             $"{"run",4} {"s",7} {"tasks/s",8} {"CPU s: manager",15} {"workers",8} {"supervisors",12} {"manager RSS MB",15} {"load",6}");
         var all = new List<double>();
@@ -36,6 +34,6 @@ internal static class ScaleBench
             await cluster.RemoveServiceAsync(name);
         }
         Console.WriteLine(
-            $"median {Machine.Median(all):0.00} s, best {all.Min():0.00} s: {Machine.Median(all) / TargetSeconds:0.00}x of what is wanted");
+            $"median {Machine.Median(all):0.00} s, best {all.Min():0.00} s");
     }
 }

@@ -3,7 +3,7 @@ using Skep.Coordination.Client;
 
 namespace Skep.Bench.Consistency;
 
-/// <summary>What each kind of read costs, one at a time, in rounds in which all have their turn.</summary>
+/// <summary>Measures the latency of each read mode, one request at a time, in interleaved rounds.</summary>
 internal static class LatencyTable
 {
     private static readonly AuthInfo Linearizable = new("skep", "reads=linearizable"u8.ToArray());
@@ -33,7 +33,7 @@ internal static class LatencyTable
             new("write", "follower", () => atFollower.SetDataAsync(path, new byte[100], ct: ct)),
         ];
 
-        // The first round is for the compilers.
+        // The first round warms up the JIT.
         for (int round = 0; round <= options.Rounds; round++)
         {
             foreach (Kind kind in kinds)
@@ -48,7 +48,7 @@ internal static class LatencyTable
         }
         if (await servers.LeaderAsync(ct) != leader)
         {
-            throw new InvalidOperationException("another server leads than when it began: the machine was too busy; run it again");
+            throw new InvalidOperationException("the leader changed during the run: the machine was too busy; run it again");
         }
         Console.WriteLine($"\n{options.Rounds} rounds of {options.Reads} each, one at a time, 100 bytes\n");
         Console.WriteLine("| what | at | p50 | p99 |\n|---|---|---|---|");
@@ -57,7 +57,7 @@ internal static class LatencyTable
             Console.WriteLine($"| {kind.Name} | {kind.Where} | {kind.At(0.50):0.00} ms | {kind.At(0.99):0.00} ms |");
         }
 
-        // Both are sent at once; the answers come in order.
+        // Both are pipelined; the responses arrive in order.
         Task Behind(CoordinationClient client) => Task.WhenAll(client.SyncAsync(path, ct), client.GetDataAsync(path, ct));
     }
 

@@ -3,10 +3,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Consistency;
 
-/// <summary>
-/// Network namespaces, one a server, on a bridge in the namespace of this program, which is its own and reaches them all. What servers
-/// send one another can be dropped.
-/// </summary>
+/// <summary>One network namespace per server, bridged to this process's own namespace. Traffic between servers can be dropped.</summary>
 internal sealed class Network : IAsyncDisposable
 {
     private const string Prefix = "10.239.17";
@@ -16,13 +13,13 @@ internal sealed class Network : IAsyncDisposable
     private Network(int members) => _members = members;
 
     /// <summary>Runs this program again in a network namespace of its own.</summary>
-    /// <exception cref="InvalidOperationException">Something for it is missing; says what.</exception>
+    /// <exception cref="InvalidOperationException">A required tool or privilege is missing.</exception>
     public static async Task<int> RunInsideAsync(string[] args)
     {
         if (!Environment.IsPrivilegedProcess || !File.Exists("/usr/sbin/ip") || !File.Exists("/usr/sbin/nft"))
         {
             throw new InvalidOperationException(
-                "to cut servers off takes root, /usr/sbin/ip and /usr/sbin/nft (apt-get install iproute2 nftables); "
+                "partitioning servers needs root, /usr/sbin/ip and /usr/sbin/nft (apt-get install iproute2 nftables); "
                 + "'latency' needs none of them");
         }
         string[] self = Path.GetFileName(Environment.ProcessPath!) == "dotnet"
@@ -50,10 +47,10 @@ internal sealed class Network : IAsyncDisposable
 
     public static string AddressOf(int member) => $"{Prefix}.{member + 1}";
 
-    /// <summary>What starts a program in a member's namespace.</summary>
+    /// <summary>The command prefix that runs a process in a member's namespace.</summary>
     public string[] WrapperOf(int member) => ["nsenter", $"--net=/var/run/netns/{NameOf(member)}"];
 
-    /// <summary>Drops everything between a member and the others. This program reaches it still.</summary>
+    /// <summary>Partitions a member from the others. This process can still reach it.</summary>
     public async Task IsolateAsync(int member)
     {
         string others = string.Join(", ", Enumerable.Range(0, _members).Where(i => i != member).Select(AddressOf));
@@ -67,7 +64,7 @@ internal sealed class Network : IAsyncDisposable
         }
     }
 
-    /// <summary>Lets everything through again.</summary>
+    /// <summary>Heals the partition.</summary>
     public async Task HealAsync()
     {
         for (int i = 0; i < _members; i++)

@@ -1,12 +1,12 @@
 namespace Skep.Bench.Consistency;
 
-/// <summary>What the command line asks for.</summary>
+/// <summary>Command-line options.</summary>
 internal sealed record Options(string What, int Rounds, int Reads, string? Programs, bool IsInside)
 {
-    /// <summary>Tells the program that it runs in a network of its own already.</summary>
+    /// <summary>Marks a process that already runs in its own network namespace.</summary>
     public const string Inside = "--inside";
 
-    /// <exception cref="FormatException">An argument is none that is known; the message names it.</exception>
+    /// <exception cref="FormatException">An argument is unknown.</exception>
     public static Options Parse(string[] args)
     {
         var options = new Options("all", 5, 400, null, false);
@@ -21,7 +21,8 @@ internal sealed record Options(string What, int Rounds, int Reads, string? Progr
                 "--bin" => options with { Programs = Value() },
                 Inside => options with { IsInside = true },
                 string other =>
-                    throw new FormatException($"{other} is not known: [latency | partition | all] [--rounds N] [--reads N] [--bin FOLDER]"),
+                    throw new FormatException(
+                        $"{other} is not known: [latency | partition | all] [--rounds N] [--reads N] [--bin DIRECTORY]"),
             };
         }
         return options;

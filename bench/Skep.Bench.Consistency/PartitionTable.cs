@@ -4,9 +4,7 @@ using Skep.Coordination.Client;
 
 namespace Skep.Bench.Consistency;
 
-/// <summary>
-/// A server is cut off from the others, which go on: what reads return there, a newer value having been acknowledged elsewhere.
-/// </summary>
+/// <summary>Measures what reads return on a partitioned server after the others have acknowledged a newer value.</summary>
 internal static class PartitionTable
 {
     private const int SessionTimeoutMs = 12_000;
@@ -15,8 +13,8 @@ internal static class PartitionTable
 
     public static async Task RunAsync(Servers servers, Network network, CancellationToken ct)
     {
-        Console.WriteLine($"\ncut off, and 'new' acknowledged by the others; sessions with a time-out of {SessionTimeoutMs / 1000} s\n");
-        Console.WriteLine("| cut off | read | returned |\n|---|---|---|");
+        Console.WriteLine($"\npartitioned, and 'new' acknowledged by the others; sessions with a timeout of {SessionTimeoutMs / 1000} s\n");
+        Console.WriteLine("| partitioned | read | returned |\n|---|---|---|");
         int leader = await servers.LeaderAsync(ct);
         await CutAsync("a follower", (leader + 1) % 3, servers, network, ct);
         await CutAsync("the leader", await servers.LeaderAsync(ct), servers, network, ct);
@@ -57,11 +55,11 @@ internal static class PartitionTable
         string after = Encoding.UTF8.GetString((await plain.GetDataAsync(path, ct)).Data.Span);
         Console.WriteLine(
             $"| {name}, until now | plain, in the session that read 'old' | '{after}', "
-            + $"{Stopwatch.GetElapsedTime(healed).TotalSeconds:0.0} s after the network is whole |");
+            + $"{Stopwatch.GetElapsedTime(healed).TotalSeconds:0.0} s after the partition healed |");
         await servers.LeaderAsync(ct);
     }
 
-    // Until the others have agreed on it: where the leader is cut off, they elect one first.
+    // Retry until the majority commits it. If the leader is partitioned, they must elect a new one first.
     private static async Task WriteAsync(CoordinationClient writer, string path, CancellationToken ct)
     {
         while (true)
@@ -73,7 +71,7 @@ internal static class PartitionTable
             }
             catch (ConnectionLossException)
             {
-                // Done or not: once more does no harm.
+                // The write is idempotent, so retry.
             }
         }
     }
@@ -91,7 +89,7 @@ internal static class PartitionTable
                 reads++;
                 await Task.Delay(Pause, ct);
             }
-            throw new InvalidOperationException("a server that is cut off returned what it cannot know");
+            throw new InvalidOperationException("a partitioned server returned a value that it cannot have");
         }
         catch (TimeoutException)
         {
@@ -99,8 +97,9 @@ internal static class PartitionTable
         }
     }
 
-    /// <exception cref="TimeoutException">The connection was lost before the answer; the client would go on and wait for
-    /// another.</exception>
+    /// <exception cref="TimeoutException">
+    /// The connection was lost before the response; the client would reconnect and keep waiting.
+    /// </exception>
     private static async Task<NodeData> AnswerAsync(CoordinationClient client, Task<NodeData> read)
     {
         using var answered = new CancellationTokenSource();
@@ -134,7 +133,7 @@ internal static class PartitionTable
         }
         catch (TimeoutException)
         {
-            return $"nothing: no answer, and the connection was closed after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s";
+            return $"no response, and the connection was closed after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s";
         }
     }
 }

@@ -1,8 +1,8 @@
-// What a read can return, and what it costs, on three real servers.
-//   latency     one read at a time: plain, behind a sync, linearizable; at the leader and at a follower
-//   partition   a follower, then the leader, is cut off while the others go on: what each kind of read returns there. Each server
-//               is in a network namespace of its own: needs root, ip (iproute2), nft (nftables) and unshare (util-linux)
-// usage: Skep.Bench.Consistency [latency | partition | all] [--rounds 5] [--reads 400] [--bin folder with swarmd]
+// Measures the staleness and latency of reads on three real servers.
+//   latency     plain reads, reads after a sync and linearizable reads, at the leader and at a follower
+//   partition   the result of each read mode on a partitioned follower and a partitioned leader.
+//               Needs root, ip (iproute2), nft (nftables) and unshare (util-linux)
+// usage: Skep.Bench.Consistency [latency | partition | all] [--rounds 5] [--reads 400] [--bin DIRECTORY]
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Skep.Bench.Consistency;
@@ -12,7 +12,7 @@ CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 using var stop = new CancellationTokenSource();
 void Stop(PosixSignalContext context)
 {
-    // What was started is ended on the way out.
+    // Stop child processes on exit.
     context.Cancel = true;
     stop.Cancel();
 }
@@ -23,12 +23,12 @@ try
     var options = Options.Parse(args);
     if (options.What != "latency" && !options.IsInside)
     {
-        // Servers and clients live in a network of their own, which ends with this program.
+        // Servers and clients run in a private network namespace that ends with this process.
         return await Network.RunInsideAsync(args);
     }
     await using Network? network = options.IsInside ? await Network.CreateAsync(members: 3) : null;
     await using Servers servers = await Servers.StartAsync(options.Programs, network, stop.Token);
-    Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load} when it began");
+    Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load} at start");
     if (options.What is "latency" or "all")
     {
         await LatencyTable.RunAsync(servers, options, stop.Token);
@@ -37,7 +37,7 @@ try
     {
         await PartitionTable.RunAsync(servers, network, stop.Token);
     }
-    Console.WriteLine($"load {Machine.Load} when it ended");
+    Console.WriteLine($"load {Machine.Load} at end");
     return 0;
 }
 catch (OperationCanceledException) when (stop.IsCancellationRequested)

@@ -33,7 +33,7 @@ internal sealed class Servers : IAsyncDisposable
 
     public string AddressOf(int server) => _addresses[server];
 
-    /// <summary>Waits until all serve and one leads, and says which; only some where a part is cut off.</summary>
+    /// <summary>Waits until the given servers are serving, and returns the leader.</summary>
     public async Task<int> LeaderAsync(CancellationToken ct, params int[] of)
     {
         int[] asked = of.Length > 0 ? of : [0, 1, 2];

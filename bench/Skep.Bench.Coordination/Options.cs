@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Skep.Bench.Coordination;
 
-/// <summary>What the command line asks for.</summary>
+/// <summary>Command-line options.</summary>
 internal sealed record Options
 {
     public static readonly string[] Tables = ["rates", "sessions", "watches", "start", "gap"];
@@ -21,18 +21,16 @@ internal sealed record Options
     /// <summary>How many nodes a server starts with.</summary>
     public int Nodes { get; private set; } = 1_000_000;
 
-    /// <summary>Data of each of them.</summary>
+    /// <summary>The data size of each znode.</summary>
     public int NodeBytes { get; private set; } = 128;
 
-    /// <summary>How many client processes share what is outstanding.</summary>
+    /// <summary>The number of client processes that share the in-flight requests.</summary>
     public int Clients { get; private set; } = 2;
 
-    /// <summary>
-    /// What asks for the rates: ZooKeeper's C library, or frames on sockets, which leaves the servers more of the machine.
-    /// </summary>
+    /// <summary>The load generator: ZooKeeper's C library, or raw sockets, which leave more CPU for the servers.</summary>
     public string Client { get; private set; } = "library";
 
-    /// <summary>Folder with swarmd; null for bin/ of the repository.</summary>
+    /// <summary>The directory with swarmd; null for the repository's bin/.</summary>
     public string? Bin { get; private set; }
 
     public bool RunsSkep => Only is null or "skep";
@@ -41,7 +39,7 @@ internal sealed record Options
 
     private string? Only { get; set; }
 
-    /// <exception cref="FormatException">The command line is not understood; says what is.</exception>
+    /// <exception cref="FormatException">The command line is invalid.</exception>
     public static Options Parse(string[] args)
     {
         var options = new Options();
@@ -52,7 +50,7 @@ internal sealed record Options
         }
         if (options.What != "all" && !Tables.Contains(options.What))
         {
-            throw new FormatException($"there is no \"{options.What}\" here: {string.Join(", ", Tables)} or all");
+            throw new FormatException($"unknown benchmark \"{options.What}\"; expected {string.Join(", ", Tables)} or all");
         }
         for (; at < args.Length; at += 2)
         {
@@ -73,14 +71,14 @@ internal sealed record Options
                 case "--only": throw new FormatException("--only takes skep or zookeeper");
                 default:
                     throw new FormatException(
-                        $"there is no {args[at]}: --rounds, --seconds, --only, --kills, --sessions, --nodes, --bytes, "
+                        $"unknown flag {args[at]}; expected --rounds, --seconds, --only, --kills, --sessions, --nodes, --bytes, "
                         + "--clients, --client or --bin");
             }
         }
         return options;
     }
 
-    /// <summary>The same for each contender by itself.</summary>
+    /// <summary>One copy of the options per contender.</summary>
     public IEnumerable<Options> OneByOne() =>
         ((string[])["skep", "zookeeper"]).Where(name => Only is null || Only == name).Select(name => this with { Only = name });
 

@@ -1,15 +1,14 @@
-// Skep's coordination service beside Debian's ZooKeeper, both driven by the same client through the same protocol:
-// servers as processes on the loopback, a sync before every acknowledgement, in the same rounds. apt-get install zookeeper
-// default-jre-headless gcc libc6-dev libzookeeper-mt-dev, and etcd-server for a row of its own. All write below $TMPDIR, which
-// is to be on a real disk.
-//   rates      operations a second, latency, the servers' processor time and memory; by ZooKeeper's C library, which takes about ten
-//              times a request of what frames on sockets take (--client sockets)
-//   sessions   memory and processor time of 10,000 idle sessions (--sessions)
-//   watches    10,000 watches on one node: from the write to the last event (--sessions)
-//   start      a server with a million nodes: from its start to the first answer, and its memory (--nodes, --bytes)
-//   gap        the leader killed under writes: the longest time without an answer (--kills 5)
+// Compares Skep's coordination service with Debian's ZooKeeper, using the same client. Both run on the loopback and sync before every
+// acknowledgment. $TMPDIR must be on a real disk.
+// Needs: apt-get install zookeeper default-jre-headless gcc libc6-dev libzookeeper-mt-dev (and etcd-server for one extra row)
+//   rates      throughput, latency, server CPU and memory. The default client, ZooKeeper's C library, costs about ten times as much
+//              per request as --client sockets
+//   sessions   memory and CPU for 10,000 idle sessions (--sessions)
+//   watches    10,000 watches on one znode: time from the write to the last event (--sessions)
+//   start      startup time and memory with a million znodes (--nodes, --bytes)
+//   gap        the longest write stall when the leader is killed (--kills)
 // usage: Skep.Bench.Coordination [rates | sessions | watches | start | gap | all] [--rounds 3] [--seconds 5] [--only skep|zookeeper]
-//        [--kills 5] [--sessions 10000] [--nodes 1000000] [--bytes 128] [--clients 2] [--client library|sockets] [--bin folder with swarmd]
+//        [--kills 5] [--sessions 10000] [--nodes 1000000] [--bytes 128] [--clients 2] [--client library|sockets] [--bin DIRECTORY]
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Skep.Bench.Coordination;
@@ -18,7 +17,7 @@ CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 using var stop = new CancellationTokenSource();
 void Stop(PosixSignalContext context)
 {
-    // What was started is ended on the way out.
+    // Stop child processes on exit.
     context.Cancel = true;
     stop.Cancel();
 }
@@ -35,7 +34,7 @@ try
     var rig = new Rig(options, load, stop.Token);
     if (new DriveInfo(Path.GetTempPath()).DriveFormat == "tmpfs")
     {
-        Console.WriteLine($"{Path.GetTempPath()} is in memory, where a sync costs nothing: name a folder on a disk in TMPDIR");
+        Console.WriteLine($"{Path.GetTempPath()} is in memory, where a sync costs nothing: set TMPDIR to a directory on a disk");
     }
     Console.WriteLine($"{Environment.ProcessorCount} cores");
     foreach (string table in options.What == "all" ? Options.Tables : [options.What])

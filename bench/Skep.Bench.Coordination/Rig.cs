@@ -1,9 +1,9 @@
 namespace Skep.Bench.Coordination;
 
-/// <summary>What a table needs: the contenders asked for, each in turn, and the client.</summary>
+/// <summary>The selected contenders and the load client.</summary>
 internal sealed record Rig(Options Options, LoadProgram Load, CancellationToken Ct)
 {
-    /// <summary>Ours first, each ready for clients.</summary>
+    /// <summary>Starts the contenders, Skep first, and waits until they are ready.</summary>
     public async Task<Contenders> StartAsync(int members, bool linearizable = false)
     {
         var contenders = new Contenders();
@@ -35,7 +35,7 @@ internal sealed record Rig(Options Options, LoadProgram Load, CancellationToken 
     }
 }
 
-/// <summary>Contenders that end together.</summary>
+/// <summary>Contenders that are disposed together.</summary>
 internal sealed class Contenders : List<Contender>, IAsyncDisposable
 {
     public async ValueTask DisposeAsync()

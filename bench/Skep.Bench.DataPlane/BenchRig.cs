@@ -11,20 +11,19 @@ using Skep.Sketches;
 
 namespace Skep.Bench.DataPlane;
 
-/// <summary>What is measured.</summary>
-/// <param name="Name">In the table.</param>
-/// <param name="Flows">Connections that take turns, at random.</param>
-/// <param name="Mode">How packets reach backends; null to move frames through the ports only.</param>
-/// <param name="Burst">Frames at a time.</param>
-/// <param name="BarMpps">What is to be reached.</param>
-/// <param name="Sketches">Whether the worker counts who sends most, as in a data plane that runs.</param>
-internal sealed record Case(string Name, int Flows, BalanceMode? Mode, int Burst, double? BarMpps, bool Sketches = false);
+/// <summary>A benchmark case.</summary>
+/// <param name="Name">The row's label.</param>
+/// <param name="Flows">The number of flows, picked at random.</param>
+/// <param name="Mode">The forwarding mode; null to measure only the ports.</param>
+/// <param name="Burst">Frames per burst.</param>
+/// <param name="Sketches">Whether the worker tracks top clients, as in production.</param>
+internal sealed record Case(string Name, int Flows, BalanceMode? Mode, int Burst, bool Sketches = false);
 
 /// <summary>A generator, a worker and a sink on one thread.</summary>
 internal sealed class BenchRig : IDisposable
 {
     private const int Backends = 16;
-    private const int FrameBytes = 60; // 64 with the check sequence that no port hands over.
+    private const int FrameBytes = 60; // 64 with the frame check sequence, which ports strip.
     public static readonly MacAddress Us = MacAddress.Parse("02:00:00:00:00:01");
     private static readonly IpAddr Vip = IpAddr.Parse("198.51.100.1");
     private readonly Case _case;
@@ -36,8 +35,8 @@ internal sealed class BenchRig : IDisposable
     private readonly ulong _step;
     private ulong _random = 88172645463325252;
 
-    /// <summary>Makes it.</summary>
-    /// <param name="what">What is measured.</param>
+    /// <summary>Creates the rig.</summary>
+    /// <param name="what">The benchmark case.</param>
     /// <param name="wire">The ports; disposed with the rig.</param>
     public BenchRig(Case what, BenchWire wire)
     {
@@ -70,7 +69,7 @@ internal sealed class BenchRig : IDisposable
 
     public int Flows => _worker.Flows;
 
-    /// <summary>What running has allocated on the heap.</summary>
+    /// <summary>Heap bytes allocated while running.</summary>
     public long AllocatedBytes { get; set; }
 
     /// <summary>Opens every flow, so that the table holds them all.</summary>
@@ -95,7 +94,7 @@ internal sealed class BenchRig : IDisposable
     {
         for (int i = 0; i < _case.Burst; i++)
         {
-            // xorshift: which flow is next must cost next to nothing, and not be guessable by a prefetcher.
+            // xorshift: picking the next flow must be cheap, and unpredictable for the prefetcher.
             _random ^= _random << 13;
             _random ^= _random >> 7;
             _random ^= _random << 17;
@@ -108,7 +107,7 @@ internal sealed class BenchRig : IDisposable
     }
 
     /// <summary>Moves packets.</summary>
-    /// <returns>Millions a second by the clock on the wall, and by the thread's.</returns>
+    /// <returns>Mpps by wall-clock time and by thread CPU time.</returns>
     public (double Wall, double Cpu) Run(long packets)
     {
         long allocated = GC.GetAllocatedBytesForCurrentThread();
@@ -134,7 +133,7 @@ internal sealed class BenchRig : IDisposable
         _wire.Back.Send(_burst.AsSpan(0, count));
     }
 
-    // The IPv4 checksum must be right; TCP's is changed by difference and nobody here looks at it.
+    // The IPv4 checksum must be valid. The TCP checksum is updated incrementally and never verified here.
     private static void Address(byte[] frame, uint flow)
     {
         Span<byte> ip = frame.AsSpan(14);

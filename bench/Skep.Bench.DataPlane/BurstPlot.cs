@@ -3,7 +3,7 @@ using Skep.DataPlane.Balancing.Configuration;
 
 namespace Skep.Bench.DataPlane;
 
-/// <summary>Packets a second against the size of a burst, as a picture for the guide.</summary>
+/// <summary>Plots packets per second by burst size, for the docs.</summary>
 internal static class BurstPlot
 {
     private const int Width = 460, Height = 260, Left = 56, Top = 36, NameApart = 15, Runs = 5;
@@ -25,7 +25,7 @@ internal static class BurstPlot
             $"<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {Left + Width + 190} {Top + Height + 56}\" "
             + "font-family=\"sans-serif\" font-size=\"12\">\n");
         svg.Append(
-            "<title>Millions of 64-byte packets a second on one core against the size of a burst, mode nat</title>\n<rect "
+            "<title>Millions of 64-byte packets per second on one core by burst size, mode nat</title>\n<rect "
             + "width=\"100%\" height=\"100%\" fill=\"#fff\"/>\n");
         svg.Append($"<text x=\"{Left}\" y=\"20\" font-weight=\"bold\">Mpps on one core, mode nat, 64-byte packets</text>\n");
         for (double y = 0; y <= max; y += 5)
@@ -38,14 +38,14 @@ internal static class BurstPlot
         {
             svg.Append($"<text x=\"{X(i):F1}\" y=\"{Top + Height + 20}\" text-anchor=\"middle\">{Bursts[i]}</text>\n");
         }
-        svg.Append($"<text x=\"{Left + Width / 2}\" y=\"{Top + Height + 42}\" text-anchor=\"middle\">packets in a burst</text>\n");
+        svg.Append($"<text x=\"{Left + Width / 2}\" y=\"{Top + Height + 42}\" text-anchor=\"middle\">packets per burst</text>\n");
         double nameAt = 0;
         for (int l = 0; l < Lines.Length; l++)
         {
             svg.Append(
                 $"<polyline fill=\"none\" stroke=\"{Lines[l].Colour}\" stroke-width=\"2\" "
                 + $"points=\"{string.Join(' ', measured[l].Select((m, i) => $"{X(i):F1},{At(m, max):F1}"))}\"/>\n");
-            // Beside the line's end, and below the name of the one before.
+            // Next to the end of the line, below the previous label.
             nameAt = Math.Max(nameAt + NameApart, At(measured[l][^1], max) + 4);
             svg.Append($"<text x=\"{Left + Width + 10}\" y=\"{nameAt:F1}\" fill=\"{Lines[l].Colour}\">{Lines[l].Name}</text>\n");
             Console.WriteLine($"{Lines[l].Name,-22} {string.Join("  ", measured[l].Select((m, i) => $"{Bursts[i]}: {m:F1}"))}");
@@ -57,7 +57,7 @@ internal static class BurstPlot
 
     private static double Measure(int flows, bool sketches, int burst)
     {
-        using var rig = new BenchRig(new Case("plot", flows, BalanceMode.Nat, burst, null, sketches), new MemoryWire(burst));
+        using var rig = new BenchRig(new Case("plot", flows, BalanceMode.Nat, burst, sketches), new MemoryWire(burst));
         rig.Open();
         rig.Run(2_000_000);
         return Enumerable.Range(0, Runs).Select(_ => rig.Run(3_000_000).Wall).Order().ElementAt(Runs / 2);

@@ -13,8 +13,8 @@ using Skep.DataPlane.Workers;
 namespace Skep.Bench.DataPlane;
 
 /// <summary>
-/// What an answer costs that comes to a worker that does not know its flow, beside one that comes to the right one: both workers in turns
-/// on one core, then each on a core of its own.
+/// Compares the cost of a return packet that needs a handoff with one that reaches the flow's owner: first with both workers on one core,
+/// then on separate cores.
 /// </summary>
 internal static class HandOverBench
 {
@@ -48,7 +48,7 @@ internal static class HandOverBench
         }
         BalancerCounters asked = sides[1].Worker.Counters;
         Console.WriteLine(
-            $"an answer by the worker that knows its flow {Median(direct):F0} ns; handed over {Median(handed):F0} ns for both on one "
+            $"return packet at the owning worker {Median(direct):F0} ns; handed over {Median(handed):F0} ns for both on one "
             + "core, a core's time for 64-byte frames");
         Console.WriteLine(
             $"handed from core to core {1000 / Median(between):F2} Mpps; {asked.HandedOver:N0} handed over, "
@@ -91,7 +91,7 @@ internal static class HandOverBench
             int next = 0;
             for (long sent = 0; sent < Packets;)
             {
-                // As many under way as the ring between them holds with certainty.
+                // The number of in-flight packets that the handoff ring is guaranteed to hold.
                 if (sent - Volatile.Read(ref taken) <= 192)
                 {
                     Put(sides[1].Back, answers, ref next);
@@ -124,7 +124,7 @@ internal static class HandOverBench
         {
             count++;
         }
-        return count >= atLeast ? count : throw new InvalidOperationException($"{count} answers of {atLeast} came out");
+        return count >= atLeast ? count : throw new InvalidOperationException($"{count} of {atLeast} return packets arrived");
     }
 
     private static Side[] Make()
@@ -155,7 +155,7 @@ internal static class HandOverBench
         return sides;
     }
 
-    // Every flow, opened at a worker, and an answer to each.
+    // Opens all flows on one worker, and builds a return packet for each.
     private static byte[][] Open(Side side)
     {
         byte[][] answers = new byte[Flows][];
@@ -168,7 +168,7 @@ internal static class HandOverBench
             {
                 side.Front.Inject(Frame(client, port, Vip, 80, flags));
                 side.Worker.RunOnce();
-                // The worker asks for its neighbours, too.
+                // The worker also sends neighbor discovery requests.
                 for (byte[]? frame; (frame = side.Back.Take()) is not null;)
                 {
                     came = frame[13] == 0 ? frame : came;

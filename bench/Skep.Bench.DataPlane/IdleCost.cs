@@ -9,13 +9,12 @@ using Skep.DataPlane.Workers;
 
 namespace Skep.Bench.DataPlane;
 
-/// <summary>What a worker costs while nothing comes.</summary>
+/// <summary>Measures the CPU usage of an idle worker.</summary>
 internal static class IdleCost
 {
-    /// <summary>Share of a core over some seconds, in percent.</summary>
-    /// <param name="tap">A TAP device, whose descriptor wakes the worker (it takes root), or a ring in memory that must be
-    /// looked at.</param>
-    /// <param name="lasting">How long.</param>
+    /// <summary>Returns the percentage of one core.</summary>
+    /// <param name="tap">Whether to use a TAP device, which wakes the worker and needs root, or a memory ring, which is polled.</param>
+    /// <param name="lasting">The duration.</param>
     public static double Percent(bool tap, TimeSpan lasting)
     {
         using var pool = new PacketPool(64);

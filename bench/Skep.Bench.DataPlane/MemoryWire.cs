@@ -3,7 +3,7 @@ using Skep.DataPlane.Ports;
 
 namespace Skep.Bench.DataPlane;
 
-/// <summary>Rings in memory: a frame is copied in, to the worker, out, and looked at.</summary>
+/// <summary>In-memory rings between the generator, the worker and the sink.</summary>
 internal sealed class MemoryWire : BenchWire
 {
     private readonly PacketPool _pool = new(256);

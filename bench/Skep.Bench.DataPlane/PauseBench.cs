@@ -5,22 +5,20 @@ using Skep.DataPlane.Native;
 namespace Skep.Bench.DataPlane;
 
 /// <summary>
-/// How long a packet waits at a steady rate: bursts of 32 are due at equal times, and a round that comes late makes all that
-/// are due by then wait. Another thread allocates as a data plane does whose socket is asked ten times a second, so that the
-/// collector's pauses are in it.
+/// Measures packet delay at a steady rate. Bursts of 32 are due at fixed intervals, and a late iteration delays all due bursts. Another
+/// thread allocates like a data plane that is queried ten times per second, so GC pauses are included.
 /// </summary>
 internal static class PauseBench
 {
     private const int Burst = 32;
-    private const double BarUs = 50;
     private const int BucketsPerUs = 10;
     private const int MaxUs = 100_000;
 
-    /// <param name="lasting">How long.</param>
-    /// <param name="mpps">How fast packets come; the generator takes its share of the core.</param>
+    /// <param name="lasting">The duration.</param>
+    /// <param name="mpps">The packet rate. The generator shares the core.</param>
     public static void Run(TimeSpan lasting, double mpps)
     {
-        // On a thread of its own: threads inherit the core of the one that starts them, and nobody else is to be on this.
+        // Use a dedicated thread: child threads inherit CPU affinity, and no other thread may run on this core.
         using var stop = new CancellationTokenSource();
         var other = new Thread(() => Allocate(stop.Token));
         other.Start();
@@ -35,7 +33,7 @@ internal static class PauseBench
     {
         int core = Environment.ProcessorCount - 1;
         Affinity.PinTo(core);
-        using var rig = new BenchRig(new Case("pauses", 100_000, BalanceMode.Nat, Burst, null, Sketches: true), new MemoryWire(Burst));
+        using var rig = new BenchRig(new Case("pauses", 100_000, BalanceMode.Nat, Burst, Sketches: true), new MemoryWire(Burst));
         rig.Open();
         rig.Run(5_000_000);
         var waits = new Waits();
@@ -54,9 +52,9 @@ internal static class PauseBench
         {
             Console.WriteLine(
                 $"this core does not move {mpps} Mpps, generator included: the backlog grew to the end, and the "
-                + "waits say nothing but that");
+                + "delays are meaningless");
         }
-        Console.WriteLine($"a packet waits: {waits.Tell()}; {(waits.Us(0.999) < BarUs ? "met" : "missed")}, bar {BarUs} µs for p99.9");
+        Console.WriteLine($"packet delay: {waits.Tell()}");
         Console.WriteLine($"the machine alone, a loop in C that touches memory: {before}; afterwards {Machine(core, lasting / 2, mpps)}");
         Console.WriteLine($"allocated by the worker while measuring: {allocated} bytes");
     }
@@ -84,7 +82,7 @@ internal static class PauseBench
         }
     }
 
-    // Bursts are due at equal times; one that comes late holds up all that are due by then.
+    // Bursts are due at fixed intervals; a late one delays all that are due.
     private static void Measure(Waits waits, TimeSpan lasting, double mpps, Action burst)
     {
         long dueTicks = (long)(Burst / mpps / 1e6 * Stopwatch.Frequency);

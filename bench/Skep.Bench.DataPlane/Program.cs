@@ -1,10 +1,13 @@
-// How many packets a second one core balances: parse, flow table, Maglev, rewrite, over memory ports. A generator on the same core
-// puts 64-byte frames into one ring and takes them out of another; its copies and the ports' are part of the time, and how much the
-// rings alone take is printed beside. usage: Skep.Bench.DataPlane [runs] [million packets a run] [part of a case's name]
-// or: Skep.Bench.DataPlane dpdk [pairs] [seconds] [part of a case's name], the DPDK port beside DPDK's testpmd
-// or: Skep.Bench.DataPlane pauses [seconds] [Mpps], how long a packet waits at 10 Mpps or so many; scaling, one worker beside
-// two; handover, an answer at the wrong worker; plot FILE, Mpps by burst or: Skep.Bench.DataPlane tcp [rounds] [seconds], real
-// TCP beside HAProxy and nftables; parts, checksums and the deny list alone
+// Measures packets per second on one core (parsing, flow table, Maglev, rewriting) with 64-byte frames between memory ports. The time
+// includes the generator and the ports, whose cost is also printed separately.
+// usage: Skep.Bench.DataPlane [runs] [million packets per run] [case filter]
+//   dpdk [pairs] [seconds] [case filter]  the DPDK port compared with testpmd
+//   pauses [seconds] [Mpps]               packet delay at a fixed rate, 10 Mpps by default
+//   scaling                               one worker compared with two
+//   handover                              the cost of a handoff between workers
+//   plot FILE                             Mpps by burst size
+//   tcp [rounds] [seconds]                real TCP, compared with HAProxy and nftables
+//   parts                                 checksums and the deny list
 using System.Globalization;
 using Skep.Bench.DataPlane;
 using Skep.Bench.DataPlane.Dpdk;
@@ -43,16 +46,16 @@ int runs = args.Length > 0 ? int.Parse(args[0]) : 7;
 long packets = (args.Length > 1 ? long.Parse(args[1]) : 20) * 1_000_000;
 Case[] cases =
 [
-    new("ports alone", 1_000, null, 32, null),
-    new("nat, 1 000 flows", 1_000, BalanceMode.Nat, 32, 12),
-    new("dsr, 1 000 flows", 1_000, BalanceMode.Dsr, 32, 12),
-    new("nat, 1 M flows", 1_000_000, BalanceMode.Nat, 32, 6),
-    new("dsr, 1 M flows", 1_000_000, BalanceMode.Dsr, 32, 6),
-    new("nat, 1 000, sketches", 1_000, BalanceMode.Nat, 32, 12, Sketches: true),
-    new("nat, 1 M, sketches", 1_000_000, BalanceMode.Nat, 32, 6, Sketches: true),
-    // One frame short of what the worker takes at once: it is not behind, and counts every packet.
-    new("nat, 1 000, all counted", 1_000, BalanceMode.Nat, 31, null, Sketches: true),
-    new("nat, 1 M, all counted", 1_000_000, BalanceMode.Nat, 31, null, Sketches: true),
+    new("ports alone", 1_000, null, 32),
+    new("nat, 1 000 flows", 1_000, BalanceMode.Nat, 32),
+    new("dsr, 1 000 flows", 1_000, BalanceMode.Dsr, 32),
+    new("nat, 1 M flows", 1_000_000, BalanceMode.Nat, 32),
+    new("dsr, 1 M flows", 1_000_000, BalanceMode.Dsr, 32),
+    new("nat, 1 000, sketches", 1_000, BalanceMode.Nat, 32, Sketches: true),
+    new("nat, 1 M, sketches", 1_000_000, BalanceMode.Nat, 32, Sketches: true),
+    // One frame short of a full burst, so the worker is not overloaded and does not sample.
+    new("nat, 1 000, all counted", 1_000, BalanceMode.Nat, 31, Sketches: true),
+    new("nat, 1 M, all counted", 1_000_000, BalanceMode.Nat, 31, Sketches: true),
 ];
 cases = [.. cases.Where(c => c.Mode is null || args.Length < 3 || c.Name.Contains(args[2], StringComparison.Ordinal))];
 
@@ -64,7 +67,7 @@ foreach (BenchRig rig in rigs)
 {
     rig.Open();
 }
-// The compiler works beside and needs some rounds, and some time, before it has done with what is hot.
+// Warm up, and give the background JIT time to optimize the hot paths.
 for (int round = 0; round < 4; round++)
 {
     rigs.ForEach(static r => r.Run(1_000_000));
@@ -79,23 +82,22 @@ for (int run = 0; run < runs; run++)
         results[i].Add(rigs[i].Run(packets));
     }
 }
-Console.WriteLine($"{"",-24} {"Mpps",7} {"least",7} {"most",7} {"ns/packet",10} {"less ports",10} {"Mpps/CPU s",11} bar");
+Console.WriteLine($"{"",-24} {"Mpps",7} {"min",7} {"max",7} {"ns/packet",10} {"less ports",10} {"Mpps/CPU s",11}");
 double portsNs = 1000 / results[0].Select(r => r.Wall).Order().ElementAt(runs / 2);
 for (int i = 0; i < cases.Length; i++)
 {
     List<double> sorted = [.. results[i].Select(r => r.Wall).Order()];
     double cpu = results[i].Select(r => r.Cpu).Order().ElementAt(runs / 2);
     double median = sorted[sorted.Count / 2];
-    string bar = cases[i].BarMpps is { } min ? (median >= min ? "met" : "missed") + $" {min}" : "";
     Console.WriteLine(
         $"{cases[i].Name,-24} {median,7:F2} {sorted[0],7:F2} {sorted[^1],7:F2} {1000 / median,10:F1} "
-        + $"{1000 / median - portsNs,10:F1} {cpu,11:F2} {bar}");
+        + $"{1000 / median - portsNs,10:F1} {cpu,11:F2}");
 }
-Console.WriteLine($"flows remembered: {string.Join(", ", cases.Zip(rigs, (c, r) => $"{c.Name} {r.Flows}"))}");
+Console.WriteLine($"flows tracked: {string.Join(", ", cases.Zip(rigs, (c, r) => $"{c.Name} {r.Flows}"))}");
 Console.WriteLine($"allocated while measuring: {rigs.Sum(static r => r.AllocatedBytes)} bytes");
 rigs.ForEach(static r => r.Dispose());
 double woken = Environment.UserName == "root" ? IdleCost.Percent(tap: true, TimeSpan.FromSeconds(3)) : double.NaN;
 Console.WriteLine(
-    $"idle with AdaptiveSleep, percent of a core: {woken:F2} woken by a descriptor (bar: under 2), "
-    + $"{IdleCost.Percent(tap: false, TimeSpan.FromSeconds(3)):F2} looking every two milliseconds (bar: under 2)");
+    $"idle with AdaptiveSleep, percent of a core: {woken:F2} woken by a descriptor, "
+    + $"{IdleCost.Percent(tap: false, TimeSpan.FromSeconds(3)):F2} polling every 2 ms");
 return 0;

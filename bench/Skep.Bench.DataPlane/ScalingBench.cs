@@ -3,17 +3,16 @@ using Skep.DataPlane.Native;
 
 namespace Skep.Bench.DataPlane;
 
-/// <summary>One worker beside two, each on a core of its own with its own ports, flows and sketches.</summary>
+/// <summary>Compares one worker with two, each with its own core, ports, flows and sketches.</summary>
 internal static class ScalingBench
 {
     private const int Rounds = 7;
-    private const double Bar = 1.8;
     private const long Packets = 20_000_000;
 
     public static void Run()
     {
         BenchRig[] rigs = [.. Enumerable.Range(0, 2).Select(
-            static _ => new BenchRig(new Case("scaling", 100_000, BalanceMode.Nat, 32, null, Sketches: true), new MemoryWire(32)))];
+            static _ => new BenchRig(new Case("scaling", 100_000, BalanceMode.Nat, 32, Sketches: true), new MemoryWire(32)))];
         foreach (BenchRig rig in rigs)
         {
             rig.Open();
@@ -28,7 +27,7 @@ internal static class ScalingBench
         }
         double one = Median(ones), two = Median(twos), ratio = Median([.. ones.Zip(twos, static (a, b) => b / a)]);
         Console.WriteLine(
-            $"one worker {one:F2} Mpps, two {two:F2}: {ratio:F2}x ({(ratio >= Bar ? "met" : "missed")}, bar {Bar}); medians of {Rounds} "
+            $"one worker {one:F2} Mpps, two {two:F2}: {ratio:F2}x; medians of {Rounds} "
             + $"rounds; {Environment.ProcessorCount} cores, load {File.ReadAllText("/proc/loadavg").Split(' ')[0]}");
         Array.ForEach(rigs, static r => r.Dispose());
     }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Skep.Bench.DataPlane;
 
-/// <summary>Processor time of the calling thread: what a busy neighbour does not lengthen.</summary>
+/// <summary>CPU time of the calling thread, which other load on the machine does not inflate.</summary>
 internal static partial class ThreadClock
 {
     private const int ThreadCpu = 3;

@@ -1,6 +1,6 @@
-// What the machine itself takes away: the pause bench's loop with 200 accesses to 64 MiB of memory in place of a burst, on the same core.
+// The machine's baseline jitter: the pause benchmark's loop on the same core, with 200 accesses to 64 MiB of memory instead of a burst.
 //   stalls CORE SECONDS MPPS
-// prints how long after it was due each "burst" of 32 was done.
+// prints the delay of each "burst" of 32.
 #define _GNU_SOURCE
 #include <sched.h>
 #include <stdint.h>

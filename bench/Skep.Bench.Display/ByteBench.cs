@@ -3,7 +3,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Display;
 
-/// <summary>How many bytes an Electron-like program sends between machines, and how many arrive at the screen.</summary>
+/// <summary>Measures the bytes that an Electron-like application sends between machines, and those that reach the X server.</summary>
 internal static class ByteBench
 {
     private const int RelayNumber = 38;

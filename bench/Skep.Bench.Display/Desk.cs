@@ -3,7 +3,7 @@ using Skep.TestEngine;
 
 namespace Skep.Bench.Display;
 
-/// <summary>A user's screen, a cluster, and an ssh server on one machine: three ways from a program to the screen.</summary>
+/// <summary>An X server, a cluster and an SSH server on one machine.</summary>
 internal sealed class Desk : IAsyncDisposable
 {
     private Desk(XServer screen, LocalCluster cluster, SshServer ssh) => (Screen, Cluster, Ssh) = (screen, cluster, ssh);
@@ -23,13 +23,13 @@ internal sealed class Desk : IAsyncDisposable
         return new Desk(await XServer.StartAsync(), await LocalCluster.StartAsync(), await SshServer.StartAsync(LocalCluster.Programs));
     }
 
-    /// <summary>Variables of a program of the user's, with others beside them.</summary>
+    /// <summary>The environment for the user's processes, plus extra variables.</summary>
     public IReadOnlyDictionary<string, string> With(params (string Name, string Value)[] others) =>
         new Dictionary<string, string>(Screen.Variables.Concat(others.Select(static o => KeyValuePair.Create(o.Name, o.Value))));
 
     /// <summary>Runs a program in the cluster, with its windows on the screen.</summary>
     /// <param name="socket">The control socket, or a relay to it.</param>
-    /// <param name="compress">Whether what it draws is compressed.</param>
+    /// <param name="compress">Whether display traffic is compressed.</param>
     /// <param name="program">The program and its arguments.</param>
     public Task<string> SkepAsync(string socket, bool compress, params string[] program) => Machine.RunAsync(
         LocalCluster.Swarmctl,

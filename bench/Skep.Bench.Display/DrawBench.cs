@@ -4,24 +4,24 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Display;
 
-/// <summary>How many requests a second reach the screen, by x11perf.</summary>
+/// <summary>Measures X requests per second with x11perf.</summary>
 internal static partial class DrawBench
 {
     private const int SocatNumber = 39;
 
-    // With a number of requests, x11perf need not find out how many take long enough.
+    // A fixed request count lets x11perf skip its calibration.
     private static readonly (string Name, string Test, int Requests)[] Tests =
     [
         ("small requests", "-noop", 40_000_000),
         ("round trips", "-prop", 5_000),
-        ("pictures of 500 x 500", "-putimage500", 600),
+        ("500 x 500 images", "-putimage500", 600),
     ];
 
     public static async Task RunAsync(int rounds)
     {
         await using Desk desk = await Desk.StartAsync();
         using Process? socat = await StartSocatAsync(desk);
-        Console.WriteLine($"requests a second, medians of {rounds} rounds in turns");
+        Console.WriteLine($"requests per second, medians of {rounds} alternating rounds");
         Console.WriteLine($"{"",-24}{"directly",12}{"socat",12}{"ssh -X",12}{"Skep",12}  Skep / ssh -X");
         foreach ((string name, string test, int requests) in Tests)
         {

@@ -4,7 +4,7 @@ using Skep.TestEngine;
 
 namespace Skep.Bench.Display;
 
-/// <summary>How long a command in a container takes, from the start of <c>swarmctl</c> or <c>docker</c> to its end.</summary>
+/// <summary>Measures the total run time of <c>swarmctl exec</c> and <c>docker exec</c>.</summary>
 internal static class ExecBench
 {
     public static async Task RunAsync(int rounds)
@@ -35,7 +35,7 @@ internal static class ExecBench
         }
         double ratio = Machine.Median(ours) / Machine.Median(theirs);
         Console.WriteLine(
-            $"exec … true, medians of {rounds} in turns: docker {Machine.Median(theirs) * 1000:0} ms, swarmctl "
+            $"exec … true, medians of {rounds}, alternating: docker {Machine.Median(theirs) * 1000:0} ms, swarmctl "
             + $"{Machine.Median(ours) * 1000:0} ms: {ratio:0.00}x");
         await cluster.RemoveServiceAsync("measured");
     }

@@ -4,7 +4,7 @@ using System.Threading.Channels;
 
 namespace Skep.Bench.Display;
 
-/// <summary>Stands between two programs like a long line: it delivers everything later, in order, and counts it.</summary>
+/// <summary>A proxy that adds latency and counts bytes.</summary>
 internal sealed class Relay : IDisposable
 {
     private const int PieceBytes = 64 * 1024;
@@ -15,8 +15,8 @@ internal sealed class Relay : IDisposable
     private long _bytes;
 
     /// <param name="from">Where it listens; port 0 for a free one.</param>
-    /// <param name="target">Where it leads.</param>
-    /// <param name="roundTrip">How much longer an answer takes.</param>
+    /// <param name="target">The upstream endpoint.</param>
+    /// <param name="roundTrip">The added round-trip time.</param>
     public Relay(EndPoint from, EndPoint target, TimeSpan roundTrip)
     {
         (_target, _delay) = (target, roundTrip / 2);
@@ -29,7 +29,7 @@ internal sealed class Relay : IDisposable
     /// <summary>Its port, where it listens on one.</summary>
     public int Port => ((IPEndPoint)_listener.LocalEndPoint!).Port;
 
-    /// <summary>All bytes that it has delivered, both ways.</summary>
+    /// <summary>Bytes delivered in both directions.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
     public void Dispose() => _listener.Dispose();
@@ -72,7 +72,7 @@ internal sealed class Relay : IDisposable
         }
         catch (SocketException)
         {
-            // The other side ends with it.
+            // Close the other side too.
         }
         late.Writer.Complete();
         await delivering;
@@ -95,7 +95,7 @@ internal sealed class Relay : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Nobody reads any more.
+            // The reader has disconnected.
         }
     }
 }

@@ -5,7 +5,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Display;
 
-/// <summary>How long it takes from the command to the window of a GTK program, over lines of several lengths.</summary>
+/// <summary>Measures the time from the command to a GTK window, at several round-trip times.</summary>
 internal static class WindowBench
 {
     private static readonly int[] RoundTripsMs = [0, 50, 100];
@@ -13,8 +13,8 @@ internal static class WindowBench
     public static async Task RunAsync(int rounds)
     {
         await using Desk desk = await Desk.StartAsync();
-        Console.WriteLine($"seconds from the command to a window of zenity, medians of {rounds} rounds in turns");
-        Console.WriteLine($"{"there and back",-20}{"ssh -X",10}{"Skep",10}  Skep / ssh -X");
+        Console.WriteLine($"seconds from the command to a window of zenity, medians of {rounds} alternating rounds");
+        Console.WriteLine($"{"RTT",-20}{"ssh -X",10}{"Skep",10}  Skep / ssh -X");
         foreach (int milliseconds in RoundTripsMs)
         {
             var roundTrip = TimeSpan.FromMilliseconds(milliseconds);

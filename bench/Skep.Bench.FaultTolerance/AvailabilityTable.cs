@@ -5,7 +5,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.FaultTolerance;
 
-/// <summary>What goes on with none to all of a group's managers killed, the leader first, through a manager that is left.</summary>
+/// <summary>Checks write and read availability with zero to all managers killed, starting with the leader.</summary>
 internal static class AvailabilityTable
 {
     private const string StaleHeader = "skep-may-be-stale";
@@ -22,7 +22,7 @@ internal static class AvailabilityTable
                 group.Kill(killed <= members / 2 ? await group.LeaderAsync() : Enumerable.Range(0, members).First(group.Runs));
             }
             int asked = Enumerable.Range(0, members).Where(group.Runs).DefaultIfEmpty(0).First();
-            string writes = await WriteAsync(group.ControlOf(asked), $"with-{killed}-killed", acknowledged) ? "go on" : "refused";
+            string writes = await WriteAsync(group.ControlOf(asked), $"with-{killed}-killed", acknowledged) ? "continue" : "refused";
             string reads = await ReadAsync(group.ControlOf(asked), acknowledged);
             Console.WriteLine($"| {members} | {killed} | {writes} | {reads} |");
         }
@@ -46,7 +46,7 @@ internal static class AvailabilityTable
             }
             catch (RpcException)
             {
-                // Tried again, for an election may be under way.
+                // Retry, because an election may be in progress.
             }
         }
         return false;
@@ -59,7 +59,7 @@ internal static class AvailabilityTable
             using AsyncUnaryCall<ListConfigsResponse> call = manager.ListConfigsAsync(new(), deadline: DateTime.UtcNow + Enough);
             bool isAll = acknowledged.IsSubsetOf((await call).Configs.Select(static c => c.Spec.Annotations.Name));
             bool isSaid = (await call.ResponseHeadersAsync).GetValue(StaleHeader) is not null;
-            return isSaid ? "may be stale, and say so" : isAll ? "current" : "STALE, UNSAID";
+            return isSaid ? "may be stale, with a warning" : isAll ? "current" : "STALE, NO WARNING";
         }
         catch (RpcException)
         {

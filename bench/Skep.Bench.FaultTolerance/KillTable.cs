@@ -7,7 +7,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.FaultTolerance;
 
-/// <summary>How long writes stand still when the leader is killed, and whether any that was acknowledged is lost.</summary>
+/// <summary>Measures failover time when the leader is killed, and checks for lost writes.</summary>
 internal static class KillTable
 {
     private const int Writers = 4;
@@ -33,7 +33,7 @@ internal static class KillTable
             seconds.Add(Stopwatch.GetElapsedTime(killed, await UntilWrittenAsync(killed)).TotalSeconds);
             group.Start(leader);
 
-            // Another kill before it has its part again could leave no majority.
+            // Wait for it to rejoin, or the next kill could break the quorum.
             await group.WholeAsync();
         }
         await stop.CancelAsync();
@@ -70,13 +70,13 @@ internal static class KillTable
                 }
                 catch (RpcException)
                 {
-                    // Its fate is not known, so it does not count; the next has another name.
+                    // The outcome is unknown, so it is not counted. The next write uses a new name.
                 }
                 await Task.Delay(Pause);
             }
         }
 
-        // When the first write that began after a moment was acknowledged.
+        // The acknowledgment time of the first write sent after the given time.
         async Task<long> UntilWrittenAsync(long moment)
         {
             long ended = 0;

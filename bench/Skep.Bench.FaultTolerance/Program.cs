@@ -1,7 +1,7 @@
-// Managers of the published program (./run --build; another folder: SKEP_BIN) on this machine, three and five, killed with -9:
-//   with none to all of them killed: do writes go on, do reads, and how fresh are they
-//   the leader killed again and again under four writers: time to the next acknowledged write, and acknowledged writes that are lost
-// usage: Skep.Bench.FaultTolerance [kills a group size, 20 when not given]
+// Kills managers with SIGKILL in groups of three and five on this machine (./run --build, or set SKEP_BIN). Reports:
+//   write availability and read freshness with zero to all managers killed
+//   failover time and lost writes when the leader is killed repeatedly under four writers
+// usage: Skep.Bench.FaultTolerance [kills per group size, default 20]
 using System.Globalization;
 using Skep.Bench.FaultTolerance;
 using Skep.Bench.Shared;
@@ -10,7 +10,7 @@ CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 int kills = args.Length > 0 ? int.Parse(args[0]) : 20;
 Console.WriteLine(
     $"swarmd as processes on {Environment.ProcessorCount} cores, mTLS, fdatasync before every acknowledgement; load "
-    + $"{Machine.Load} when it began");
+    + $"{Machine.Load} at start");
 Console.WriteLine();
 Console.WriteLine("| n | killed | writes | reads |");
 Console.WriteLine("|---|---|---|---|");
@@ -27,5 +27,5 @@ foreach (int members in (int[])[3, 5])
     lost += await KillTable.RunAsync(members, kills);
 }
 Console.WriteLine();
-Console.WriteLine($"load {Machine.Load} when it ended");
+Console.WriteLine($"load {Machine.Load} at end");
 return lost == 0 ? 0 : 1;

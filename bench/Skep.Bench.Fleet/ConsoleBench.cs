@@ -8,10 +8,10 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Fleet;
 
-/// <summary>A busy fleet with the console on the first manager: to measure, or to look at.</summary>
+/// <summary>A busy fleet with the console on the first manager, for measurement or manual inspection.</summary>
 internal static class ConsoleBench
 {
-    /// <summary>Successors of failed tasks start after 5 s; then the rate of changes is steady.</summary>
+    /// <summary>Replacements start after 5 s; from then on the change rate is steady.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(6);
 
     public static async Task MeasureAsync(Options options, CancellationToken ct)
@@ -23,7 +23,7 @@ internal static class ConsoleBench
         var rig = new Rig(managers, options.Replicas, ct);
         await rig.PhaseAsync("writes", () => LoginStorm.WritesAsync(managers.Control, options.Window, ct));
         int leader = await group.LeaderAsync();
-        await rig.PhaseAsync("… beside wrong logins", async () =>
+        await rig.PhaseAsync("… during failed logins", async () =>
             await LoginStorm.WritesInStormAsync(managers.Control, console, options.Window, ct)
             + (await group.LeaderAsync() == leader ? "" : "; the leader changed"));
 
@@ -31,11 +31,11 @@ internal static class ConsoleBench
         await browser.StartAsync();
         var pages = new PageBench(browser, console, managers, ct);
         await pages.LogInAsync(link);
-        await rig.PhaseAsync("first picture, empty cluster", pages.FirstPictureAsync);
+        await rig.PhaseAsync("first paint, empty cluster", pages.FirstPictureAsync);
         await FillAsync(rig, options);
         await Task.Delay(WarmUp, ct);
-        await rig.PhaseAsync($"{Rig.FailuresPerSecond} tasks fail a second", () => CountChangesAsync(group.SocketOf(0), ct));
-        await rig.PhaseAsync("first picture", pages.FirstPictureAsync);
+        await rig.PhaseAsync($"{Rig.FailuresPerSecond} tasks fail per second", () => CountChangesAsync(group.SocketOf(0), ct));
+        await rig.PhaseAsync("first paint", pages.FirstPictureAsync);
         (string Name, string? Route)[] tabs =
         [
             ("no page", null),
@@ -55,7 +55,7 @@ internal static class ConsoleBench
         await using ManagerGroup group = await StartAsync(options, ct);
         var rig = new Rig(Target.Of(group), options.Replicas, ct);
         await FillAsync(rig, options);
-        Console.WriteLine($"\nThe fleet runs until Ctrl-C, and {Rig.FailuresPerSecond} tasks fail a second.");
+        Console.WriteLine($"\nThe fleet runs until Ctrl-C, and {Rig.FailuresPerSecond} tasks fail per second.");
         Console.WriteLine($"  export SWARM_SOCKET={group.SocketOf(0)}\n  {await LinkAsync(group)}");
         await Task.Delay(Timeout.Infinite, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -86,6 +86,6 @@ internal static class ConsoleBench
         {
             changes += watch.ResponseStream.Current.Events.Count;
         }
-        return $"{changes / clock.Elapsed.TotalSeconds:0} changes a second in the store";
+        return $"{changes / clock.Elapsed.TotalSeconds:0} changes per second in the store";
     }
 }

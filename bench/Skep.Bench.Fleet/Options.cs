@@ -5,7 +5,7 @@ namespace Skep.Bench.Fleet;
 /// <summary>The flags of all modes.</summary>
 internal sealed class Options(ParseResult parsed)
 {
-    private static readonly Option<int> NodesFlag = Number("--nodes", "Simulated nodes; each has room for 160 tasks", 1_000, 1, 15_000);
+    private static readonly Option<int> NodesFlag = Number("--nodes", "Simulated nodes; each fits 160 tasks", 1_000, 1, 15_000);
     private static readonly Option<int> TasksFlag = Number("--tasks", "Tasks of all services together", 20_000, 20, 1_000_000);
     private static readonly Option<int> ReplicasFlag = Number("--replicas", "Tasks of each service", 100, 1, 1_000_000);
     private static readonly Option<int> ManagersFlag = Number("--managers", "Skep's managers", 3, 1, 7);

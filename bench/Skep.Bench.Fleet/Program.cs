@@ -1,4 +1,4 @@
-// Thousands of simulated agents, and managers of the published programs (./run --build; another folder: SKEP_BIN). See README.md.
+// Thousands of simulated agents against real managers (./run --build, or set SKEP_BIN). See README.md.
 using System.CommandLine;
 using Grpc.Core;
 using Skep.Bench.Fleet;
@@ -8,7 +8,7 @@ var root = new RootCommand("Simulates a fleet of nodes for real managers on this
 {
     Mode("scale", "Measure joining, placing, rest, and the loss of the leader", ScaleBench.SkepAsync),
     Mode("docker", "Measure joining, placing and rest with one Docker Swarm manager", ScaleBench.DockerAsync),
-    Mode("console", "Measure the console in Chromium, and writes beside wrong logins", ConsoleBench.MeasureAsync),
+    Mode("console", "Measure the console in Chromium, and writes during failed logins", ConsoleBench.MeasureAsync),
     Mode("keep", "Keep a fleet running, to look at it with swarmctl and the console", ConsoleBench.KeepAsync),
 };
 foreach (Option flag in Options.Flags)
@@ -16,7 +16,7 @@ foreach (Option flag in Options.Flags)
     root.Add(flag);
 }
 
-// After Ctrl-C the managers are stopped and their folders removed, which takes longer than the default allows.
+// Cleanup after Ctrl-C takes longer than the default timeout.
 return await root.Parse(args).InvokeAsync(new() { ProcessTerminationTimeout = TimeSpan.FromMinutes(1) });
 
 static Command Mode(string name, string description, Func<Options, CancellationToken, Task> run)
@@ -24,7 +24,7 @@ static Command Mode(string name, string description, Func<Options, CancellationT
     var command = new Command(name, description);
     command.SetAction(async (parsed, ct) =>
     {
-        Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load} when it began");
+        Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load} at start");
         try
         {
             await run(new(parsed), ct);

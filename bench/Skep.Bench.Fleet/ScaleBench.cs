@@ -7,7 +7,7 @@ using Skep.TestEngine;
 
 namespace Skep.Bench.Fleet;
 
-/// <summary>Fills a cluster: most tasks at once, for the highest rate, and the last ones at a steady pace, for the latency.</summary>
+/// <summary>Fills a cluster: most tasks in one burst to measure throughput, and the rest at a steady rate to measure latency.</summary>
 internal static class ScaleBench
 {
     private const int SwarmPort = 2377;
@@ -25,7 +25,7 @@ internal static class ScaleBench
             await rig.PhaseAsync($"the leader, manager {leader + 1}, is killed", () => RecoverAsync(rig, group, leader, ct));
         }
         rig.Fleet.StartFailing(Rig.FailuresPerSecond);
-        await rig.ObserveAsync($"{Rig.FailuresPerSecond} tasks fail a second", options.Window);
+        await rig.ObserveAsync($"{Rig.FailuresPerSecond} tasks fail per second", options.Window);
     }
 
     /// <summary>The same with one Docker Swarm manager, in an engine and a network namespace of its own.</summary>

@@ -5,8 +5,8 @@ namespace Skep.Bench.Fleet;
 
 /// <summary>The managers that a fleet joins: Skep's or Docker Swarm's.</summary>
 /// <param name="Control">The control API of one of them.</param>
-/// <param name="Addresses">Where agents reach them.</param>
-/// <param name="Pids">The processes that run at the moment of asking.</param>
+/// <param name="Addresses">The addresses that agents connect to.</param>
+/// <param name="Pids">The currently running processes.</param>
 internal sealed record Target(Control.ControlClient Control, IReadOnlyList<string> Addresses, IEnumerable<int> Pids)
 {
     public static Target Of(ManagerGroup group) =>

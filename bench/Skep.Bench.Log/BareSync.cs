@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Skep.Bench.Log;
 
-/// <summary>What the disk gives without any log: 200 bytes into a file of zeros, fdatasync, and again.</summary>
+/// <summary>The raw disk baseline: repeatedly writes 200 bytes to a preallocated file and calls fdatasync.</summary>
 internal static partial class BareSync
 {
     private const int RecordSizeBytes = 200;

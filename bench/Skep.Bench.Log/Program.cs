@@ -1,5 +1,4 @@
-// Proposals a second through a group of one voter with real fdatasync, and how many syncs they shared.
-// usage: Skep.Bench.Log [folder on the disk to measure] [seconds a row]
+// Measures proposals per second and per sync for a single voter with real fdatasync. usage: Skep.Bench.Log [directory] [seconds per row]
 using System.Diagnostics;
 using System.Globalization;
 using Skep.Bench.Log;
@@ -14,7 +13,7 @@ string directory = Path.Combine(parent, $"skep-bench-log-{Environment.ProcessId}
 try
 {
     double bare = BareSync.Measure(directory, TimeSpan.FromSeconds(Math.Min(seconds, 2)));
-    Console.WriteLine($"bare write of one record and fdatasync, one thread: {bare:N0} a second");
+    Console.WriteLine($"bare write of one record and fdatasync, one thread: {bare:N0} per second");
     Console.WriteLine($"{"callers",8} {"proposals/s",14} {"syncs/s",10} {"per sync",9} {"p50 ms",8} {"p99 ms",8} {"of bare",9}");
     foreach (int callers in new[] { 1, 64, 512 })
     {
@@ -25,7 +24,7 @@ try
             Directory = directory,
             DataKey = new byte[32],
             Member = self,
-            Dial = static (_, _) => throw new IOException("there is nobody else"),
+            Dial = static (_, _) => throw new IOException("the group has no other members"),
         });
         ReplicaGroup group = await host.OpenGroupAsync(new ReplicaGroupOptions { GroupId = 1, Founders = [self] }, new NullMachine());
         await group.WaitForAsync(static s => s.IsReady);

@@ -49,7 +49,7 @@ internal static class LaunchBench
             $"ACCEPT to TASK_RUNNING, {tasks} processes: p50 {times[tasks / 2]:0.0} ms, p99 {times[tasks * 99 / 100]:0.0} ms");
     }
 
-    /// <summary>Many tasks on simulated nodes: until all are stored, and until the framework has heard that all run.</summary>
+    /// <summary>Many tasks on simulated nodes: the time until all are stored, and until all are reported as running.</summary>
     public static async Task RateAsync(int managers, int nodes, int tasks)
     {
         int[] ports = Loopback.FreePorts(managers);
@@ -90,8 +90,9 @@ internal static class LaunchBench
             }
         }
         Console.WriteLine(
-            $"{tasks} tasks, {TasksInAccept} in an ACCEPT, {managers} managers, {nodes} simulated nodes: {tasks / storedAfter:0} stored a "
-            + $"second; {tasks / watch.Elapsed.TotalSeconds:0} a second until the last is known to run");
+            $"{tasks} tasks, {TasksInAccept} in an ACCEPT, {managers} managers, {nodes} simulated nodes: "
+            + $"{tasks / storedAfter:0} stored per second; "
+            + $"{tasks / watch.Elapsed.TotalSeconds:0} per second until the last is known to run");
 
         // The last acknowledgements must end before the connection closes.
         for (int i = 0; i < CallsAtOnce; i++)

@@ -1,7 +1,7 @@
 using Skep.Bench.Offers;
 using Skep.Bench.Shared;
 
-// rounds: in this process. latency and launches: the programs in bin/ (./run --build), as root.
+// rounds runs in this process. latency and launches use the binaries in bin/ (./run --build), and need root.
 string[] modes = args.Length > 0 ? args : ["rounds", "latency", "launches"];
 if (modes.Except(["rounds", "latency", "launches"]).Any())
 {

@@ -5,8 +5,7 @@ using Skep.Bench.Shared;
 namespace Skep.Bench.Raft;
 
 /// <summary>
-/// How many members of n may be gone: whether writes and linearizable reads go on with f of them killed; how long writes stand still
-/// when the leader is killed; and whether any write that was acknowledged is lost.
+/// Checks write and linearizable read availability with f of n members killed, measures failover time, and checks for lost writes.
 /// </summary>
 internal static class FaultTable
 {
@@ -17,7 +16,7 @@ internal static class FaultTable
     public static async Task RunAsync(string parent, int kills)
     {
         Console.WriteLine(
-            $"members as processes, kill -9, mTLS, fdatasync before every acknowledgement; load {Loopback.Load} when it began");
+            $"members as processes, kill -9, mTLS, fdatasync before every acknowledgement; load {Loopback.Load} at start");
         Console.WriteLine($"{"n",3} {"f killed",9} {"writes",8} {"linearizable reads",19}");
         foreach (int members in (int[])[3, 5])
         {
@@ -46,7 +45,7 @@ internal static class FaultTable
             ulong name = ++_s_name;
             bool writes = await TryAsync(client, name, question: false, killed == 0 ? Recovery : Enough);
             bool reads = await TryAsync(client, writes ? name : 1, question: true, Enough);
-            Console.WriteLine($"{members,3} {killed,9} {(writes ? "go on" : "stop"),8} {(reads ? "go on" : "stop"),19}");
+            Console.WriteLine($"{members,3} {killed,9} {(writes ? "continue" : "stop"),8} {(reads ? "continue" : "stop"),19}");
         }
     }
 
@@ -82,7 +81,7 @@ internal static class FaultTable
             gaps.Add(Stopwatch.GetElapsedTime(killed, Volatile.Read(ref lastTicks)).TotalSeconds);
             processes.Start(victim);
 
-            // Until it has its part again, another kill would leave no majority of three.
+            // Wait for it to rejoin, or the next kill would break a quorum of three.
             await Task.Delay(2_000);
         }
 
@@ -107,7 +106,7 @@ internal static class FaultTable
             {
                 if (Stopwatch.GetElapsedTime(began) > Recovery)
                 {
-                    throw new TimeoutException($"no write was taken within {Recovery.TotalSeconds} s");
+                    throw new TimeoutException($"no write was accepted within {Recovery.TotalSeconds} s");
                 }
 
                 await Task.Delay(5);

@@ -1,12 +1,11 @@
-// Commands a second through a group of members, each a process of its own on the loopback with its log on a real disk and mTLS
-// between them; the client is another process, on one pipelined TLS stream to the leader.
-//   rate [members] [rounds] [seconds a row] [commands outstanding, of 1, 64 and 512 only those]
-//   peers [members] [rounds] [seconds a row] [outstanding]   the same beside etcd and ZooKeeper (apt-get install etcd-server zookeeper)
-//   faults [kills]   what goes on with f of n members killed, and how long it takes to go on
-//   restart [MiB]   how long a member needs to open a log of that size, no snapshot, and to apply it
-//   snapshot   the longest time without an acknowledgement while members write snapshots of 500,000 objects
-//   soak [minutes]   memory under load
-// SKEP_BENCH_FOLDER names a folder on the disk to measure.
+// Benchmarks a Raft group of separate processes on the loopback, with logs on a real disk and mTLS. The client is another process with
+// one pipelined TLS stream to the leader. SKEP_BENCH_FOLDER selects a directory on the disk to measure.
+//   rate [members] [rounds] [seconds] [in flight]    commands per second, with 1, 64 and 512 in flight by default
+//   peers [members] [rounds] [seconds] [in flight]   the same, compared with etcd and ZooKeeper (apt-get install etcd-server zookeeper)
+//   faults [kills]                                   availability with f of n members killed, and failover time
+//   restart [MiB]                                    time to open and replay a log without a snapshot
+//   snapshot                                         the longest write stall while members snapshot 500,000 objects
+//   soak [minutes]                                   memory under load
 // usage: Skep.Bench.Raft [rate | peers | faults | restart | snapshot | soak] [numbers]
 using Skep.Bench.Raft;
 
@@ -40,6 +39,6 @@ switch (what)
         await Soak.RunAsync(parent, Number(1, 10));
         return 0;
     default:
-        Console.Error.WriteLine($"Error: there is no \"{what}\" here: rate, peers, faults, restart, snapshot or soak");
+        Console.Error.WriteLine($"Error: unknown benchmark \"{what}\"; expected rate, peers, faults, restart, snapshot or soak");
         return 255;
 }

@@ -2,16 +2,16 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>Commands a second of ours alone, or beside other systems in the same rounds.</summary>
+/// <summary>Measures commands per second, optionally alternating with other systems.</summary>
 internal static class RateTable
 {
     private static readonly int[] Usual = [1, 64, 512];
 
-    /// <param name="parent">A folder on the disk to measure.</param>
-    /// <param name="members">Of each system.</param>
-    /// <param name="rounds">In each, every system has every number of commands outstanding once.</param>
-    /// <param name="seconds">How long each time.</param>
-    /// <param name="only">So many commands outstanding only; 0 for the usual numbers.</param>
+    /// <param name="parent">A directory on the disk to measure.</param>
+    /// <param name="members">The number of members per system.</param>
+    /// <param name="rounds">Each round runs every system at every concurrency.</param>
+    /// <param name="seconds">The duration of each run.</param>
+    /// <param name="only">A single concurrency to measure; 0 for the defaults.</param>
     /// <param name="beside">Whether etcd and ZooKeeper run as well.</param>
     public static async Task RunAsync(string parent, int members, int rounds, double seconds, int only, bool beside)
     {
@@ -22,13 +22,13 @@ internal static class RateTable
         Contender[] contenders = [ours, .. etcd is null ? [] : (Contender[])[etcd], .. zooKeeper is null ? [] : (Contender[])[zooKeeper]];
         if (beside && contenders.Length < 3)
         {
-            Console.WriteLine("not both are here to compare with: apt-get install etcd-server zookeeper");
+            Console.WriteLine("the comparison needs etcd and ZooKeeper: apt-get install etcd-server zookeeper");
         }
 
         Console.WriteLine(
             $"{members} members as processes on the loopback, a sync before every acknowledgement, commands of {Pipe.CommandSizeBytes} "
             + "bytes, the client a process of its own; "
-            + $"ours with mTLS throughout; medians of {rounds} rounds of {seconds} s; load {Loopback.Load} when it began");
+            + $"ours with mTLS throughout; medians of {rounds} rounds of {seconds} s; load {Loopback.Load} at start");
         foreach (Contender contender in contenders)
         {
             foreach (int outstanding in all)
@@ -61,7 +61,7 @@ internal static class RateTable
         }
 
         Console.WriteLine(
-            $"{"outstanding",11}  {"",-10} {"commands/s",11} {"p50 ms",8} {"p99 ms",8} {"CPU us a command",17} {"ours is",9}");
+            $"{"outstanding",11}  {"",-10} {"commands/s",11} {"p50 ms",8} {"p99 ms",8} {"CPU us per command",17} {"ours is",9}");
         foreach (int outstanding in all)
         {
             foreach (Contender contender in contenders)
@@ -75,18 +75,18 @@ internal static class RateTable
                     + $"{Median(its.Select(static r => r.CpuMicroseconds)),17:0.0} {(contender == ours ? "" : $"{ratio:0.0}x"),9}");
             }
 
-            // What the disks took, the filling of the next segments included.
+            // Bytes written to disk, including segment preallocation.
             Console.WriteLine(
-                $"{"",11}  ours: {Median(ofDisks[outstanding].Select(static d => d.Commands)):0.0} commands a sync, "
+                $"{"",11}  ours: {Median(ofDisks[outstanding].Select(static d => d.Commands)):0.0} commands per sync, "
                 + $"{Median(ofDisks[outstanding].Select(static d => d.Bytes)):N0} bytes written");
         }
 
-        Console.WriteLine($"load {Loopback.Load} when it ended");
+        Console.WriteLine($"load {Loopback.Load} at end");
     }
 
     private static (long Syncs, long Bytes) Disks(Ours ours, int members)
     {
-        // A member tells four times a second.
+        // Members report four times per second.
         Thread.Sleep(300);
         return (Enumerable.Range(1, members).Sum(
             m => MemberFigures.Read(ours.Processes.Directory, m).Syncs), ours.Processes.Ids.Sum(Loopback.WrittenBytes));

@@ -4,7 +4,7 @@ using Skep.Raft;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>How long a member that has no snapshot needs to open its log and to apply all of it.</summary>
+/// <summary>Measures the time to open and replay a log without a snapshot.</summary>
 internal static class Restart
 {
     private const int Outstanding = 512;
@@ -12,7 +12,7 @@ internal static class Restart
     public static async Task RunAsync(string parent, int sizeMiB)
     {
         Console.WriteLine(
-            $"a group of one with a log of {sizeMiB} MiB and no snapshot, in the page cache; load {Loopback.Load} when it began");
+            $"a group of one with a log of {sizeMiB} MiB and no snapshot, in the page cache; load {Loopback.Load} at start");
         foreach (int commandBytes in (int[])[1024, 128])
         {
             string directory = Path.Combine(parent, $"skep-bench-restart-{Environment.ProcessId}");
@@ -33,7 +33,7 @@ internal static class Restart
                 Console.WriteLine(
                     $"commands of {commandBytes,4} bytes, {count,9:N0} of them: log opened after {opened:0.00} s, group open after "
                     + $"{taken:0.00} s, {applied.Count:N0} applied after {done:0.00} s, "
-                    + $"{Loopback.CpuSeconds(Environment.ProcessId) - cpu:0.0} s of processor time");
+                    + $"{Loopback.CpuSeconds(Environment.ProcessId) - cpu:0.0} s of CPU time");
             }
             finally
             {
@@ -55,7 +55,7 @@ internal static class Restart
         Directory = directory,
         DataKey = new byte[32],
         Member = new RaftMember(1, ""),
-        Dial = static (_, _) => Task.FromException<Stream>(new IOException("there is nobody else")),
+        Dial = static (_, _) => Task.FromException<Stream>(new IOException("the group has no other members")),
     });
 
     private static async Task WriteAsync(string directory, int commandBytes, long count)

@@ -6,7 +6,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>One request at a time, at whichever member takes it.</summary>
+/// <summary>Sends one request at a time to any member that accepts it.</summary>
 internal sealed class SmallClient(string directory, int[] ports) : IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
@@ -15,11 +15,11 @@ internal sealed class SmallClient(string directory, int[] ports) : IAsyncDisposa
     private readonly X509Certificate2 _own = Certificates.Read(directory, 0);
     private SslStream? _stream;
 
-    /// <summary>Where the last request was taken.</summary>
+    /// <summary>The member that accepted the last request.</summary>
     public int At { get; private set; }
 
-    /// <summary>Writes a name, or asks whether it was written; goes from member to member until one answers.</summary>
-    /// <returns>Whether it was taken, or is there; false when the time was up first.</returns>
+    /// <summary>Writes a name or queries it, trying each member until one responds.</summary>
+    /// <returns>Whether the write was accepted or the name exists; false on timeout.</returns>
     public async Task<bool> TryAsync(ulong name, bool question, CancellationToken ct)
     {
         byte[] command = new byte[Pipe.CommandSizeBytes];
@@ -36,7 +36,7 @@ internal sealed class SmallClient(string directory, int[] ports) : IAsyncDisposa
             catch (Exception e) when (e is SocketException or IOException
                 or OperationCanceledException or System.Security.Authentication.AuthenticationException)
             {
-                // Down, or silent: the next one.
+                // Down or unresponsive: try the next member.
             }
 
             await NextAsync();
@@ -75,7 +75,7 @@ internal sealed class SmallClient(string directory, int[] ports) : IAsyncDisposa
             _stream = null;
         }
 
-        // A handshake costs the members' cores too, which they need to choose a leader.
+        // Handshakes consume CPU that the members need for the election.
         At = (At + 1) % ports.Length;
         await Task.Delay(Pause);
     }

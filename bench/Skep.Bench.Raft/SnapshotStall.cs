@@ -2,7 +2,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>Whether commands stand still while all members write snapshots of a large state.</summary>
+/// <summary>Measures write stalls while all members snapshot a large state.</summary>
 internal static class SnapshotStall
 {
     private const int Outstanding = 64;
@@ -14,7 +14,7 @@ internal static class SnapshotStall
         await using var ours = new Ours(parent, Members, "objects");
         Console.WriteLine(
             $"{Members} members with {ObjectTable.Objects:N0} objects each, {Outstanding} commands outstanding, a snapshot after "
-            + $"{MemberProcess.SnapshotEveryEntries:N0} entries at all members at once; load {Loopback.Load} when it began");
+            + $"{MemberProcess.SnapshotEveryEntries:N0} entries at all members at once; load {Loopback.Load} at start");
         await ClientRun.RunAsync(ours, 512, static (count, _) => count < ObjectTable.Objects + 50_000);
         ClientRun calm = await ClientRun.RunAsync(ours, Outstanding, Window.TotalSeconds);
         var began = new TaskCompletionSource();

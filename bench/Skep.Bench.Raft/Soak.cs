@@ -2,7 +2,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>Memory of the members under load, for as long as one likes.</summary>
+/// <summary>Tracks the members' memory under sustained load.</summary>
 internal static class Soak
 {
     private const int Members = 3;
@@ -10,7 +10,7 @@ internal static class Soak
     public static async Task RunAsync(string parent, int minutes)
     {
         await using var ours = new Ours(parent, Members);
-        Console.WriteLine($"{Members} members, 512 commands outstanding; load {Loopback.Load} when it began");
+        Console.WriteLine($"{Members} members, 512 commands outstanding; load {Loopback.Load} at start");
         Console.WriteLine($"{"minutes",7} {"commands/s",11}   resident MiB of each / heap MiB of each");
         for (int lap = 1; lap <= minutes * 6; lap++)
         {

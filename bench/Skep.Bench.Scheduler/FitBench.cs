@@ -7,7 +7,7 @@ using Skep.V1;
 
 namespace Skep.Bench.Scheduler;
 
-/// <summary>How long a manager takes to tell whether a service will fit, in a cluster whose tasks all run.</summary>
+/// <summary>Measures the time to check whether a service fits, in a cluster whose tasks are all running.</summary>
 internal static class FitBench
 {
     public static async Task RunAsync(Workload w, int runs)
@@ -37,7 +37,7 @@ internal static class FitBench
 
         async Task AskAsync(string what, WillFitRequest request)
         {
-            // The compiler needs some rounds before it knows what is hot.
+            // Warm up the JIT.
             for (int i = 0; i < 30; i++)
             {
                 await why.WillFit(request, null!);

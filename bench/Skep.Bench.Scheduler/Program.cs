@@ -1,8 +1,6 @@
-// How long the scheduler takes for tasks that wait, without the log: deciding alone, and the whole loop with the store in
-// memory, from its start to the last task written. Beside it what SwarmKit's own benchmark of the same shape took in Go
-// (manager/scheduler BenchmarkScheduler1kNodes10kTasks and its NetworkConstraints variant, with its store in memory).
-// At the end: how long a manager takes to tell whether a service will fit.
-// usage: Skep.Bench.Scheduler [runs a row] [fit: the end alone | reads: the calls that a console repeats, instead]
+// Measures scheduling time without the Raft log: placement alone, and the whole loop with an in-memory store. Prints SwarmKit's recorded
+// results for comparison (BenchmarkScheduler1kNodes10kTasks and its NetworkConstraints variant). Finally measures the fit check.
+// usage: Skep.Bench.Scheduler [runs per row] [fit: only the fit check | reads: the calls that the console polls]
 using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -29,11 +27,11 @@ Workload[] workloads =
     new("5,000 nodes / 150,000 tasks", 5_000, 150_000, 1_000, false, null),
 ];
 
-Console.WriteLine($"medians of {runs} runs on {Environment.ProcessorCount} cores; Go's figures were recorded, not run beside");
+Console.WriteLine($"medians of {runs} runs on {Environment.ProcessorCount} cores; Go's results were recorded separately");
 Console.WriteLine($"{"",-30} {"deciding s",11} {"best",6} {"with store s",13} {"best",6} {"CPU s",6} {"Go s",6} {"Go / with store",16}");
 foreach (Workload w in args.Contains("fit") ? [] : workloads)
 {
-    // The compiler needs a few rounds before it knows what is hot.
+    // Warm up the JIT.
     for (int i = 0; i < 3; i++)
     {
         Decide(w);

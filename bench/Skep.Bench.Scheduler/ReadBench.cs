@@ -9,8 +9,8 @@ using Skep.Store;
 namespace Skep.Bench.Scheduler;
 
 /// <summary>
-/// How long a manager takes for the calls that a console repeats. All tasks run but those of five services, which no node has the memory
-/// for. Before each call, 100 random tasks change.
+/// Measures the calls that the console polls. All tasks are running except those of five unschedulable services. 100 random tasks change
+/// before each call.
 /// </summary>
 internal static class ReadBench
 {

@@ -3,11 +3,11 @@ using Skep.Api;
 
 namespace Skep.Bench.Scheduler;
 
-/// <summary>A cluster with tasks that wait.</summary>
-/// <param name="Name">What it is called in the table.</param>
+/// <summary>A cluster with pending tasks.</summary>
+/// <param name="Name">The row's label.</param>
 /// <param name="NodeCount">Nodes.</param>
 /// <param name="TaskCount">Tasks.</param>
-/// <param name="ServiceCount">Services the tasks belong to; 0 for tasks on their own, as SwarmKit's benchmark has them.</param>
+/// <param name="ServiceCount">The number of services; 0 for standalone tasks, as in SwarmKit's benchmark.</param>
 /// <param name="NetworkPlugin">Whether each task needs a network plugin that every third node has, as in SwarmKit's benchmark.</param>
 /// <param name="GoSeconds">What SwarmKit's Go scheduler took, recorded on a machine of this kind; null where it was not measured.</param>
 internal sealed record Workload(string Name, int NodeCount, int TaskCount, int ServiceCount, bool NetworkPlugin, double? GoSeconds)

@@ -7,7 +7,7 @@ using Grpc.Net.Client;
 
 namespace Skep.Bench.Shared;
 
-/// <summary>A manager and two workers of the published programs on this machine, in a folder of their own.</summary>
+/// <summary>A manager and two workers on this machine, in a temporary directory.</summary>
 public sealed class LocalCluster : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
@@ -25,7 +25,7 @@ public sealed class LocalCluster : IAsyncDisposable
         {
             HttpHandler = new SocketsHttpHandler
             {
-                // One connection carries a hundred calls at a time.
+                // One connection carries up to 100 concurrent calls.
                 EnableMultipleHttp2Connections = true,
                 ConnectCallback = async (_, ct) =>
                 {
@@ -69,7 +69,7 @@ public sealed class LocalCluster : IAsyncDisposable
         Machine.RunAsync(
             Swarmctl, arguments, new Dictionary<string, string> { ["SWARM_SOCKET"] = ControlSocket, ["SWARM_NO_RESOLVE_IMAGE"] = "1" });
 
-    /// <summary>Processor time of the three daemons and their supervisors, in this order.</summary>
+    /// <summary>CPU time of the three daemons, then of their supervisors.</summary>
     public (double Manager, double Workers, double Supervisors) CpuSeconds()
     {
         double supervisors = 0;
@@ -203,6 +203,6 @@ public sealed class LocalCluster : IAsyncDisposable
             }
         }
         throw new InvalidOperationException(
-            "there is no bin/ with swarmd and swarmctl above this program: run ./run --build, or name a folder in SKEP_BIN");
+            "there is no bin/ with swarmd and swarmctl above this program: run ./run --build, or set SKEP_BIN");
     }
 }

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Skep.Bench.Shared;
 
-/// <summary>What the machine gives and tells.</summary>
+/// <summary>Loopback connections and process statistics.</summary>
 public static class Loopback
 {
     public static string Load => File.ReadAllText("/proc/loadavg").Split(' ')[0];
@@ -17,7 +17,7 @@ public static class Loopback
         return ports;
     }
 
-    /// <summary>Processor time of a process so far: fields 14 and 15 of proc(5)'s stat, in hundredths.</summary>
+    /// <summary>A process's CPU time: fields 14 and 15 of stat in proc(5), in hundredths of a second.</summary>
     public static double CpuSeconds(int pid)
     {
         string stat = File.ReadAllText($"/proc/{pid}/stat");
@@ -25,20 +25,19 @@ public static class Loopback
         return (double.Parse(fields[11]) + double.Parse(fields[12])) / 100;
     }
 
-    /// <summary>Bytes that a process had written to disks so far: proc(5)'s io.</summary>
+    /// <summary>Bytes that a process has written to disk, from io in proc(5).</summary>
     public static long WrittenBytes(int pid) =>
         long.Parse(
             File.ReadLines($"/proc/{pid}/io").First(static l => l.StartsWith("write_bytes:", StringComparison.Ordinal)).Split(' ')[1]);
 
-    /// <summary>Memory of a process that is resident, in MiB.</summary>
+    /// <summary>A process's resident memory, in MiB.</summary>
     public static double ResidentMiB(int pid) =>
         double.Parse(
             File.ReadLines($"/proc/{pid}/status").First(static l => l.StartsWith("VmRSS:", StringComparison.Ordinal)).Split(
                 ' ', StringSplitOptions.RemoveEmptyEntries)[1]) / 1024;
 
     /// <summary>
-    /// A connection on which a thread waits in the kernel, as long as nobody reads or writes otherwise: a client that waits on
-    /// the runtime's pool takes as much time of the shared cores as a member does.
+    /// A connection for blocking I/O only. A client that waits on the thread pool would use as much of the shared CPU as a member.
     /// </summary>
     public static NetworkStream Connect(int port)
     {

@@ -2,15 +2,15 @@ using System.Diagnostics;
 
 namespace Skep.Bench.Shared;
 
-/// <summary>What the kernel says.</summary>
+/// <summary>Machine and process statistics.</summary>
 public static class Machine
 {
     private const double TicksPerSecond = 100;
 
-    /// <summary>How many wanted to run in the last minute, this program included.</summary>
+    /// <summary>The one-minute load average, including this process.</summary>
     public static string Load => File.ReadAllText("/proc/loadavg").Split(' ')[0];
 
-    /// <summary>Processor time of a process, user and kernel.</summary>
+    /// <summary>A process's CPU time, user and kernel.</summary>
     public static double CpuSeconds(int pid)
     {
         string stat = File.ReadAllText($"/proc/{pid}/stat");
@@ -24,7 +24,7 @@ public static class Machine
         return long.Parse(line.Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1]) / 1024.0;
     }
 
-    /// <summary>Runs a program to its end; returns what it printed.</summary>
+    /// <summary>Runs a process to completion and returns its output.</summary>
     /// <exception cref="InvalidOperationException">It failed.</exception>
     public static async Task<string> RunAsync(
         string program, IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? environment = null)
@@ -41,11 +41,11 @@ public static class Machine
         return process.ExitCode == 0
             ? await output
             : throw new InvalidOperationException(
-                $"{Path.GetFileName(program)} {string.Join(' ', start.ArgumentList)} ended with {process.ExitCode}: {await error}");
+                $"{Path.GetFileName(program)} {string.Join(' ', start.ArgumentList)} exited with {process.ExitCode}: {await error}");
     }
 
-    /// <summary>Looks again and again until it is so.</summary>
-    /// <exception cref="TimeoutException">It did not come about; says what was waited for.</exception>
+    /// <summary>Polls until the condition holds.</summary>
+    /// <exception cref="TimeoutException">The wait timed out.</exception>
     public static async Task UntilAsync(
         string what, TimeSpan longest, TimeSpan every, Func<Task<bool>> isSo, CancellationToken ct = default)
     {
@@ -54,7 +54,7 @@ public static class Machine
         {
             if (Stopwatch.GetElapsedTime(began) > longest)
             {
-                throw new TimeoutException($"waited {longest.TotalSeconds} s in vain for {what}");
+                throw new TimeoutException($"timed out after {longest.TotalSeconds} s waiting for {what}");
             }
             await Task.Delay(every, ct);
         }

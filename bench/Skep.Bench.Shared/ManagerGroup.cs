@@ -8,7 +8,7 @@ using Grpc.Net.Client;
 
 namespace Skep.Bench.Shared;
 
-/// <summary>So many managers of the published program on this machine, in a folder of their own.</summary>
+/// <summary>A group of managers on this machine, in a temporary directory.</summary>
 public sealed class ManagerGroup : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
@@ -35,12 +35,12 @@ public sealed class ManagerGroup : IAsyncDisposable
     public IEnumerable<int> Pids => _members.Where(static m => m.Process is { HasExited: false }).Select(static m => m.Process!.Id);
 
     /// <param name="count">How many managers.</param>
-    /// <param name="flagsOf">What each is told besides; nothing when not given.</param>
-    /// <param name="programs">The folder with the programs.</param>
-    /// <param name="hostOf">Where each listens; on the loopback when not given.</param>
-    /// <param name="wrapperOf">What each is started by, such as <c>nsenter</c> into a network namespace.</param>
+    /// <param name="flagsOf">Extra flags for each manager.</param>
+    /// <param name="programs">The directory with the binaries.</param>
+    /// <param name="hostOf">The listen address of each manager; the loopback by default.</param>
+    /// <param name="wrapperOf">A command prefix for each manager, such as <c>nsenter</c>.</param>
     /// <param name="ct">Ends every wait.</param>
-    /// <exception cref="InvalidOperationException">A manager ended by itself; says what it logged last.</exception>
+    /// <exception cref="InvalidOperationException">A manager exited unexpectedly; the message has its last log lines.</exception>
     public static async Task<ManagerGroup> StartAsync(
         int count,
         Func<int, string[]>? flagsOf = null,
@@ -107,7 +107,7 @@ public sealed class ManagerGroup : IAsyncDisposable
         return leader;
     }
 
-    /// <summary>Waits until every member answers itself and the leader reaches all.</summary>
+    /// <summary>Waits until every member responds and the leader can reach all of them.</summary>
     public Task WholeAsync() => Machine.UntilAsync("all managers to vote and be reachable", Timeout, Step, async () =>
     {
         EnsureAlive();
@@ -116,13 +116,13 @@ public sealed class ManagerGroup : IAsyncDisposable
             nodes => nodes?.Count(static n => n.ManagerStatus?.Reachability == RaftMemberStatus.Types.Reachability.Reachable) == Count);
     }, _ct);
 
-    /// <exception cref="InvalidOperationException">A manager has ended; says what it logged last.</exception>
+    /// <exception cref="InvalidOperationException">A manager exited; the message has its last log lines.</exception>
     public void EnsureAlive()
     {
         foreach (Member member in _members.Where(static m => m.Process is { HasExited: true }))
         {
             throw new InvalidOperationException(
-                $"{member.Name} ended with "
+                $"{member.Name} exited with "
                 + $"{member.Process!.ExitCode}:\n"
                 + $"{string.Join('\n', File.ReadLines(Path.Combine(_directory, member.Name + ".log")).TakeLast(5))}");
         }
@@ -206,7 +206,7 @@ public sealed class ManagerGroup : IAsyncDisposable
 
     private static async Task<Stream> SecureAsync(Stream plain)
     {
-#pragma warning disable CA5359 // the socket lies in the bench's own folder
+#pragma warning disable CA5359 // the socket is in the benchmark's own directory
         var secure = new SslStream(plain, leaveInnerStreamOpen: false, static (_, _, _, _) => true);
 #pragma warning restore CA5359
         await secure.AuthenticateAsClientAsync(
@@ -230,7 +230,7 @@ public sealed class ManagerGroup : IAsyncDisposable
                 return Path.Combine(at.FullName, "bin");
             }
         }
-        throw new InvalidOperationException("there is no bin/swarmd above this program: run ./run --build, or name a folder in SKEP_BIN");
+        throw new InvalidOperationException("there is no bin/swarmd above this program: run ./run --build, or set SKEP_BIN");
     }
 
     private sealed record Member(string Name, string[] Wrapper, string Address, string Socket, string[] Flags, GrpcChannel Channel)

@@ -5,8 +5,8 @@ using Skep.Raft.Log;
 namespace Skep.Simulation;
 
 /// <summary>
-/// What goes on with none to all of a group's members killed at once, its leader among them, and what is there of the acknowledged
-/// writes when all are back; many groups a row, with the product's times.
+/// Simulates killing zero to all members, including the leader, with production timeouts. Checks availability, and that acknowledged writes
+/// survive.
 /// </summary>
 internal static class KillTable
 {
@@ -16,7 +16,8 @@ internal static class KillTable
     /// <returns>Whether every acknowledged write was found again.</returns>
     public static bool Print(int members, int runs)
     {
-        Console.WriteLine($"{runs} groups a row in virtual time, 1 ms from member to member, a write begun every {WriteEveryUs / 1000} ms");
+        Console.WriteLine(
+            $"{runs} groups per row in virtual time, 1 ms from member to member, a write begun every {WriteEveryUs / 1000} ms");
         Console.WriteLine("| n | killed | writes | linearizable reads | to a new leader: p50 | p99 | acknowledged writes | lost |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|");
         int lost = 0;
@@ -35,7 +36,7 @@ internal static class KillTable
     }
 
     private static string Verdict(List<KillRun> all, Func<KillRun, bool> goesOn) =>
-        all.Count(goesOn) is var count && count == all.Count ? "go on" : count == 0 ? "stop" : $"GO ON IN {count}";
+        all.Count(goesOn) is var count && count == all.Count ? "continue" : count == 0 ? "stop" : $"CONTINUE IN {count}";
 
     private static string At(List<long> us, double part) => $"{us[(int)Math.Ceiling(part * us.Count) - 1] / 1e6:0.00}";
 
@@ -79,7 +80,7 @@ internal static class KillTable
 
         victims.ForEach(v => v.Start());
         int since = last;
-        Need(() => lastAcknowledged > since, "writes go on with all back");
+        Need(() => lastAcknowledged > since, "writes resume after all members restart");
         isOver = true;
         Need(() => world.LeaderNode is { } leader && world.Nodes.All(n => n.Applied == leader.Core.LastIndex), "all have the log");
         return new KillRun(
@@ -104,7 +105,7 @@ internal static class KillTable
             Load();
         });
 
-        // Of whichever member is left, again and again.
+        // Retry on any surviving member.
         void Read() => world.At(world.NowUs + 50_000, () =>
         {
             world.Nodes.Find(n => n.IsUp)?.Get(0, value => reads |= value is not null);

@@ -1,8 +1,9 @@
-// Simulates groups for as long as it is given, one seed after another, and prints the seeds that break an invariant.
-// usage: Skep.Bench.Simulate [--real-log] [seconds] [first seed] [fault] ; Skep.Bench.Simulate [--real-log] --seed N [fault] shows one
-// run step by step. --coordination in front of all simulates the coordination service, and a fault is one of its mistakes.
-// --real-log: members keep the product's own log, on disks that tear sectors and turn bits. --kills [members] [groups a row]: a
-// table of what goes on with none to all members killed.
+// Simulates Raft groups with consecutive seeds for the given time, and prints the seeds that violate an invariant.
+// usage: Skep.Bench.Simulate [--coordination] [--real-log] [seconds] [first seed] [fault]
+//   --seed N [fault]                    replay one run step by step
+//   --coordination                      simulate the coordination service and its faults; must come first
+//   --real-log                          use the production log, on disks with torn sectors and bit flips
+//   --kills [members] [groups per row]  availability with zero to all members killed
 using System.Diagnostics;
 using System.Globalization;
 using Skep.Raft.Consensus;
@@ -41,8 +42,8 @@ double seconds = 60;
 if (args.Length > 0 && !double.TryParse(args[0], out seconds))
 {
     Console.Error.WriteLine(
-        $"{args[0]} is no number of seconds; also there: --seed N, --real-log, --coordination and --kills (the head of "
-        + "Program.cs tells of them)");
+        $"{args[0]} is not a number of seconds; other options are --seed N, --real-log, --coordination and --kills (see "
+        + "Program.cs)");
     return 2;
 }
 
@@ -67,7 +68,7 @@ Parallel.For(0, Environment.ProcessorCount, _ =>
         catch (SimulationFailure e)
         {
             Interlocked.Increment(ref failed);
-            Console.WriteLine($"seed {seed}: {e.Message}; to see it: {(realLog ? "--real-log " : "")}--seed {seed}");
+            Console.WriteLine($"seed {seed}: {e.Message}; to replay: {(realLog ? "--real-log " : "")}--seed {seed}");
         }
 
         Interlocked.Increment(ref seeds);
@@ -75,6 +76,6 @@ Parallel.For(0, Environment.ProcessorCount, _ =>
 });
 double elapsed = Stopwatch.GetElapsedTime(began).TotalSeconds;
 Console.WriteLine(
-    $"{seeds} seeds from {first} in {elapsed:N1} s ({seeds / elapsed:N1} a second), {steps:N0} steps, {answered:N0} operations "
-    + $"answered, {failed} seeds failed");
+    $"{seeds} seeds from {first} in {elapsed:N1} s ({seeds / elapsed:N1} per second), {steps:N0} steps, {answered:N0} operations "
+    + $"completed, {failed} seeds failed");
 return failed == 0 ? 0 : 1;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Skep.Simulation;
 
-/// <summary>Simulates the coordination service for as long as it is given, one seed after another.</summary>
+/// <summary>Simulates the coordination service with consecutive seeds for the given time.</summary>
 internal static class ServiceRuns
 {
     public static int Run(string[] args)
@@ -44,7 +44,7 @@ internal static class ServiceRuns
                 catch (SimulationFailure e)
                 {
                     Interlocked.Increment(ref failed);
-                    Console.WriteLine($"seed {seed}: {e.Message}; to see it: --coordination --seed {seed}");
+                    Console.WriteLine($"seed {seed}: {e.Message}; to replay: --coordination --seed {seed}");
                 }
 
                 Interlocked.Increment(ref seeds);
@@ -52,7 +52,7 @@ internal static class ServiceRuns
         });
         double elapsed = Stopwatch.GetElapsedTime(began).TotalSeconds;
         Console.WriteLine(
-            $"{seeds} seeds from {first} in {elapsed:N1} s ({seeds / elapsed:N1} a second), {answers:N0} answers, {events:N0} events, "
+            $"{seeds} seeds from {first} in {elapsed:N1} s ({seeds / elapsed:N1} per second), {answers:N0} responses, {events:N0} events, "
             + $"{expired:N0} sessions expired, {reconnects:N0} reconnects, {failed} seeds failed");
         return failed == 0 ? 0 : 1;
     }

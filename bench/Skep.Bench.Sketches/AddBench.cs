@@ -32,14 +32,13 @@ internal static class AddBench
                         keys => countMin.Add(keys)), Distinct(distinct), Filter(filter), Many(keys => filter.Add(keys))));
             }
             all.RemoveRange(0, 2);
-            string wanted(string bar) => s is null ? $" (wanted: {bar})" : "";
             Console.WriteLine(
                 $"ns per add, {profile}: Count-Min, {countMin.Depth} rows of {countMin.Width}, "
-                + $"{Machine.Median(all.Select(static a => a.CountMin)):0.0}, many keys a call "
-                + $"{Machine.Median(all.Select(static a => a.CountMinMany)):0.0}{wanted("12")}; "
-                    + $"HyperLogLog, dense, {Machine.Median(all.Select(static a => a.Distinct)):0.0}{wanted("4")}; "
+                + $"{Machine.Median(all.Select(static a => a.CountMin)):0.0}, many keys per call "
+                + $"{Machine.Median(all.Select(static a => a.CountMinMany)):0.0}; "
+                    + $"HyperLogLog, dense, {Machine.Median(all.Select(static a => a.Distinct)):0.0}; "
                     + $"Bloom filter, {filter.SizeBytes / 1024} KiB, {Machine.Median(all.Select(static a => a.Filter)):0.0}, many keys "
-                    + $"a call {Machine.Median(all.Select(static a => a.FilterMany)):0.0}{wanted("3")}; median of "
+                    + $"a call {Machine.Median(all.Select(static a => a.FilterMany)):0.0}; median of "
                     + $"{rounds}; load {Machine.Load}");
         }
     }
@@ -77,7 +76,7 @@ internal static class AddBench
         return Stopwatch.GetElapsedTime(began).TotalNanoseconds / Adds;
     }
 
-    // From an array, as whoever has many keys at hand has them.
+    // Batched, from an array.
     private static double Many(Action<ReadOnlySpan<ulong>> add)
     {
         long began = Stopwatch.GetTimestamp();

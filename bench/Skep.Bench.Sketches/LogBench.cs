@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Skep.Bench.Sketches;
 
-/// <summary>The published swarmctl beside coreutils on one log, whole processes, the file in the page cache.</summary>
+/// <summary>Compares swarmctl with coreutils on one log file in the page cache.</summary>
 internal static class LogBench
 {
     private const int Paths = 2_000_000;
@@ -16,7 +16,7 @@ internal static class LogBench
         if (!File.Exists(swarmctl))
         {
             Console.WriteLine(
-                $"beside coreutils: left out, there is no swarmctl in {directory} (./run --build makes it; SKEP_BIN names another folder)");
+                $"coreutils comparison: skipped, there is no swarmctl in {directory} (./run --build makes it; or set SKEP_BIN)");
             return;
         }
         string log = Path.Combine(Path.GetTempPath(), $"skep-sketches-{Environment.ProcessId}.log");
@@ -51,9 +51,9 @@ internal static class LogBench
         }
         Console.WriteLine(
             $"wc -l: {Speed(megabytes, wc)}; sketch lines: {Speed(megabytes, lines)}, "
-            + $"{Machine.Median(wc.Zip(lines, static (a, b) => a / b)):0.00}x of wc (wanted: 0.5); "
+            + $"{Machine.Median(wc.Zip(lines, static (a, b) => a / b)):0.00}x of wc; "
                 + $"sketch distinct: {Speed(megabytes, distinct)}, {Machine.Median(wc.Zip(distinct, static (a, b) => a / b)):0.00}x of "
-                + $"wc (wanted: 0.15), {peak:0.0} MiB (wanted: under 32); median of {pairs}; load {Machine.Load}");
+                + $"wc, {peak:0.0} MiB; median of {pairs}; load {Machine.Load}");
     }
 
     private static void Sort(string swarmctl, string log, string directory, int runs)
@@ -72,7 +72,7 @@ internal static class LogBench
                 $"sort -u | wc -l: {theirs:0.0} s, sketch distinct: {ours:0.00} s; {guess:0} for {truth:0}, "
                 + $"{(guess / truth) - 1:+0.00 %;-0.00 %}";
         }
-        Console.WriteLine($"{words}; {Machine.Median(distinct):0}x faster (wanted: 20; median of {runs}); load {Machine.Load}");
+        Console.WriteLine($"{words}; {Machine.Median(distinct):0}x faster (median of {runs}); load {Machine.Load}");
         double peak = 0;
         for (int i = 0; i < runs; i++)
         {
@@ -87,14 +87,12 @@ internal static class LogBench
             words = $"sort | uniq -c | sort -rn | head: {theirs:0.0} s, sketch top: {ours:0.00} s; {right} of {truth.Count} keys the same";
         }
         Console.WriteLine(
-            $"{words}; {Machine.Median(top):0}x faster (wanted: 20; median of {runs}), {peak:0.0} MiB (wanted: under "
-            + $"32); load {Machine.Load}");
+            $"{words}; {Machine.Median(top):0}x faster (median of {runs}), {peak:0.0} MiB; load {Machine.Load}");
     }
 
     private static string Speed(int megabytes, List<double> seconds) => $"{megabytes / 1024.0 / Machine.Median(seconds):0.00} GiB/s";
 
-    // Requests as a web server logs them: a path is asked for with a frequency of 1 / rank, so that most lines came before and
-    // many never do again.
+    // Web server log lines with Zipf-distributed paths (frequency 1 / rank).
     private static void Write(string path, long bytes)
     {
         var random = new Random(1);

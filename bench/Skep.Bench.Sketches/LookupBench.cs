@@ -5,10 +5,10 @@ using Skep.Sketches;
 
 namespace Skep.Bench.Sketches;
 
-/// <summary>Lookups in our filter and in the C++ one, in turn; both must find the same number of keys.</summary>
+/// <summary>Alternates lookups in Skep's filter and the C++ one. Both must find the same number of keys.</summary>
 internal static class LookupBench
 {
-    // The keys asked for are a multiple of it.
+    // The number of queried keys is a multiple of this.
     private const int Batch = 1024;
     private const ulong Step = 0x9E3779B97F4A7C15;
 
@@ -17,7 +17,7 @@ internal static class LookupBench
         string? compiler = Machine.Find("clang++", "g++");
         if (compiler is null)
         {
-            Console.WriteLine("lookups beside C++: left out, there is neither clang++ nor g++ here (apt-get install clang)");
+            Console.WriteLine("C++ comparison: skipped, there is neither clang++ nor g++ here (apt-get install clang)");
             return;
         }
         string program = Path.Combine(Path.GetTempPath(), $"skep-splitblock-{Environment.ProcessId}");
@@ -79,9 +79,9 @@ internal static class LookupBench
         peer.WaitForExit();
         double ratio = Machine.Median(ours.Zip(theirs, static (a, b) => a / b));
         Console.WriteLine(
-            $"lookups {where} ({filter.SizeBytes / 1024.0 / 1024:0.0} MiB): ours, many keys a call, {Machine.Median(ours):0.0} M/s, C++ "
-            + $"({compiler} -O3 -march=native) {Machine.Median(theirs):0.0} M/s, ratio {ratio:0.00} (wanted: 0.95; median of {pairs} "
-            + $"pairs); one key a call {Machine.Median(single):0.0} M/s, "
+            $"lookups {where} ({filter.SizeBytes / 1024.0 / 1024:0.0} MiB): ours, many keys per call, {Machine.Median(ours):0.0} M/s, C++ "
+            + $"({compiler} -O3 -march=native) {Machine.Median(theirs):0.0} M/s, ratio {ratio:0.00} (median of {pairs} "
+            + $"pairs); one key per call {Machine.Median(single):0.0} M/s, "
             + $"{Machine.Median(single.Zip(theirs, static (a, b) => a / b)):0.00}; load {Machine.Load}");
     }
 

@@ -18,9 +18,7 @@ internal static class Machine
         static p => (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(':').Any(d => File.Exists(Path.Combine(d, p))));
 
-    /// <summary>
-    /// Runs a shell's line and tells how long it took, what it printed, and the most memory that the named program of it held.
-    /// </summary>
+    /// <summary>Runs a shell command, and returns its duration, output and peak memory.</summary>
     public static (double Seconds, string Output, double PeakMiB) Run(string line)
     {
         long began = Stopwatch.GetTimestamp();
@@ -36,10 +34,10 @@ internal static class Machine
         double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
         return process.ExitCode == 0
             ? (seconds, output.Result, peak)
-            : throw new InvalidOperationException($"'{line}' ended with {process.ExitCode}");
+            : throw new InvalidOperationException($"'{line}' exited with {process.ExitCode}");
     }
 
-    // Of the process itself: a line that begins with "exec" is one.
+    // With "exec", the shell's process is the measured one.
     private static double PeakMiB(int pid)
     {
         try
@@ -54,7 +52,7 @@ internal static class Machine
         }
         catch (IOException)
         {
-            // It has just ended.
+            // The process has just exited.
         }
         return 0;
     }

@@ -4,9 +4,7 @@ using Skep.Sketches;
 
 namespace Skep.Bench.Sketches;
 
-/// <summary>
-/// Error against memory, measured, as a picture for the guide: one panel a sketch, theory as a line, what was measured as dots.
-/// </summary>
+/// <summary>Plots theoretical and measured error by memory for the docs, with one panel per sketch.</summary>
 internal static class Plot
 {
     private const int PanelWidth = 300, PanelHeight = 240, Left = 62, Top = 44, Gap = 84;
@@ -18,10 +16,10 @@ internal static class Plot
         svg.Append(
             CultureInfo.InvariantCulture,
             $"<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" font-family=\"sans-serif\" font-size=\"12\">\n");
-        svg.Append("<title>Error against memory of the sketches: theory (line) and measured (dots)</title>\n");
+        svg.Append("<title>Error versus memory of the sketches: theory (line) and measured (dots)</title>\n");
         svg.Append(CultureInfo.InvariantCulture, $"<rect width=\"{width}\" height=\"{height}\" fill=\"#fff\"/>\n");
-        Panel(svg, 0, "Bloom filter", "bits a key", "false positives", Bloom());
-        Panel(svg, 1, "Count-Min, 4 rows", "KiB", "error, part of all counts", CountMin());
+        Panel(svg, 0, "Bloom filter", "bits per key", "false positives", Bloom());
+        Panel(svg, 1, "Count-Min, 4 rows", "KiB", "error, fraction of total", CountMin());
         Panel(svg, 2, "HyperLogLog, 12 KiB saved", "distinct keys", "root mean square error", Distinct());
         svg.Append("</svg>\n");
         File.WriteAllText(path, svg.ToString());

@@ -1,4 +1,4 @@
-// Sketches beside their peers, in the same run: redis-server, a C++ filter, coreutils.
+// Compares sketches with redis-server, a C++ filter and coreutils in the same run.
 //   Skep.Bench.Sketches [lookups|adds|log|redis|plot]... [--log-mib 1024] [--pairs 11] [--sorts 3] [--redis-keys 1000000] [--plot FILE]
 using Skep.Bench.Sketches;
 

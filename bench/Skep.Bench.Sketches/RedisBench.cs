@@ -6,7 +6,7 @@ using Skep.Sketches;
 
 namespace Skep.Bench.Sketches;
 
-/// <summary>The same keys counted by redis-server and by us; then by us under other seeds, for the spread of the error.</summary>
+/// <summary>Counts the same keys with redis-server and Skep, then with other seeds to measure the error distribution.</summary>
 internal static class RedisBench
 {
     private const int KeysACommand = 2_000;
@@ -15,7 +15,7 @@ internal static class RedisBench
     {
         if (Machine.Find("redis-server") is not { } program)
         {
-            Console.WriteLine("beside Redis: left out, there is no redis-server here (apt-get install redis-server)");
+            Console.WriteLine("Redis comparison: skipped, there is no redis-server here (apt-get install redis-server)");
             return;
         }
         string directory = Directory.CreateTempSubdirectory("skep-redis-").FullName;
@@ -29,7 +29,7 @@ internal static class RedisBench
         {
             while (server.StandardOutput.ReadLine()?.Contains("ready to accept", StringComparison.OrdinalIgnoreCase) == false)
             {
-                // Its greeting; what little it says later stays in the pipe.
+                // Read its startup output. The little that it prints later fits in the pipe.
             }
             using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
             socket.Connect(new UnixDomainSocketEndPoint(path));
@@ -77,7 +77,7 @@ internal static class RedisBench
         long count = ours.Count();
         Console.WriteLine(
             $"{distinct:N0} distinct: Redis counts {theirs:N0} ({(theirs / (double)distinct) - 1:+0.000 %;-0.000 %}), we {count:N0}, "
-            + $"Redis our bytes {ofOurs:N0}: {(count == theirs && count == ofOurs ? "equal" : "NOT EQUAL")} (wanted: equal)");
+            + $"Redis our bytes {ofOurs:N0}: {(count == theirs && count == ofOurs ? "equal" : "NOT EQUAL")}");
     }
 
     private static void Spread(long distinct, int seeds)

@@ -1,4 +1,4 @@
-// The peer: a split-block Bloom filter as one writes it in C++, with the same hash, the same blocks and the same bits.
+// The baseline: a split-block Bloom filter in C++, with the same hash, blocks and bits.
 //   splitblock BLOCKS KEYS ASKED PASSES
 // fills a filter, then looks ASKED keys of an array up, PASSES times, for each line on standard input; prints the seconds and the hits.
 #include <immintrin.h>

@@ -7,7 +7,7 @@ using Skep.Store.Durability;
 
 namespace Skep.Bench.Store;
 
-/// <summary>How long writers stand still for a snapshot of many objects: while it takes hold of them, and while it is written.</summary>
+/// <summary>Measures write stalls while a large snapshot is captured and written.</summary>
 internal static class CaptureBench
 {
     private const int Objects = 500_000;
@@ -26,7 +26,7 @@ internal static class CaptureBench
         await store.BatchAsync(ids.Select(static (id, i) => (id, i)), static (tx, o) => tx.Create(NewTask(o.id, o.i)));
         Console.WriteLine(
             $"{store.Read(static view => view.Count<SwarmTask>()):N0} tasks, {Environment.WorkingSet >> 20:N0} MiB resident, "
-            + $"load {Load} when it began");
+            + $"load {Load} at start");
 
         List<double> capturesMs = [], cpuMs = [];
         for (int i = 0; i < Captures; i++)
@@ -38,14 +38,14 @@ internal static class CaptureBench
             cpuMs.Add((Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds);
             GC.KeepAlive(captured);
         }
-        Print($"to take hold of all, {Captures} times", capturesMs);
-        Print("... processor time", cpuMs);
+        Print($"capture, {Captures} times", capturesMs);
+        Print("... CPU time", cpuMs);
 
         List<double> calmMs = [], busyMs = [];
         ulong last = durable.Metrics.SnapshotIndex;
         for (int i = 0, taken = -1; taken < Snapshots; i++)
         {
-            // One is due after so many entries; the first is still that of filling the store, whose size made it due.
+            // A snapshot is due after this many entries. The first one is triggered by the size of the initial fill.
             ulong since = durable.Metrics.LastIndex - last;
             long began = Stopwatch.GetTimestamp();
             string id = ids[i % Objects];
@@ -66,7 +66,7 @@ internal static class CaptureBench
         }
         Print($"a transaction, one caller, {calmMs.Count:N0} without a snapshot", calmMs);
         Print($"{busyMs.Count:N0} while {Snapshots} snapshots were taken and written", busyMs);
-        Console.WriteLine($"load {Load} when it ended");
+        Console.WriteLine($"load {Load} at end");
     }
 
     private static string Load => File.ReadAllText("/proc/loadavg").Split(' ')[0];

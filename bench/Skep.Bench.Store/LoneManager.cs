@@ -2,7 +2,7 @@ using Skep.Raft;
 
 namespace Skep.Bench.Store;
 
-/// <summary>The log of a manager without others.</summary>
+/// <summary>The log of a single manager.</summary>
 internal static class LoneManager
 {
     public static Task<RaftHost> OpenLogAsync(string directory) => RaftHost.OpenAsync(

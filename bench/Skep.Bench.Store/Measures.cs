@@ -14,7 +14,7 @@ internal static class Measures
         string[] batchIds = [.. Enumerable.Range(0, count).Select(static _ => Ids.New())];
         GC.Collect();
 
-        // The object is made in the time that counts, as in SwarmKit's benchmark.
+        // Object creation is included in the time, as in SwarmKit's benchmark.
         var began = Mark.Now();
         await store.BatchAsync(batchIds, static (tx, id) => tx.Create(NewService(id, id)));
         Cost batchedCreate = began.PerOperation(count);

@@ -1,8 +1,7 @@
-// What one operation on the cluster's objects costs: in memory, as SwarmKit's own benchmarks of its store have it
-// (manager/state/store: BenchmarkCreateNode, BenchmarkUpdateNodeTransaction, BenchmarkFindNodeByName; 10,000 objects), and apart
-// from that with the log, where every transaction waits for fdatasync.
-// usage: Skep.Bench.Store [folder on the disk to measure] [runs a row]
-//        Skep.Bench.Store capture [folder]   how long writers stand still for a snapshot of 500,000 objects
+// Measures store operations: in memory, like SwarmKit's benchmarks (manager/state/store: BenchmarkCreateNode,
+// BenchmarkUpdateNodeTransaction, BenchmarkFindNodeByName; 10,000 objects), and with the log, where each transaction waits for fdatasync.
+// usage: Skep.Bench.Store [directory] [runs per row]
+//        Skep.Bench.Store capture [directory]   write stalls during a snapshot of 500,000 objects
 using System.Globalization;
 using Skep.Bench.Store;
 using Skep.Raft;
@@ -30,7 +29,7 @@ if (isCapture)
 }
 int runs = args.Length > 1 ? int.Parse(args[1]) : 9;
 
-// The compiler needs a few rounds before it knows what is hot.
+// Warm up the JIT.
 for (int i = 0; i < 3; i++)
 {
     await InMemoryAsync(Objects);
@@ -41,8 +40,8 @@ for (int i = 0; i < runs; i++)
     rounds.Add(await InMemoryAsync(Objects));
 }
 Console.WriteLine(
-    $"store in memory, {Objects:N0} services, medians of {runs} runs on {Environment.ProcessorCount} cores; Go's figures were "
-    + "recorded, not run beside");
+    $"store in memory, {Objects:N0} services, medians of {runs} runs on {Environment.ProcessorCount} cores; Go's results were "
+    + "recorded separately");
 Console.WriteLine($"{"",-30} {"ours us",9} {"best",7} {"worst",8} {"CPU us",7} {"Go us",7} {"ours / Go",10}");
 Print("create, a transaction each", rounds, static r => r.Create, 10.4);
 Print("create, 200 a transaction", rounds, static r => r.BatchedCreate, 10.4);
@@ -66,7 +65,7 @@ try
         }
     }
     Console.WriteLine();
-    Console.WriteLine($"the same on the log in {parent}, {DurableObjects:N0} services, one caller: {syncs:N0} syncs a run");
+    Console.WriteLine($"the same on the log in {parent}, {DurableObjects:N0} services, one caller: {syncs:N0} syncs per run");
     Console.WriteLine($"{"",-30} {"ours us",9} {"best",7} {"worst",8} {"CPU us",7}");
     Print("create, a transaction each", rounds, static r => r.Create, null);
     Print("create, 200 a transaction", rounds, static r => r.BatchedCreate, null);

@@ -1,7 +1,7 @@
 namespace Skep.Bench.Store;
 
-/// <summary>What one operation took in one run.</summary>
+/// <summary>The time per operation in one run.</summary>
 internal sealed record Round(Cost Create, Cost BatchedCreate, Cost Update, Cost Lookup);
 
-/// <summary>By the clock, and by the processor: on a busy machine only the second is the program's own.</summary>
+/// <summary>Wall-clock and CPU time. On a busy machine, only the latter is reliable.</summary>
 internal readonly record struct Cost(double WallUs, double CpuUs);

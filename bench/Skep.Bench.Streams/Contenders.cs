@@ -4,23 +4,23 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Streams;
 
-/// <summary>Three servers that keep three copies of what they are given.</summary>
+/// <summary>Three servers with a replication factor of 3.</summary>
 internal interface IContender : IAsyncDisposable
 {
     string Name { get; }
 
     double CpuSeconds { get; }
 
-    /// <summary>Writes records of a size for some time, with so many unacknowledged at most.</summary>
+    /// <summary>Produces records with the given load.</summary>
     Task<LoadResult> ProduceAsync(Load load);
 }
 
-/// <summary>How records are written.</summary>
+/// <summary>Producer settings.</summary>
 /// <param name="Bytes">The size of a record.</param>
-/// <param name="LingerMs">How long Kafka's client waits for more records of a batch.</param>
-/// <param name="BatchBytes">The size of its batches.</param>
-/// <param name="Outstanding">Records that are not acknowledged yet, at most.</param>
-/// <param name="Seconds">For how long.</param>
+/// <param name="LingerMs">The Kafka client's linger.ms.</param>
+/// <param name="BatchBytes">The batch size.</param>
+/// <param name="Outstanding">The maximum number of unacknowledged records.</param>
+/// <param name="Seconds">The duration.</param>
 internal sealed record Load(int Bytes, int LingerMs, int BatchBytes, int Outstanding, double Seconds);
 
 /// <summary>Skep's brokers, with a sync before every acknowledgement.</summary>
@@ -54,7 +54,7 @@ internal sealed class Ours : IContender
         return ours;
     }
 
-    /// <summary>Waits until all brokers take copies.</summary>
+    /// <summary>Waits until all brokers can host replicas.</summary>
     public Task WholeAsync() => Machine.UntilAsync("all brokers", TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(200), async () =>
     {
         try
@@ -97,7 +97,7 @@ internal sealed class Ours : IContender
     public ValueTask DisposeAsync() => _group.DisposeAsync();
 }
 
-/// <summary>Debian's nats-server with a JetStream of three copies. It acknowledges before records are on disk.</summary>
+/// <summary>Debian's nats-server with three JetStream replicas. It acknowledges records before syncing them.</summary>
 internal sealed partial class Nats : IContender
 {
     private readonly ServerProcesses _servers = new(Path.GetTempPath(), "nats");
@@ -153,13 +153,13 @@ internal sealed partial class Nats : IContender
     }
 
     /// <summary>Kills the stream's leader, and starts it again.</summary>
-    /// <returns>The milliseconds until another one answered.</returns>
+    /// <returns>The milliseconds until a new leader responded.</returns>
     public async Task<double> LoseLeaderAsync()
     {
         (int lost, int other) = (_leader, Follower);
         await _servers.KillAsync(lost);
         long began = Stopwatch.GetTimestamp();
-        // An answer that does not come is awaited for seconds, so it is asked again in the meantime.
+        // A lost request takes seconds to time out, so send further requests concurrently.
         var asked = new List<Task<int>>();
         while (_leader == lost)
         {

@@ -3,19 +3,19 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Streams;
 
-/// <summary>What a run of the load client says; what it does not tell is 0.</summary>
+/// <summary>The result of a load client run. Fields that it does not report are 0.</summary>
 /// <param name="Count">Records that were acknowledged, or read.</param>
 /// <param name="Seconds">How long that took.</param>
-/// <param name="P50">Half of the records took at most so many microseconds.</param>
-/// <param name="P99">All but a hundredth did.</param>
-/// <param name="Errors">Records that were refused.</param>
+/// <param name="P50">The p50 latency in microseconds.</param>
+/// <param name="P99">The p99 latency in microseconds.</param>
+/// <param name="Errors">Rejected records.</param>
 /// <param name="GapMs">The longest time between two acknowledgements.</param>
 internal sealed record LoadResult(long Count, double Seconds, long P50, long P99, long Errors, double GapMs)
 {
     public double PerSecond => Count / Seconds;
 }
 
-/// <summary>The client in client/, compiled into a folder that is gone with it.</summary>
+/// <summary>The client in client/, compiled into a temporary directory.</summary>
 internal sealed class LoadProgram : IDisposable
 {
     private static readonly JsonSerializerOptions Names = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };

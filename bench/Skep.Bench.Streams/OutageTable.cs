@@ -30,7 +30,7 @@ internal static class OutageTable
             }
             Console.WriteLine(
                 $"partition's leader {(freezes ? "frozen" : "killed")}{(leadsManagers ? " that also led the managers" : "")}: worst of "
-                + $"{rounds} {gaps.Max():0} ms (target: {(freezes ? 5_000 : leadsManagers ? 800 : 500)}), median {Machine.Median(gaps):0}; "
+                + $"{rounds} {gaps.Max():0} ms, median {Machine.Median(gaps):0}; "
                 + string.Join(", ", gaps.Select(static g => $"{g:0}")));
         }
     }
@@ -43,7 +43,7 @@ internal static class OutageTable
                 ? leader
                 : null;
 
-        // New topics get their leaders in turn.
+        // Leaders of new topics are assigned round-robin.
         string topic = "";
         await Machine.UntilAsync(
             "a topic with the right leader",

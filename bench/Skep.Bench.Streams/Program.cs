@@ -1,15 +1,13 @@
-// Skep's streams beside Debian's nats-server, both with three copies on this machine, in turns. Skep syncs before every acknowledgement,
-// NATS does not. "Client" is what the client alone can do, with brokers that librdkafka plays itself. All write below $TMPDIR, which is to
-// be on a real disk. Needs: apt-get install gcc libc6-dev librdkafka-dev nats-server
-//
-//   rates       records per second, latency and the servers' processor time; also of the build in SKEP_EARLIER_BIN, if that is set
-//   pace        from producer to consumer at 1,000 records per second
-//   read        a topic from its start
-//   gap         a partition's leader killed under writes: the longest time without an acknowledgement; 20 rounds by default
+// Compares Skep's streams with Debian's nats-server, both with three replicas on this machine. Skep syncs before every acknowledgment;
+// NATS does not. The "client" row is the client's own limit, against librdkafka's mock brokers. $TMPDIR must be on a real disk.
+// Needs: apt-get install gcc libc6-dev librdkafka-dev nats-server
+//   rates       records per second, latency and server CPU; includes the build in SKEP_EARLIER_BIN, if set
+//   pace        end-to-end latency at 1,000 records per second
+//   read        consumer throughput from the start of a topic
+//   gap         the longest produce stall when a partition leader is killed; 20 rounds by default
 //   freeze      the same with SIGSTOP; 5 rounds by default
-//   quorum      with one slow disk, and with a killed member. Needs root
-//   partitions  10,000 partitions: start, memory, and a batch to each of 64 in turn
-//
+//   quorum      throughput with one slow disk, and with a killed member. Needs root
+//   partitions  10,000 partitions: startup time, memory, and throughput across 64 of them
 // usage: Skep.Bench.Streams [rates | pace | read | gap | freeze | quorum | partitions | all] [--rounds 3] [--seconds 3]
 using System.Globalization;
 using Skep.Bench.Shared;
@@ -21,7 +19,7 @@ int Option(string name, int otherwise) => Array.IndexOf(args, name) is >= 0 and 
 (int rounds, int seconds) = (Option("--rounds", 3), Option("--seconds", 3));
 if (new DriveInfo(Path.GetTempPath()).DriveFormat == "tmpfs")
 {
-    Console.WriteLine($"{Path.GetTempPath()} is in memory, where a sync costs nothing: name a folder on a disk in TMPDIR");
+    Console.WriteLine($"{Path.GetTempPath()} is in memory, where a sync costs nothing: set TMPDIR to a directory on a disk");
 }
 using LoadProgram load = await LoadProgram.CompileAsync();
 Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load}");

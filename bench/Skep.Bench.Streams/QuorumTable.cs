@@ -3,7 +3,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Streams;
 
-/// <summary>In-sync replicas beside a majority quorum, when all is well, with one slow disk, and with a killed member.</summary>
+/// <summary>Compares ISR replication with a majority quorum: healthy, with one slow disk, and with a killed member.</summary>
 internal static class QuorumTable
 {
     private const int SlowWrites = 100;
@@ -17,7 +17,7 @@ internal static class QuorumTable
             foreach (int copies in (int[])[3, 2])
             {
                 await ShowAsync(
-                    $"in-sync replicas, {copies} copies", rounds, () => ours.ProduceAsync(Load, copies),
+                    $"in-sync replicas, {copies} replicas", rounds, () => ours.ProduceAsync(Load, copies),
                     async () => ours.Group.Pids.ElementAt(await OtherAsync(ours)),
                     async () =>
                     {
@@ -33,7 +33,7 @@ internal static class QuorumTable
         }
         await using Nats nats = await Nats.StartAsync(load);
         await ShowAsync(
-            "majority quorum (NATS), 3 copies", rounds, () => nats.ProduceAsync(Load), () => Task.FromResult(nats.PidOfFollower),
+            "majority quorum (NATS), 3 replicas", rounds, () => nats.ProduceAsync(Load), () => Task.FromResult(nats.PidOfFollower),
             async () =>
             {
                 int follower = nats.Follower;
@@ -71,7 +71,7 @@ internal static class QuorumTable
             await restart();
         }
         Console.WriteLine(name);
-        string[] states = ["all well", $"a disk of {SlowWrites} writes/s", "a member killed"];
+        string[] states = ["healthy", $"a disk of {SlowWrites} writes/s", "a member killed"];
         foreach ((string state, List<LoadResult> all) in states.Zip(results))
         {
             Console.WriteLine(

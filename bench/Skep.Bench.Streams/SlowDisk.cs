@@ -2,7 +2,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Streams;
 
-/// <summary>Has a process wait for its disk: it may write only so many times a second. Needs root, and the kernel's blkio cgroup.</summary>
+/// <summary>Throttles a process's disk writes per second. Needs root and the blkio cgroup.</summary>
 internal sealed class SlowDisk : IDisposable
 {
     private const string Root = "/sys/fs/cgroup/blkio";
@@ -28,7 +28,7 @@ internal sealed class SlowDisk : IDisposable
         Directory.Delete(_group);
     }
 
-    // The numbers of the device that a folder is on, such as 254:0.
+    // The major and minor numbers of a directory's device, such as 254:0.
     private static string DeviceOf(string directory) => File.ReadLines("/proc/self/mountinfo").Select(static l => l.Split(' '))
         .Where(f => directory.StartsWith(f[4].TrimEnd('/') + '/', StringComparison.Ordinal)).MaxBy(static f => f[4].Length)![2];
 }

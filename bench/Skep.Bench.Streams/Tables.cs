@@ -6,12 +6,12 @@ namespace Skep.Bench.Streams;
 /// <summary>The tables that are printed.</summary>
 internal static class Tables
 {
-    private static readonly (string Name, Load Load, string Target)[] Rows =
+    private static readonly (string Name, Load Load)[] Rows =
     [
-        ("100 bytes, large batches", new(100, 5, 131072, 10_000, 0), "20"),
-        ("100 bytes, linger 0", new(100, 0, 16384, 10_000, 0), "10"),
-        ("1,000 bytes, large batches", new(1000, 5, 131072, 10_000, 0), "5"),
-        ("one at a time", new(100, 0, 16384, 1, 0), "p50 at most 1.6 times"),
+        ("100 bytes, large batches", new(100, 5, 131072, 10_000, 0)),
+        ("100 bytes, linger 0", new(100, 0, 16384, 10_000, 0)),
+        ("1,000 bytes, large batches", new(1000, 5, 131072, 10_000, 0)),
+        ("one at a time", new(100, 0, 16384, 1, 0)),
     ];
 
     public static async Task RatesAsync(LoadProgram load, int rounds, int seconds)
@@ -25,7 +25,7 @@ internal static class Tables
         var results = new Dictionary<(string, string), List<(LoadResult Result, double Cpu)>>();
         for (int round = 0; round <= rounds; round++)
         {
-            foreach ((string row, Load how, _) in Rows)
+            foreach ((string row, Load how) in Rows)
             {
                 foreach (IContender contender in round % 2 == 0 ? contenders : contenders.Reverse())
                 {
@@ -41,8 +41,8 @@ internal static class Tables
             }
         }
         Console.WriteLine(
-            $"{"three copies",-28} {"",6} {"records/s",12} {"p50 ms",9} {"p99 ms",9} {"CPU s/M",9} {"Skep / it (range)",20}  target");
-        foreach ((string row, Load how, string target) in Rows)
+            $"{"three replicas",-28} {"",6} {"records/s",12} {"p50 ms",9} {"p99 ms",9} {"CPU s/M",9} {"Skep / it (range)",20}");
+        foreach ((string row, Load how) in Rows)
         {
             double Rate(string name) => Machine.Median(results[(row, name)].Select(static r => r.Result.PerSecond));
             foreach (string name in contenders.Select(static c => c.Name))
@@ -53,8 +53,7 @@ internal static class Tables
                 Console.WriteLine(
                     $"{row,-28} {name,6} {Rate(name),12:0} {Machine.Median(all.Select(static r => r.Result.P50 / 1e3)),9:0.00} "
                     + $"{Machine.Median(all.Select(static r => r.Result.P99 / 1e3)),9:0.00} "
-                    + $"{Machine.Median(all.Select(static r => r.Cpu / r.Result.Count * 1e6)),9:0.00} {ratio,20}  "
-                    + (name == "NATS" ? target : ""));
+                    + $"{Machine.Median(all.Select(static r => r.Cpu / r.Result.Count * 1e6)),9:0.00} {ratio,20}");
             }
             LoadResult alone = await load.RunAsync(
                 "produce", "mock", "t", $"{how.Bytes}", $"{how.LingerMs}", $"{how.BatchBytes}", "5", $"{how.Outstanding}", "0", "1", "1");
@@ -73,7 +72,7 @@ internal static class Tables
         }
         Console.WriteLine(
             $"producer to consumer, 1,000 records/s, linger 0: p50 {Machine.Median(results.Select(static r => r.P50 / 1e3)):0.00} ms, "
-            + $"p99 {Machine.Median(results.Select(static r => r.P99 / 1e3)):0.00} ms (target: p50 5 ms)");
+            + $"p99 {Machine.Median(results.Select(static r => r.P99 / 1e3)):0.00} ms");
     }
 
     public static async Task ReadAsync(LoadProgram load, int rounds)
@@ -119,8 +118,8 @@ internal static class Tables
                 return false;
             }
         });
-        Console.WriteLine($"{Many} partitions: started in {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s (target: 2), {memory:0} MB, "
-            + $"{before:0} MB without them (target: 200 more); 64 partitions in turn {spread.PerSecond / single.PerSecond:0.00} times the "
-            + "rate of one (target: 0.8)");
+        Console.WriteLine($"{Many} partitions: started in {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s, {memory:0} MB, "
+            + $"{before:0} MB without them; 64 partitions in turn {spread.PerSecond / single.PerSecond:0.00} times the "
+            + "rate of one");
     }
 }

@@ -1,4 +1,4 @@
-// What usage costs an agent, and the leader of a large cluster whose tasks come and go. No network, and a simulated clock.
+// Measures the cost of usage collection for an agent, and for the leader of a large cluster with task churn. No network; simulated clock.
 using System.Diagnostics;
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Time.Testing;
@@ -40,7 +40,7 @@ for (int period = 0; period < Periods; period++)
     if (periodMs.Count == PeriodsPerLine)
     {
         long memory = GC.GetTotalMemory(forceFullCollection: true) - memoryOfStore;
-        Console.WriteLine($"{(period + 1) * ReplacedPerPeriod:N0} tasks replaced: {memory / 1e6:0} MB, {Median(periodMs):0} ms a period");
+        Console.WriteLine($"{(period + 1) * ReplacedPerPeriod:N0} tasks replaced: {memory / 1e6:0} MB, {Median(periodMs):0} ms per period");
         periodMs.Clear();
     }
 }
@@ -58,7 +58,7 @@ static void MeasureAgent(int tasks)
     running.ForEach(task => task.Status.Container = new() { ContainerId = task.Id, Pid = process.Id });
     var meter = new UsageMeter(new KernelFiles(""), ".", TimeProvider.System);
     double ms = Median([.. Enumerable.Range(0, Periods).Select(_ => CpuMs(() => meter.Measure(running)))]);
-    Console.WriteLine($"An agent with {tasks} tasks: {ms:0.00} ms a period");
+    Console.WriteLine($"An agent with {tasks} tasks: {ms:0.00} ms per period");
     process.Kill();
 }
 

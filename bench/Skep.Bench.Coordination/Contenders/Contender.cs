@@ -11,34 +11,34 @@ internal abstract class Contender : IAsyncDisposable
 
     public abstract string Name { get; }
 
-    /// <summary>Where clients reach each server.</summary>
+    /// <summary>The client address of each server.</summary>
     public abstract IReadOnlyList<int> Ports { get; }
 
     /// <summary>The servers that run.</summary>
     public abstract IEnumerable<int> Pids { get; }
 
-    /// <summary>Processor time of all servers so far, user and kernel.</summary>
+    /// <summary>Total CPU time of all servers, user and kernel.</summary>
     public double CpuSeconds => Pids.Sum(Machine.CpuSeconds);
 
     /// <summary>Resident memory of all servers.</summary>
     public double RssMb => Pids.Sum(Machine.RssMb);
 
-    /// <summary>Every server, as the client takes them.</summary>
+    /// <summary>The connect string for all servers.</summary>
     public string Servers => Join(Ports);
 
     public abstract Task KillAsync(int server);
 
-    /// <summary>Starts a killed server on what it had written.</summary>
+    /// <summary>Restarts a killed server with its data.</summary>
     public abstract void StartAgain(int server);
 
     public abstract void EnsureAlive();
 
     public abstract ValueTask DisposeAsync();
 
-    /// <summary>Waits until every server has its part and takes writes.</summary>
+    /// <summary>Waits until every server is a leader or follower and accepts writes.</summary>
     public async Task ReadyAsync(LoadProgram load, CancellationToken ct)
     {
-        await UntilAsync("every server to have its part", static modes => modes.All(static m => m is not null), ct);
+        await UntilAsync("every server to join the ensemble", static modes => modes.All(static m => m is not null), ct);
         await load.RunAsync(ct, "ready", "--servers", Servers);
     }
 

@@ -2,7 +2,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Coordination;
 
-/// <summary>Managers of swarmd, with mTLS and an encrypted log between them as always.</summary>
+/// <summary>Skep managers, with mTLS and an encrypted log.</summary>
 internal sealed class Ours : Contender
 {
     private readonly int[] _ports;
@@ -17,16 +17,16 @@ internal sealed class Ours : Contender
 
     public override string Name => Linearizable ? "Skep lin." : "Skep";
 
-    /// <summary>Whether every read is.</summary>
+    /// <summary>Whether all reads are linearizable.</summary>
     public bool Linearizable { get; }
 
     public override IReadOnlyList<int> Ports => _ports;
 
     public override IEnumerable<int> Pids => _group.Pids;
 
-    /// <param name="programs">The folder with swarmd; null for bin/ of the repository.</param>
+    /// <param name="programs">The directory with swarmd; null for the repository's bin/.</param>
     /// <param name="members">How many managers.</param>
-    /// <param name="linearizable">Whether every read asks the leader for its place first.</param>
+    /// <param name="linearizable">Whether all reads are linearizable.</param>
     /// <param name="ct">Ends the wait.</param>
     public static async Task<Ours> StartAsync(string? programs, int members, bool linearizable, CancellationToken ct)
     {

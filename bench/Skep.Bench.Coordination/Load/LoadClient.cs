@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Skep.Bench.Coordination;
 
-/// <summary>A running load client: told to go on its input, and answering with lines on its output.</summary>
+/// <summary>A running load client, controlled through stdin. It reports results as lines on stdout.</summary>
 internal sealed class LoadClient : IAsyncDisposable
 {
     private static readonly TimeSpan LastWork = TimeSpan.FromSeconds(90);
@@ -31,18 +31,18 @@ internal sealed class LoadClient : IAsyncDisposable
         _process.StandardInput.Flush();
     }
 
-    /// <summary>Takes the next line of JSON.</summary>
-    /// <exception cref="InvalidOperationException">The client failed; has what it said.</exception>
+    /// <summary>Reads the next line of JSON.</summary>
+    /// <exception cref="InvalidOperationException">The client failed; the message has its output.</exception>
     public async Task<T> AnswerAsync<T>(CancellationToken ct) => JsonSerializer.Deserialize<T>(await LineAsync(ct), Names)!;
 
-    /// <summary>Closes its input, takes its last line, and waits for its end.</summary>
+    /// <summary>Closes stdin, reads the last line, and waits for the process to exit.</summary>
     public async Task<T> EndAsync<T>(CancellationToken ct)
     {
         _process.StandardInput.Close();
         return await AnswerAsync<T>(ct);
     }
 
-    /// <summary>Lets it close its sessions and end; one that does not is killed.</summary>
+    /// <summary>Lets the client close its sessions and exit, and kills it if it does not.</summary>
     public async Task EndedAsync(CancellationToken ct)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -61,5 +61,5 @@ internal sealed class LoadClient : IAsyncDisposable
     }
 
     private async Task<string> LineAsync(CancellationToken ct) =>
-        await _process.StandardOutput.ReadLineAsync(ct) ?? throw new InvalidOperationException($"the load client gave up: {await _errors}");
+        await _process.StandardOutput.ReadLineAsync(ct) ?? throw new InvalidOperationException($"the load client failed: {await _errors}");
 }

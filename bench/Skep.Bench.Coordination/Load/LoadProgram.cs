@@ -2,7 +2,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Coordination;
 
-/// <summary>The client in client/, compiled into a folder that is gone with it.</summary>
+/// <summary>The client in client/, compiled into a temporary directory.</summary>
 internal sealed class LoadProgram : IDisposable
 {
     private const string Compiler = "/usr/bin/gcc";
@@ -16,7 +16,7 @@ internal sealed class LoadProgram : IDisposable
 
     private string Path => System.IO.Path.Combine(_directory, "load");
 
-    /// <exception cref="InvalidOperationException">The compiler or the library is missing, or the source is refused.</exception>
+    /// <exception cref="InvalidOperationException">The compiler or the library is missing, or compilation failed.</exception>
     public static async Task<LoadProgram> CompileAsync()
     {
         if (!File.Exists(Compiler) || !File.Exists(Header))
@@ -41,7 +41,7 @@ internal sealed class LoadProgram : IDisposable
 
     public LoadClient Start(params string[] arguments) => new(Path, arguments);
 
-    /// <summary>Starts one that ends by itself, and returns when it has.</summary>
+    /// <summary>Runs a client to completion.</summary>
     public async Task RunAsync(CancellationToken ct, params string[] arguments)
     {
         await using LoadClient client = Start(arguments);

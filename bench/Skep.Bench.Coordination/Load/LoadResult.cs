@@ -1,17 +1,17 @@
 namespace Skep.Bench.Coordination;
 
-/// <summary>One line of a load client's; what a mode does not tell is 0.</summary>
-/// <param name="Count">Answers without an error.</param>
-/// <param name="Seconds">How long it went on.</param>
-/// <param name="Errors">Answers with an error, or sessions lost.</param>
-/// <param name="GapMs">The longest time between two answers.</param>
-/// <param name="CpuSeconds">The client's own processor time.</param>
-/// <param name="Histogram">Latencies in microseconds, and how often each came.</param>
+/// <summary>One result line of a load client. Fields that a mode does not report are 0.</summary>
+/// <param name="Count">Successful responses.</param>
+/// <param name="Seconds">The duration.</param>
+/// <param name="Errors">Error responses, or lost sessions.</param>
+/// <param name="GapMs">The longest time between two responses.</param>
+/// <param name="CpuSeconds">The client's own CPU time.</param>
+/// <param name="Histogram">A histogram of latencies in microseconds.</param>
 internal sealed record LoadResult(long Count, double Seconds, long Errors, double GapMs, double CpuSeconds, long[][]? Histogram)
 {
     public double PerSecond => Count / Seconds;
 
-    /// <summary>What several clients did beside each other.</summary>
+    /// <summary>Merges the results of concurrent clients.</summary>
     public static LoadResult Together(IReadOnlyCollection<LoadResult> results) => new(
         results.Sum(static r => r.Count),
         results.Max(static r => r.Seconds),
@@ -36,11 +36,11 @@ internal sealed record LoadResult(long Count, double Seconds, long Errors, doubl
     }
 }
 
-/// <summary>What became of many sessions.</summary>
+/// <summary>The result of opening many sessions.</summary>
 /// <param name="Open">How many are open.</param>
 /// <param name="Seconds">How long it took to open them.</param>
 /// <param name="Errors">How many were lost.</param>
 internal sealed record SessionResult(int Open, double Seconds, int Errors);
 
-/// <summary>How many watches a write fired, and how long after it the last one's event came.</summary>
+/// <summary>The number of watches that a write fired, and the delay until the last event.</summary>
 internal sealed record WatchResult(int Count, double IssueToLastUs, double AnswerToLastUs);

@@ -3,8 +3,8 @@ using Skep.Bench.Shared;
 namespace Skep.Bench.Coordination;
 
 /// <summary>
-/// What etcd's linearizable reads come to in the same rounds, for comparison alone: it speaks another protocol, so that its client is
-/// another too, in this process.
+/// Measures etcd's linearizable reads in the same rounds. It uses a different protocol and an in-process client, so the results are only a
+/// rough comparison.
 /// </summary>
 internal sealed class EtcdReads : IAsyncDisposable
 {
@@ -14,12 +14,12 @@ internal sealed class EtcdReads : IAsyncDisposable
 
     private EtcdReads(Etcd etcd) => _etcd = etcd;
 
-    /// <returns>Null where etcd is not here.</returns>
+    /// <returns>Null if etcd is not installed.</returns>
     public static async Task<EtcdReads?> StartAsync(int members)
     {
         if (!File.Exists(Etcd.Program))
         {
-            Console.WriteLine("no etcd is here to compare linearizable reads with: apt-get install etcd-server");
+            Console.WriteLine("the comparison of linearizable reads needs etcd: apt-get install etcd-server");
             return null;
         }
         var etcd = new Etcd(Path.GetTempPath(), members);
@@ -49,7 +49,7 @@ internal sealed class EtcdReads : IAsyncDisposable
             + $"{Machine.Median(_runs.Select(static r => r.Percentile(0.5))),8:0.00} "
             + $"{Machine.Median(_runs.Select(static r => r.Percentile(0.99))),8:0.00} "
             + $"{Machine.Median(_runs.Select(static r => r.CpuMicroseconds)) / 1000,14:0.0000}");
-        Console.WriteLine($"{"",-27} {"",11}  {Machine.Median(ours.Zip(_runs, static (o, e) => o / e.PerSecond)):0.0}x etcd's a second");
+        Console.WriteLine($"{"",-27} {"",11}  {Machine.Median(ours.Zip(_runs, static (o, e) => o / e.PerSecond)):0.0}x etcd's per second");
     }
 
     public ValueTask DisposeAsync() => _etcd.DisposeAsync();

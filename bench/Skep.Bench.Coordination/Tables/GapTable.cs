@@ -2,7 +2,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Coordination;
 
-/// <summary>How long no write is acknowledged to anybody when the leader is killed.</summary>
+/// <summary>Measures the longest write stall when the leader is killed.</summary>
 internal static class GapTable
 {
     private const int Outstanding = 64;
@@ -13,8 +13,8 @@ internal static class GapTable
     public static async Task RunAsync(Rig rig)
     {
         Console.WriteLine(
-            $"3 servers, {Outstanding} sets outstanding over all of them, the leader killed (-9): the longest time without an answer; "
-            + $"load {Machine.Load} when it began");
+            $"3 servers, {Outstanding} sets outstanding over all of them, the leader killed (-9): longest stall; "
+            + $"load {Machine.Load} at start");
         await using Contenders contenders = await rig.StartAsync(3);
         var gaps = contenders.ToDictionary(static c => c.Name, static _ => new List<double>());
         for (int kill = 0; kill < rig.Options.Kills; kill++)
@@ -28,12 +28,12 @@ internal static class GapTable
         {
             Console.WriteLine($"{name,-10} median {Machine.Median(its):N0} ms of {string.Join(", ", its.Select(static g => $"{g:N0}"))}");
         }
-        Verdict.Print(gaps.ToDictionary(static g => g.Key, static g => Machine.Median(g.Value)), 1.0 / 3, "without an answer");
+        Verdict.Print(gaps.ToDictionary(static g => g.Key, static g => Machine.Median(g.Value)), "longest stall");
     }
 
     private static async Task<double> KillAsync(Rig rig, Contender contender)
     {
-        // One client process sees all answers; its sessions go on to another server by themselves.
+        // One client process sees all responses; its sessions fail over automatically.
         await using LoadClient client = rig.Load.Start(
             "gap", "--servers", contender.Servers, "--outstanding", $"{Outstanding}", "--sessions", "6",
             "--seconds", $"{(BeforeTheKill + AfterTheKill).TotalSeconds}", "--timeout", $"{TimeoutMs}");

@@ -1,13 +1,13 @@
 namespace Skep.Bench.Coordination;
 
-/// <summary>One measurement of one row: what the clients saw, and what it cost the servers.</summary>
+/// <summary>One measurement of one row: the clients' results and the servers' CPU time.</summary>
 internal sealed record RateRun(LoadResult Load, double ServerCpuSeconds)
 {
     public double CpuSecondsPerThousand => ServerCpuSeconds / Load.Count * 1000;
 
     public static async Task<RateRun> RunAsync(Rig rig, Contender contender, Rate rate, double seconds)
     {
-        // A lone session speaks to the leader.
+        // A single session connects to the leader.
         string servers = rate.Followers ? await contender.FollowersAsync(rig.Ct) : await contender.LeaderFirstAsync(rig.Ct);
         int clients = Math.Min(rig.Options.Clients, rate.Outstanding);
         var running = new List<LoadClient>();

@@ -2,7 +2,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Coordination;
 
-/// <summary>Operations a second, their latency, and the servers' processor time: all contenders in the same rounds.</summary>
+/// <summary>Measures throughput, latency and server CPU time for all contenders in the same rounds.</summary>
 internal static class RateTable
 {
     private const double WarmUpSeconds = 2;
@@ -15,7 +15,7 @@ internal static class RateTable
             [.. Rate.All.SelectMany(rate => contenders.Where(c => Runs(c, rate)).Select(c => (rate, c)))];
         Console.WriteLine(
             $"3 servers, {rig.Options.Clients} client processes ({rig.Options.Client}) of 3 sessions each that share what is "
-            + $"outstanding; medians of {rig.Options.Rounds} rounds of {rig.Options.Seconds} s; load {Machine.Load} when it began");
+            + $"outstanding; medians of {rig.Options.Rounds} rounds of {rig.Options.Seconds} s; load {Machine.Load} at start");
         foreach ((Rate rate, Contender contender) in plan)
         {
             await RateRun.RunAsync(rig, contender, rate, WarmUpSeconds);
@@ -51,10 +51,10 @@ internal static class RateTable
         {
             Console.WriteLine($"memory of the 3 servers of {contender.Name} after that: {contender.RssMb:N0} MiB resident");
         }
-        Console.WriteLine($"load {Machine.Load} when it ended");
+        Console.WriteLine($"load {Machine.Load} at end");
     }
 
-    // Reads are linearizable for a whole server, so that row has servers of its own.
+    // The read mode is a server setting, so this row has its own servers.
     private static bool Runs(Contender contender, Rate rate) =>
         (contender is Ours { Linearizable: true }) == (rate == Rate.LinearizableGet);
 
@@ -76,11 +76,7 @@ internal static class RateTable
         double rates = Machine.Median(ours.Zip(theirs, static (o, t) => o.Load.PerSecond / t.Load.PerSecond));
         double costs = Machine.Median(ours.Zip(theirs, static (o, t) => t.CpuSecondsPerThousand / o.CpuSecondsPerThousand));
         double tails = Median(ours, static r => r.Load.PercentileMs(0.99)) / Median(theirs, static r => r.Load.PercentileMs(0.99));
-        bool met = (rate.PerCpuSecond ? costs : rates) >= rate.Wanted && (rate.Mode != "set" || tails < 1);
-        Console.WriteLine(
-            $"{"",-27} {"",11}  {rates:0.0}x a second, {costs:0.0}x a server CPU second, p99 {tails:0.00}x; "
-            + $"wanted >= {rate.Wanted}x "
-            + $"{(rate.PerCpuSecond ? "a server CPU second" : "a second")}{(rate.Mode == "set" ? ", lower p99" : "")}: {Verdict.Of(met)}");
+        Console.WriteLine($"{"",-27} {"",11}  {rates:0.0}x per second, {costs:0.0}x per server CPU second, p99 {tails:0.00}x");
     }
 
     private static double Median(List<RateRun> runs, Func<RateRun, double> figure) => Machine.Median(runs.Select(figure));

@@ -3,10 +3,9 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Coordination;
 
-/// <summary>What many sessions cost that only ping: the contenders one after the other, each with the machine to itself.</summary>
+/// <summary>Measures the cost of many idle sessions, for one contender at a time.</summary>
 internal static class SessionTable
 {
-    private const double WantedPartOfACore = 0.05;
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(30);
 
@@ -15,9 +14,9 @@ internal static class SessionTable
         int count = rig.Options.Sessions;
         Console.WriteLine(
             $"{count:N0} idle sessions on 3 servers, timeout 30 s, a ping every 10 s; measured over {Idle.TotalSeconds} s; load "
-            + $"{Machine.Load} when it began");
+            + $"{Machine.Load} at start");
         Console.WriteLine(
-            $"{"",-10} {"opened in s",12} {"MiB before",11} {"MiB with them",14} {"KiB a session",14} {"of a core",10} {"lost",5}");
+            $"{"",-10} {"opened in s",12} {"MiB before",11} {"MiB with them",14} {"KiB per session",14} {"of a core",10} {"lost",5}");
         var memory = new Dictionary<string, double>();
         var added = new Dictionary<string, double>();
         foreach (Options options in rig.Options.OneByOne())
@@ -38,12 +37,8 @@ internal static class SessionTable
             Console.WriteLine(
                 $"{contender.Name,-10} {opened.Seconds,12:0.0} {before,11:N0} {with,14:N0} {(with - before) * 1024 / count,14:0.0} "
                 + $"{part,10:P1} {ended.Errors,5}");
-            if (contender is Ours)
-            {
-                Console.WriteLine($"  wanted < {WantedPartOfACore:P0} of a core: {Verdict.Of(part < WantedPartOfACore)}");
-            }
         }
-        Verdict.Print(memory, 1.0 / 4, "memory with the sessions");
-        Verdict.Print(added, what: "what the sessions added");
+        Verdict.Print(memory, "memory with the sessions");
+        Verdict.Print(added, "memory added by the sessions");
     }
 }

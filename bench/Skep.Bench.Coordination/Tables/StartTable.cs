@@ -3,7 +3,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Coordination;
 
-/// <summary>How long a killed server with many nodes needs until it answers its first read.</summary>
+/// <summary>Measures the time from restarting a server with many znodes to its first response.</summary>
 internal static class StartTable
 {
     private const string Root = "/many";
@@ -14,8 +14,8 @@ internal static class StartTable
         int nodes = rig.Options.Nodes;
         string last = $"{Root}/{(nodes - 1) / 1000}/{nodes - 1}";
         Console.WriteLine(
-            $"one server with {nodes:N0} nodes of {rig.Options.NodeBytes} bytes, killed, from its start to the first answered getData; "
-            + $"{rig.Options.Rounds} rounds after one that does not count; load {Machine.Load} when it began");
+            $"one server with {nodes:N0} nodes of {rig.Options.NodeBytes} bytes, killed, from its start to the first getData response; "
+            + $"{rig.Options.Rounds} rounds after a warm-up; load {Machine.Load} at start");
         await using Contenders contenders = await rig.StartAsync(1);
         foreach (Contender contender in contenders)
         {
@@ -32,11 +32,11 @@ internal static class StartTable
                 $"{rig.Options.NodeBytes}");
             LoadResult filled = await fill.AnswerAsync<LoadResult>(rig.Ct);
             Console.WriteLine(
-                $"{contender.Name,-10} {filled.PerSecond,9:N0} nodes a second made by multis of 100; {contender.RssMb:N0} MiB resident");
+                $"{contender.Name,-10} {filled.PerSecond,9:N0} nodes per second made by multis of 100; {contender.RssMb:N0} MiB resident");
             await contender.KillAsync(0);
         }
 
-        // After a start both write a snapshot, and are given the time for it once: they begin with that from then on.
+        // Both write a snapshot after startup. Wait for it once, so that later rounds start from it.
         var seconds = contenders.ToDictionary(static c => c.Name, static _ => new List<double>());
         for (int round = 0; round <= rig.Options.Rounds; round++)
         {
@@ -64,6 +64,6 @@ internal static class StartTable
         {
             Console.WriteLine($"{name,-10} median {Machine.Median(its):0.00} s");
         }
-        Verdict.Print(seconds.ToDictionary(static s => s.Key, static s => Machine.Median(s.Value)), 1.0 / 5, "to the first answer");
+        Verdict.Print(seconds.ToDictionary(static s => s.Key, static s => Machine.Median(s.Value)), "to the first response");
     }
 }

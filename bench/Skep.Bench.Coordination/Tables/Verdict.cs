@@ -1,17 +1,14 @@
 namespace Skep.Bench.Coordination;
 
-/// <summary>Ours beside ZooKeeper's.</summary>
+/// <summary>Compares Skep with ZooKeeper.</summary>
 internal static class Verdict
 {
-    public static string Of(bool met) => met ? "met" : "NOT met";
-
-    /// <summary>Prints how ours compares where both ran, and less is better.</summary>
-    public static void Print(IReadOnlyDictionary<string, double> figures, double? wantedPart = null, string what = "ours")
+    /// <summary>Prints the ratio of two results where lower is better, if both contenders ran.</summary>
+    public static void Print(IReadOnlyDictionary<string, double> results, string what)
     {
-        if (figures.TryGetValue("Skep", out double ours) && figures.TryGetValue("ZooKeeper", out double theirs))
+        if (results.TryGetValue("Skep", out double ours) && results.TryGetValue("ZooKeeper", out double theirs))
         {
-            string wanted = wantedPart is { } part ? $"; wanted <= {part:0.00}: {Of(ours <= theirs * part)}" : "";
-            Console.WriteLine($"  {what}: {ours / theirs:0.00} of ZooKeeper's, 1/{theirs / ours:0.0}{wanted}");
+            Console.WriteLine($"  {what}: {ours / theirs:0.00} of ZooKeeper's, 1/{theirs / ours:0.0}");
         }
     }
 }

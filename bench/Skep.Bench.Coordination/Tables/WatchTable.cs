@@ -2,7 +2,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Coordination;
 
-/// <summary>How long it takes until the last of many clients has heard of one write.</summary>
+/// <summary>Measures the time until the last of many watchers is notified of one write.</summary>
 internal static class WatchTable
 {
     public static async Task RunAsync(Rig rig)
@@ -10,7 +10,7 @@ internal static class WatchTable
         int count = rig.Options.Sessions;
         Console.WriteLine(
             $"{count:N0} sessions on 3 servers, each with a watch on one node, which is written; {rig.Options.Rounds} rounds after one "
-            + $"that does not count; load {Machine.Load} when it began");
+            + $"that does not count; load {Machine.Load} at start");
         await using Contenders contenders = await rig.StartAsync(3);
         var clients = new List<LoadClient>();
         try
@@ -33,7 +33,7 @@ internal static class WatchTable
                     }
                 }
             }
-            Console.WriteLine($"{"",-10} {"write issued to last event, ms",31} {"write answered to last event, ms",33}");
+            Console.WriteLine($"{"",-10} {"write issued to last event, ms",31} {"write response to last event, ms",33}");
             foreach ((string name, List<WatchResult> results) in fired)
             {
                 Console.WriteLine(
@@ -42,7 +42,6 @@ internal static class WatchTable
             }
             Verdict.Print(
                 fired.ToDictionary(static f => f.Key, static f => Machine.Median(f.Value.Select(static r => r.IssueToLastUs))),
-                1.0 / 3,
                 "to the last event");
         }
         finally

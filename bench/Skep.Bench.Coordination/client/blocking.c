@@ -1,4 +1,4 @@
-// What needs one connection only: the nodes made beforehand, the first answer of a server, and whether servers take writes.
+// Single-connection operations: creating znodes, waiting for the first response, and checking that servers accept writes.
 #include "frames.h"
 
 #include <errno.h>
@@ -14,7 +14,7 @@
 #define ATTEMPTS 100
 #define ATTEMPT_EVERY_NS 10000000
 
-// Connects; without waiting, the connection may still be under way. -1: nobody there.
+// Connects. In non-blocking mode, the connection may still be in progress. Returns -1 on failure.
 int dial(const char *server, int wait)
 {
     char host[256];
@@ -55,7 +55,7 @@ int send_all(int fd, const struct frame *f)
     return 0;
 }
 
-// Receives one frame with its length; returns how long it is, or -1.
+// Receives one length-prefixed frame. Returns its length, or -1.
 int receive(int fd, char *into, size_t size)
 {
     size_t have = 0, want = 4;
@@ -75,7 +75,7 @@ int receive(int fd, char *into, size_t size)
     return (int)have;
 }
 
-// A session on a socket that waits, or -1.
+// Opens a session on a blocking socket. Returns -1 on failure.
 int open_blocking(const char *server, int timeout_ms)
 {
     static struct frame f;
@@ -92,7 +92,7 @@ int open_blocking(const char *server, int timeout_ms)
     return fd;
 }
 
-// Asks on a socket that waits; returns the answer's error code.
+// Sends a request on a blocking socket, and returns the response's error code.
 int ask_once(int fd, const struct frame *f, char *reply, size_t size)
 {
     if (send_all(fd, f) || receive(fd, reply, size) < REPLY_HEAD_BYTES) {
@@ -101,13 +101,13 @@ int ask_once(int fd, const struct frame *f, char *reply, size_t size)
     return int_at(reply + 16);
 }
 
-// A server that starts may take a connection and never answer on it, so a new attempt begins all the time beside those under way.
+// A starting server may accept a connection and never respond on it, so attempts overlap.
 struct attempt {
     int fd;
     int asked;
 };
 
-// Takes an attempt on; says whether the answer is there, and its error code.
+// Advances an attempt. Reports whether the response has arrived, and its error code.
 static int go_on(struct attempt *a, const struct frame *f, int *error)
 {
     static char reply[1024];
@@ -120,7 +120,7 @@ static int go_on(struct attempt *a, const struct frame *f, int *error)
     return a->asked++;
 }
 
-// Asks until there is an answer; returns its error code.
+// Retries until there is a response, and returns its error code.
 static int ask(const char *server, const struct frame *f, int timeout_ms)
 {
     static struct frame opening;
@@ -131,7 +131,7 @@ static int ask(const char *server, const struct frame *f, int timeout_ms)
     make_connect(&opening, timeout_ms);
     for (int64_t began = now_ns(), next_ns = 0; !answered;) {
         if (now_ns() - began > PATIENCE_NS) {
-            die("%s gave no answer", server);
+            die("%s did not respond", server);
         }
         if (now_ns() >= next_ns) {
             struct attempt *a = &attempts[next++ % ATTEMPTS];
@@ -167,7 +167,7 @@ int run_first(const struct options *o)
     make_get(&f, 1, o->path, 0);
     int error = ask(o->servers[0], &f, o->timeout_ms);
     if (error) {
-        die("%s answered a getData of %s with %d", o->servers[0], o->path, error);
+        die("%s: getData of %s returned %d", o->servers[0], o->path, error);
     }
     puts("{}");
     return 0;

@@ -66,7 +66,7 @@ static inline void put_create(struct frame *f, const char *path, size_t data_byt
     put_string(f, path);
     put_int(f, (int32_t)data_bytes);
     put_zeros(f, data_bytes);
-    put_int(f, 1); // one rule: all rights for anyone
+    put_int(f, 1); // one ACL entry: all permissions for anyone
     put_int(f, 31);
     put_string(f, "world");
     put_string(f, "anyone");
@@ -105,7 +105,7 @@ static inline void make_set(struct frame *f, int32_t xid, const char *path)
     put_string(f, path);
     put_int(f, DATA_BYTES);
     put_zeros(f, DATA_BYTES);
-    put_int(f, -1); // whatever version
+    put_int(f, -1); // any version
     end(f);
 }
 

@@ -1,4 +1,4 @@
-// Requests a second through libzookeeper-mt: so many outstanding, each answer brings the next request.
+// Throughput through libzookeeper-mt, with a fixed number of requests in flight.
 #include "tally.h"
 
 #include <stdatomic.h>
@@ -18,7 +18,7 @@ struct session {
     char hosts[512];
     struct call *calls;
     int call_count;
-    atomic_int parked; // calls that the handle does not take any more
+    atomic_int parked; // calls that the expired handle rejected
     atomic_uint next;
     struct tally tally;
 } __attribute__((aligned(64)));
@@ -32,7 +32,7 @@ static atomic_int in_flight;
 
 static void issue(struct call *call);
 
-// Runs on the session's own completion thread, so that what is the session's needs no lock.
+// Runs on the session's completion thread, so session state needs no lock.
 static void take(struct call *call, int result)
 {
     struct session *s = call->session;
@@ -97,7 +97,7 @@ static zhandle_t *open_session(const char *hosts, int timeout_ms)
     if (!handle) {
         die("no session with %s", hosts);
     }
-    // Else it asks for the servers' addresses again before every wait, which costs more than the request.
+    // Otherwise the library resolves the addresses before every poll, which costs more than the request.
     zoo_set_servers_resolution_delay(handle, -1);
     return handle;
 }
@@ -121,7 +121,7 @@ static void make(zhandle_t *handle, const char *path)
     }
 }
 
-// Each session keeps to one server, and goes to the others only when that one is gone.
+// Each session prefers one server, and fails over to the others.
 static void name_hosts(const struct options *o, int first, char *hosts, size_t size)
 {
     hosts[0] = 0;
@@ -148,7 +148,7 @@ int run_library(const struct options *o, enum operation operation)
         s->handle = open_session(s->hosts, o->timeout_ms);
     }
 
-    // What is made beforehand, and what is looked at in the end, has a session of its own.
+    // Setup and verification use a separate session.
     zhandle_t *aside = open_session(sessions[0].hosts, o->timeout_ms);
     wait_connected(aside, sessions[0].hosts);
     make(aside, "/bench");
@@ -159,7 +159,7 @@ int run_library(const struct options *o, enum operation operation)
     }
     for (int i = 0; i < count; i++) {
         wait_connected(sessions[i].handle, sessions[i].hosts);
-        // A follower may be behind by what has just been made at another server.
+        // A follower may not have the new znodes yet.
         while (zoo_exists(sessions[i].handle, paths[NODES - 1], 0, NULL) != ZOK) {
             usleep(1000);
         }
@@ -183,7 +183,7 @@ int run_library(const struct options *o, enum operation operation)
         for (int i = 0; i < count; i++) {
             struct session *s = &sessions[i];
             if (atomic_load(&s->parked) == s->call_count) {
-                // The session expired: another takes its place and its calls.
+                // The session expired: a new one takes over its calls.
                 zookeeper_close(s->handle);
                 s->handle = open_session(s->hosts, o->timeout_ms);
                 atomic_store(&s->parked, 0);
@@ -206,7 +206,7 @@ int run_library(const struct options *o, enum operation operation)
         zookeeper_close(sessions[i].handle);
     }
 
-    // The next measurement must not pay for the end of this one's ephemerals.
+    // The next measurement must not include the deletion of this one's ephemeral znodes.
     struct Stat queue = {.numChildren = 1};
     for (int waited_ms = 0; what == CREATE && waited_ms < 60000 && queue.numChildren > 0; waited_ms += 50) {
         usleep(50000);

@@ -1,4 +1,4 @@
-// What the parts of the load client share.
+// Declarations shared by the load client.
 #ifndef LOAD_H
 #define LOAD_H
 

@@ -1,12 +1,12 @@
-// The client both contenders are measured with.
+// The load client for both systems.
 //   load set|get|create|mix|gap --servers a:1,b:2 --outstanding N --sessions N --seconds S [--timeout MS]
 //        [--client library|sockets]
-//       says "ready", starts at "go" on stdin, and prints one line of JSON
-//   load sessions|watches N --servers ...   opens N sessions, says so in JSON, and holds them until stdin closes;
+//     prints "ready", starts on "go" from stdin, and prints one line of JSON
+//   load sessions|watches N --servers ...   opens N sessions, reports them in JSON, and holds them until stdin closes;
 //       at each "go" every session sets a watch on one node, which is then written: one line of JSON
-//   load fill N --servers ...               makes N nodes by pipelined multis
-//   load first --servers a:1 --path P       ends with the first answered getData
-//   load ready --servers ...                ends when each server has taken a create
+//   load fill N --servers ...               creates N znodes with pipelined multis
+//   load first --servers a:1 --path P       exits after the first getData response
+//   load ready --servers ...                exits when each server has accepted a create
 #include "load.h"
 
 #include <signal.h>

@@ -1,4 +1,4 @@
-// Many sessions in one thread: the library has two threads a session. They ping, and each may watch one node.
+// Many sessions on one thread, because the library uses two threads per session. They ping, and each may watch one znode.
 #include "frames.h"
 
 #include <errno.h>
@@ -35,7 +35,7 @@ static void lose(struct connection *c)
     close(c->fd);
 }
 
-// Frames this small go whole or not at all.
+// Frames this small are sent atomically.
 static void say(struct connection *c, const struct frame *f)
 {
     if (send(c->fd, f->bytes, f->length, 0) != (ssize_t)f->length) {
@@ -59,7 +59,7 @@ static void open_next(const struct options *o, int index)
 static void take_frame(struct connection *c)
 {
     if (c->state == ASKING) {
-        // Pings of sessions opened together would come together.
+        // Spread out the pings of sessions that were opened together.
         c->state = OPEN;
         c->ping_ns = now_ns() + (int64_t)((double)ping_every_ns * rand() / RAND_MAX);
         opening--;
@@ -95,7 +95,7 @@ static void read_from(struct connection *c)
     }
 }
 
-// Serves all connections once, waiting at most so long; says whether stdin has something.
+// Polls all connections once, with a timeout. Returns whether stdin is readable.
 static int serve(int wait_ms)
 {
     static struct epoll_event events[512];
@@ -179,7 +179,7 @@ static void fire(const struct options *o)
     if (send_all(writer, &f)) {
         die("the writer lost its connection");
     }
-    // The writer's answer is looked at between the events, and stands among them.
+    // The writer's response is polled together with the events.
     int64_t answered = 0;
     char reply[256];
     while (fired < total || !answered) {
@@ -209,7 +209,7 @@ int run_sessions(const struct options *o)
     make_ping(&ping_frame);
     make_get(&arm_frame, XID_ARM, WATCHED, 1);
 
-    // Makes the node before any session looks for it.
+    // Create the znode before any session watches it.
     close(open_writer(o));
     int64_t began = now_ns();
     for (int next = 0; opened < total;) {

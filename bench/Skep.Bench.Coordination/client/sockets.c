@@ -1,5 +1,5 @@
-// Requests a second with frames on sockets, all sessions in one thread. The library takes seven calls of the kernel a request, which
-// on few cores is most of what is measured of a fast server; this takes one for as many as there are.
+// Throughput with raw sockets, all sessions on one thread. The library makes seven system calls per request, which dominates the
+// measurement of a fast server on few cores. This client makes one per batch.
 #include "frames.h"
 #include "tally.h"
 
@@ -12,7 +12,7 @@
 #define FRAME_BYTES 512 // no request is longer
 #define INPUT_BYTES (256 * 1024)
 
-// Answers come in the order of the requests, so a ring of times is all there is to know of those under way.
+// Responses arrive in request order, so a ring of send times tracks all requests in flight.
 struct session {
     int fd;
     int window, first, under_way;
@@ -154,7 +154,7 @@ static void open_session(struct session *s, const char *server, int window, cons
     if (s->fd < 0) {
         die("no session with %s", server);
     }
-    // A follower may be behind by what has just been made at another server.
+    // A follower may not have the new znodes yet.
     while (ask_once(s->fd, &templates[0][NODES - 1], reply, sizeof reply)) {
         usleep(1000);
     }
@@ -167,7 +167,7 @@ static void open_session(struct session *s, const char *server, int window, cons
     epoll_ctl(poller, EPOLL_CTL_ADD, s->fd, &wanted);
 }
 
-// Closes every session, and waits until the ephemerals of all are gone: the next measurement must not pay for them.
+// Closes all sessions and waits for their ephemeral znodes to be deleted, so that this does not affect the next measurement.
 static void finish(struct session *sessions, int count, const struct options *o)
 {
     static struct frame f;
@@ -186,7 +186,7 @@ static void finish(struct session *sessions, int count, const struct options *o)
     f.bytes[f.length++] = 0;
     end(&f);
     for (int waited_ms = 0; aside >= 0 && waited_ms < 60000; waited_ms += 50) {
-        // Among the stat's fields, children are the last but one.
+        // numChildren is the second-to-last field of the stat.
         if (ask_once(aside, &f, reply, sizeof reply) || int_at(reply + REPLY_HEAD_BYTES + 56) == 0) {
             break;
         }

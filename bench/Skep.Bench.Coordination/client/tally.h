@@ -1,4 +1,4 @@
-// What is counted of answers: how many, how long each took, and the longest time without one.
+// Response statistics: count, latency histogram and longest stall.
 #ifndef TALLY_H
 #define TALLY_H
 
@@ -27,10 +27,10 @@ static inline void count_answer(struct tally *t, int64_t us)
 void add_tally(struct tally *to, const struct tally *one);
 void print_tally(const struct tally *t, double seconds, int64_t gap_ns);
 
-// Says that all is prepared and waits for "go".
+// Prints "ready" and waits for "go".
 void wait_go(void);
 
-// Whether whoever started this is gone, looking for so long.
+// Polls, with a timeout, whether the parent has exited.
 int is_orphan(int wait_ms);
 
 #endif

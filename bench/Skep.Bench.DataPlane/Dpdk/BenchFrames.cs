@@ -3,10 +3,10 @@ using Skep.DataPlane.Packets;
 
 namespace Skep.Bench.DataPlane.Dpdk;
 
-/// <summary>Frames such as testpmd makes.</summary>
+/// <summary>Frames like those that testpmd generates.</summary>
 internal static class BenchFrames
 {
-    /// <summary>An IPv4 datagram of UDP between testpmd's usual addresses and ports.</summary>
+    /// <summary>A UDP datagram with testpmd's default IPv4 addresses and ports.</summary>
     public static byte[] Udp(int bytes)
     {
         byte[] frame = new byte[bytes];

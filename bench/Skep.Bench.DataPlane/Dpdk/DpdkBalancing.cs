@@ -2,20 +2,17 @@ using Skep.DataPlane.Balancing.Configuration;
 
 namespace Skep.Bench.DataPlane.Dpdk;
 
-/// <summary>
-/// The whole way through the balancer, from one DPDK port to another and, in turns, between memory ports; generator included,
-/// on one core.
-/// </summary>
+/// <summary>Measures the full balancer on one core, including the generator, alternating between DPDK ports and memory ports.</summary>
 internal static class DpdkBalancing
 {
     private const int Runs = 5;
     private const long Packets = 3_000_000;
     private static readonly Case[] Cases =
     [
-        new("ports alone", 1_000, null, 32, null),
-        new("nat, 1 000 flows", 1_000, BalanceMode.Nat, 32, null),
-        new("dsr, 1 000 flows", 1_000, BalanceMode.Dsr, 32, null),
-        new("nat, 1 M flows", 1_000_000, BalanceMode.Nat, 32, null),
+        new("ports alone", 1_000, null, 32),
+        new("nat, 1 000 flows", 1_000, BalanceMode.Nat, 32),
+        new("dsr, 1 000 flows", 1_000, BalanceMode.Dsr, 32),
+        new("nat, 1 M flows", 1_000_000, BalanceMode.Nat, 32),
     ];
 
     /// <summary>Measures on the calling thread and prints.</summary>
@@ -28,7 +25,7 @@ internal static class DpdkBalancing
             List<double> over = [], within = [];
             dpdk.Open();
             memory.Open();
-            // The compiler works beside and needs some rounds, and some time, before it has done with what is hot.
+            // Warm up, and give the background JIT time to optimize the hot paths.
             for (int run = -4; run < Runs; run++)
             {
                 double one = dpdk.Run(Packets).Wall, other = memory.Run(Packets).Wall;

@@ -6,15 +6,14 @@ using Skep.DataPlane.Ports.Dpdk;
 namespace Skep.Bench.DataPlane.Dpdk;
 
 /// <summary>
-/// Our DPDK port beside DPDK's own testpmd, both on the same core in turns, in C# and C: the same devices, memory, number of mbufs,
-/// burst and work on each packet. usage: Skep.Bench.DataPlane dpdk [pairs] [seconds a run] [part of a case's name]
+/// Compares Skep's DPDK port with testpmd, alternating on one core with the same devices, memory, mbufs, burst size and per-packet work.
+/// usage: Skep.Bench.DataPlane dpdk [pairs] [seconds per run] [case filter]
 /// </summary>
 internal static class DpdkBench
 {
     public const int Buffers = 8192;
     public const int MemoryMb = 128;
     private const int HugePagesMb = 3 * MemoryMb;
-    private const double BestCaseMpps = 80;
     private static readonly DpdkCase[] Cases =
     [
         new("io", false, 32),
@@ -45,7 +44,7 @@ internal static class DpdkBench
                 + $"of {lasting.TotalSeconds} s");
         using var testpmd = new Testpmd(core, hugePages);
         double best = 0;
-        Console.WriteLine($"{"Mpps",-30} {"ours",7} {"testpmd",8} {"ratio",6} {"least",6} {"most",6} {"bytes",6} bar 1.00");
+        Console.WriteLine($"{"Mpps",-30} {"ours",7} {"testpmd",8} {"ratio",6} {"min",6} {"max",6} {"bytes",6}");
         foreach (DpdkCase what in cases)
         {
             (List<double> ours, List<double> theirs, long allocated) = Measure(what, testpmd, core, pairs, lasting);
@@ -54,7 +53,7 @@ internal static class DpdkBench
             best = Math.Max(best, Median(ours));
             Console.WriteLine(
                 $"{what.Name,-30} {Median(ours),7:F1} {Median(theirs),8:F1} {ratio,6:F3} {ratios[0],6:F2} {ratios[^1],6:F2} "
-                + $"{allocated,6} {(ratio >= 1 ? "met" : "missed")}");
+                + $"{allocated,6}");
         }
         var balancing = new Thread(() =>
         {
@@ -64,12 +63,12 @@ internal static class DpdkBench
         balancing.Start();
         balancing.Join();
         Console.WriteLine(
-            $"best case {best:F1} Mpps: {(best >= BestCaseMpps ? "met" : "missed")} {BestCaseMpps}; load "
+            $"best case {best:F1} Mpps; load "
             + $"{File.ReadAllText("/proc/loadavg").Split(' ')[0]}");
         return 0;
     }
 
-    // Huge pages where there are enough for both programs; else both do without.
+    // Use huge pages only if there are enough for both processes.
     private static bool Start()
     {
         try
@@ -103,14 +102,14 @@ internal static class DpdkBench
                 "macswap" => new DpdkRig<MacSwap>(port, pool, what.Burst).Run,
                 _ => Filled(new DpdkRig<FiveTupleSwap>(port, pool, what.Burst)).Run,
             };
-            // The compiler needs some time beside before it has done with what is hot.
+            // Give the background JIT time to optimize the hot paths.
             for (int i = 0; i < 4; i++)
             {
                 run(WarmUp, WarmUp);
             }
             for (int pair = 0; pair < pairs; pair++)
             {
-                // In turns first and second, so that neither always follows the other.
+                // Alternate the order to avoid bias.
                 if (pair % 2 == 1)
                 {
                     theirs.Add(testpmd.Run(what, WarmUp, lasting));

@@ -4,23 +4,23 @@ using Skep.DataPlane.Ports.Dpdk;
 
 namespace Skep.Bench.DataPlane.Dpdk;
 
-/// <summary>What is measured.</summary>
-/// <param name="Mode">As testpmd calls it.</param>
-/// <param name="Ring">Frames that go round in a ring, or that a <c>net_null</c> makes up and throws away.</param>
-/// <param name="Burst">Frames at a time.</param>
+/// <summary>A benchmark case.</summary>
+/// <param name="Mode">The testpmd forwarding mode.</param>
+/// <param name="Ring">Whether frames circulate in a ring, or are generated and discarded by <c>net_null</c>.</param>
+/// <param name="Burst">Frames per burst.</param>
 internal sealed record DpdkCase(string Mode, bool Ring, int Burst)
 {
     public string Name => $"{Mode} on {(Ring ? "net_ring" : "net_null")}, burst {Burst}";
 }
 
-/// <summary>One port forwarding to itself, on a thread of its own on one core.</summary>
+/// <summary>One port that forwards to itself, on a dedicated thread and core.</summary>
 internal sealed class DpdkRig<TForwarding>(DpdkPort port, MbufPool pool, int burst) where TForwarding : struct, IForwarding
 {
     private const int RoundsBetweenLooks = 256;
     private readonly Packet[] _burst = new Packet[burst];
 
     /// <summary>Forwards for a while, on the calling thread.</summary>
-    /// <returns>Millions of packets sent a second, and what was allocated meanwhile.</returns>
+    /// <returns>Mpps sent, and the bytes allocated.</returns>
     public (double Mpps, long AllocatedBytes) Run(TimeSpan warmUp, TimeSpan lasting)
     {
         Forward(warmUp);
@@ -30,7 +30,7 @@ internal sealed class DpdkRig<TForwarding>(DpdkPort port, MbufPool pool, int bur
         return (sent / Stopwatch.GetElapsedTime(start).TotalMicroseconds, GC.GetAllocatedBytesForCurrentThread() - allocated);
     }
 
-    /// <summary>Puts a burst of frames into a ring, where they go round from now on.</summary>
+    /// <summary>Seeds the ring with one burst of frames.</summary>
     public void Fill(ReadOnlySpan<byte> frame)
     {
         for (int i = 0; i < burst; i++)

@@ -4,10 +4,7 @@ using Skep.DataPlane.Ports.Dpdk;
 
 namespace Skep.Bench.DataPlane.Dpdk;
 
-/// <summary>
-/// A <c>net_ring</c>, which gives out what the generator sends into it, and a <c>net_null</c>, which throws away: a frame is
-/// copied into its mbuf, and never again.
-/// </summary>
+/// <summary>A <c>net_ring</c> fed by the generator, and a <c>net_null</c> sink. Each frame is copied once, into its mbuf.</summary>
 internal sealed class DpdkWire : BenchWire
 {
     private const int Buffers = 4096;

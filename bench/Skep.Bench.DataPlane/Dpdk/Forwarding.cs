@@ -7,7 +7,7 @@ using Skep.DataPlane.Packets;
 
 namespace Skep.Bench.DataPlane.Dpdk;
 
-/// <summary>What is done to a burst before it is sent on. A value type, so that the loop is compiled for each.</summary>
+/// <summary>The work done on a burst before it is sent. A value type, so that the loop is specialized for each mode.</summary>
 internal interface IForwarding
 {
     void Process(Span<Packet> burst);
@@ -21,7 +21,7 @@ internal readonly struct Io : IForwarding
     }
 }
 
-/// <summary>testpmd's <c>macswap</c>: source and destination address change places.</summary>
+/// <summary>testpmd's <c>macswap</c>: swaps source and destination addresses.</summary>
 internal readonly struct MacSwap : IForwarding
 {
     private static readonly Vector128<byte> S_order = Vector128.Create((byte)6, 7, 8, 9, 10, 11, 0, 1, 2, 3, 4, 5, 12, 13, 14, 15);
@@ -45,7 +45,7 @@ internal readonly struct MacSwap : IForwarding
     }
 }
 
-/// <summary>testpmd's <c>5tswap</c>: Ethernet addresses, IP addresses and, with TCP and UDP, ports change places.</summary>
+/// <summary>testpmd's <c>5tswap</c>: swaps Ethernet addresses, IP addresses, and TCP or UDP ports.</summary>
 internal readonly struct FiveTupleSwap : IForwarding
 {
     private const int EthernetBytes = 14, TagBytes = 4, V4Bytes = 20, V6Bytes = 40, PortBytes = 4;

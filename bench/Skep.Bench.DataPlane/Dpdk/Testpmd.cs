@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Skep.Bench.DataPlane.Dpdk;
 
-/// <summary>DPDK's own forwarding program, told by its command line what to do; while it is stopped its cores sleep.</summary>
+/// <summary>Controls DPDK's testpmd through its interactive prompt. Its cores sleep while it is stopped.</summary>
 internal sealed class Testpmd : IDisposable
 {
     private const string Path = "/usr/bin/dpdk-testpmd";
@@ -12,11 +12,11 @@ internal sealed class Testpmd : IDisposable
 
     /// <summary>Starts it with a <c>net_null</c> (port 0) and a <c>net_ring</c> (port 1), each forwarding to itself.</summary>
     /// <param name="core">The core that forwards.</param>
-    /// <param name="hugePages">Where its memory lies.</param>
+    /// <param name="hugePages">Whether it uses huge pages.</param>
     public Testpmd(int core, bool hugePages)
     {
         string memory = hugePages ? "--in-memory" : "--no-huge --no-shconf";
-        // stdbuf: a line of its output comes when it is written, not when four thousand bytes are there.
+        // stdbuf makes the output line-buffered.
         _process = Process.Start(new ProcessStartInfo("stdbuf",
             $"-oL {Path} -l {MainCore},{core} --main-lcore {MainCore} {memory} -m {DpdkBench.MemoryMb} --no-telemetry --no-pci "
             + $"--file-prefix testpmd{Environment.ProcessId} --vdev net_null0 --vdev net_ring0 "
@@ -30,7 +30,7 @@ internal sealed class Testpmd : IDisposable
     /// <summary>Whether it is installed.</summary>
     public static bool IsThere => File.Exists(Path);
 
-    /// <summary>Says what is to be measured.</summary>
+    /// <summary>Configures the benchmark case.</summary>
     public void Set(DpdkCase what)
     {
         Say($"set portlist {(what.Ring ? 1 : 0)}");
@@ -39,7 +39,7 @@ internal sealed class Testpmd : IDisposable
     }
 
     /// <summary>Forwards for a while.</summary>
-    /// <returns>Millions of packets sent a second.</returns>
+    /// <returns>Mpps sent.</returns>
     public double Run(DpdkCase what, TimeSpan warmUp, TimeSpan lasting)
     {
         Say(what.Ring ? "start tx_first 1" : "start");
@@ -73,7 +73,7 @@ internal sealed class Testpmd : IDisposable
                 return line.Trim();
             }
         }
-        throw new InvalidOperationException($"{Path} ended before it said '{part}'");
+        throw new InvalidOperationException($"{Path} exited before it printed '{part}'");
     }
 
     public void Dispose()

@@ -4,13 +4,13 @@ using System.Text.RegularExpressions;
 
 namespace Skep.Bench.DataPlane.Tcp;
 
-/// <summary>What a load measured.</summary>
-/// <param name="PerSecond">Requests a second.</param>
-/// <param name="P99Ms">Time within which 99 of 100 were answered, in milliseconds.</param>
-/// <param name="Requests">How many.</param>
+/// <summary>The result of a load run.</summary>
+/// <param name="PerSecond">Requests per second.</param>
+/// <param name="P99Ms">The p99 latency in milliseconds.</param>
+/// <param name="Requests">The number of requests.</param>
 internal readonly record struct Measured(double PerSecond, double P99Ms, double Requests);
 
-/// <summary>The loads, by programs that others wrote.</summary>
+/// <summary>Runs third-party load generators.</summary>
 internal static partial class Load
 {
     private const int Connections = 50;
@@ -19,16 +19,16 @@ internal static partial class Load
     public static readonly (string Name, Func<string, int, Measured> Run)[] All =
     [
         ("redis-benchmark GET, 50 connections", Redis),
-        ("wrk, 50 connections kept", (space, seconds) => Wrk(space, seconds, "")),
-        ("wrk, a connection a request", (space, seconds) => Wrk(space, seconds, "-H 'Connection: close'")),
+        ("wrk, 50 keep-alive connections", (space, seconds) => Wrk(space, seconds, "")),
+        ("wrk, one connection per request", (space, seconds) => Wrk(space, seconds, "-H 'Connection: close'")),
     ];
 
-    /// <summary>Waits until every backend answers both services.</summary>
+    /// <summary>Waits until every backend responds on both services.</summary>
     public static void WaitUntilServed(string space, Func<Exception?> failure)
     {
         long start = Stopwatch.GetTimestamp();
         string refusal = "";
-        // Enough times for every backend's turn to have come.
+        // Enough requests to reach every backend.
         for (int good = 0; good < 4 * Net.Backends;)
         {
             if (failure() is { } e)
@@ -37,7 +37,7 @@ internal static partial class Load
             }
             if (Stopwatch.GetElapsedTime(start) > Timeout)
             {
-                throw new TimeoutException("the services are not answered through the balancer: " + refusal);
+                throw new TimeoutException("the services do not respond through the balancer: " + refusal);
             }
             try
             {
@@ -56,7 +56,7 @@ internal static partial class Load
 
     private static Measured Redis(string space, int seconds)
     {
-        // Its length is given in requests; some are made before, to know how many fit.
+        // redis-benchmark takes a request count, so calibrate it with a short run.
         Measured before = Redis(space, (long)5_000);
         return Redis(space, (long)Math.Max(5_000, before.PerSecond * seconds));
     }

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Skep.Bench.DataPlane.Tcp;
 
 /// <summary>
-/// A client, a balancer and three backends, a network namespace each, with cables between; Redis and HTTP on every backend.
+/// A client, a balancer and three backends, in network namespaces connected by veth pairs. Each backend runs Redis and HTTP.
 /// </summary>
 internal sealed class Net : IDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class Net : IDisposable
             Client = Add("c");
             Balancer = Add("l");
             Link(Client, "front", "192.0.2.10/24", FrontAddress);
-            // As one server of many; it answers from memory, so that the balancer is what is measured.
+            // Responds from memory, so that the balancer is the bottleneck.
             File.WriteAllText(
                 _config,
                 $"global\n nbthread 1\n maxconn 2000\ndefaults\n mode http\n timeout client 60s\n timeout http-request 60s\nfrontend "
@@ -45,7 +45,7 @@ internal sealed class Net : IDisposable
 
     public string Balancer { get; } = "";
 
-    /// <summary>Gives the balancer's kernel the addresses, for balancers that stand on it.</summary>
+    /// <summary>Assigns the addresses in the balancer's kernel, for balancers that use its network stack.</summary>
     public void GiveAddressesToKernel(bool forward)
     {
         Shell.Run(Balancer, $"ip addr add {FrontAddress}/24 dev front && ip addr add {Service}/32 dev lo");

@@ -11,7 +11,7 @@ using Skep.DataPlane.Workers;
 
 namespace Skep.Bench.DataPlane.Tcp;
 
-/// <summary>Our worker in the balancer's namespace, on one thread.</summary>
+/// <summary>Skep's worker in the balancer's namespace, on one thread.</summary>
 internal sealed partial class Ours : IDisposable
 {
     private const int NewNet = 0x40000000;
@@ -35,7 +35,7 @@ internal sealed partial class Ours : IDisposable
         _thread.Start();
     }
 
-    /// <summary>What went wrong on the worker's thread.</summary>
+    /// <summary>The exception that ended the worker thread.</summary>
     public Exception? Failure => _failure;
 
     private void Work(string space, bool xdp)

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace Skep.Bench.DataPlane.Tcp;
 
-/// <summary>Programs of the machine.</summary>
+/// <summary>Runs shell commands.</summary>
 internal static class Shell
 {
-    /// <summary>Runs a line and gives what it printed.</summary>
+    /// <summary>Runs a command and returns its output.</summary>
     public static string Run(string line)
     {
         using Process process = Start(line, null);
@@ -18,7 +18,7 @@ internal static class Shell
     /// <summary>The same within a network namespace.</summary>
     public static string Run(string space, string line) => Run($"exec ip netns exec {space} sh -c {Quote(line)}");
 
-    /// <summary>Starts a program in a network namespace; it stays until it is killed.</summary>
+    /// <summary>Starts a background process in a network namespace.</summary>
     public static Process Serve(string space, string line)
     {
         Process process = Start($"exec ip netns exec {space} {line}", null);

@@ -23,7 +23,7 @@ internal sealed class Subject : IDisposable
             else if (name.StartsWith("HAProxy", StringComparison.Ordinal))
             {
                 _net.GiveAddressesToKernel(forward: false);
-                // One thread, as ours has.
+                // One thread, like Skep.
                 string Proxy(string label, int port, int backendPort) =>
                     $"listen {label}\n bind {Net.Service}:{port}\n balance roundrobin\n"
                         + string.Concat(Enumerable.Range(1, Net.Backends).Select(n => $" server b{n} 10.{n}.0.2:{backendPort}\n"));
@@ -59,7 +59,7 @@ internal sealed class Subject : IDisposable
     /// <summary>Where the load comes from.</summary>
     public string Client => _net.Client;
 
-    /// <summary>Processor time of the balancer's own process; null where it has none.</summary>
+    /// <summary>CPU time of the balancer process; null if it has none.</summary>
     public TimeSpan? CpuTime()
     {
         _process?.Refresh();

@@ -3,9 +3,8 @@ using System.Globalization;
 namespace Skep.Bench.DataPlane.Tcp;
 
 /// <summary>
-/// Real TCP through the balancer, over veth between network namespaces: ours by afpacket and by afxdp, HAProxy and the kernel's own
-/// DNAT, one after the other in every round. usage: Skep.Bench.DataPlane tcp [rounds] [seconds a load]; it takes root, redis-tools,
-/// redis-server, wrk, haproxy and nftables.
+/// Measures real TCP over veth pairs through Skep (afpacket and afxdp), HAProxy and kernel DNAT, alternating in each round. usage:
+/// Skep.Bench.DataPlane tcp [rounds] [seconds per load]. Needs root, redis-tools, redis-server, wrk, haproxy and nftables.
 /// </summary>
 internal static class TcpBench
 {
@@ -49,7 +48,7 @@ internal static class TcpBench
     private static void Print(string load, Dictionary<string, List<Sample>> subjects)
     {
         Console.WriteLine(
-            $"\n{load}\n{"",-16} {"req/s",9} {"least",9} {"most",9} {"p99 ms",8} {"req/CPU s",10} {"req/machine s",14} "
+            $"\n{load}\n{"",-16} {"req/s",9} {"min",9} {"max",9} {"p99 ms",8} {"req/CPU s",10} {"req/machine s",14} "
             + $"{"afxdp to it: req/s",19} {"p99",5} {"req/CPU s",10}");
         Sample ours = Median(subjects["ours, afxdp"]);
         foreach ((string name, List<Sample> samples) in subjects)

@@ -10,9 +10,7 @@ using Skep.V1;
 
 namespace Skep.Bench.Fleet.Agents;
 
-/// <summary>
-/// A node that runs nothing. Its TLS connection, session, time-outs, back-off and choice of a manager are the real agent's code.
-/// </summary>
+/// <summary>A node that runs nothing. It uses the real agent's code for TLS, sessions, timeouts, backoff and manager selection.</summary>
 internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remotes, SimulatedMachine machine)
 {
     private static readonly TimeSpan UsagePeriod = TimeSpan.FromSeconds(10);
@@ -92,8 +90,8 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
         return Task.CompletedTask;
     }
 
-    // Managers pay for these calls as for a real agent's. Requests for logs and shells get no answer, and a Docker Swarm manager knows only
-    // the first call: so none of them ends the session.
+    // These calls load the managers as a real agent's do. Log and shell requests are ignored, and Docker Swarm implements only the first
+    // call, so their failure does not end the session.
     private Task[] Beside(GrpcChannel channel, CancellationToken ct) =>
     [
         Task.WhenAll(

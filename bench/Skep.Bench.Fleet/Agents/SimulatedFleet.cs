@@ -16,7 +16,7 @@ namespace Skep.Bench.Fleet.Agents;
 /// <summary>All simulated agents of a cluster. They end with the process: closing thousands of sessions takes a minute.</summary>
 internal sealed class SimulatedFleet(Action<SwarmTask> onArrival)
 {
-    // Real agents bring a processor each. Thousands of handshakes at once in this one process would all run into their time-outs.
+    // Real agents each have their own CPU. Thousands of concurrent handshakes in one process would all time out.
     private const int ConnectingAtOnce = 32;
 
     private SimulatedAgent[] _agents = [];
@@ -46,7 +46,7 @@ internal sealed class SimulatedFleet(Action<SwarmTask> onArrival)
         Array.ForEach(agents, agent => _ = agent.RunAsync(connecting));
     }
 
-    /// <summary>Lets random tasks fail at a steady rate, for as long as the fleet runs.</summary>
+    /// <summary>Fails random tasks at a steady rate while the fleet runs.</summary>
     public void StartFailing(double tasksPerSecond) => _ = FailAsync(TimeSpan.FromSeconds(1 / tasksPerSecond));
 
     private async Task FailAsync(TimeSpan period)

@@ -52,7 +52,7 @@ internal sealed class SimulatedMachine(int number, Action<SwarmTask> onArrival)
         }
     }
 
-    /// <summary>Lets a random running task fail, if there is one.</summary>
+    /// <summary>Fails a random running task, if there is one.</summary>
     public void FailOne()
     {
         lock (_gate)
@@ -64,7 +64,7 @@ internal sealed class SimulatedMachine(int number, Action<SwarmTask> onArrival)
         }
     }
 
-    /// <summary>Makes up what the machine and its tasks use.</summary>
+    /// <summary>Generates synthetic usage for the machine and its tasks.</summary>
     public UsageReport Measure()
     {
         var report = new UsageReport { DiskSpace = new() { TotalBytes = DiskBytes, AvailableBytes = DiskBytes / 2 } };

@@ -38,7 +38,7 @@ internal sealed class Chromium(CancellationToken ct) : IAsyncDisposable
         await Wait.UntilAsync("Chromium", () => _process.HasExited || (File.Exists(file) && File.ReadAllLines(file).Length == 2), ct);
         if (_process.HasExited)
         {
-            throw new InvalidOperationException($"chromium ended with {_process.ExitCode}: is it installed, and on the PATH?");
+            throw new InvalidOperationException($"chromium exited with {_process.ExitCode}: is it installed, and on the PATH?");
         }
         await _socket.ConnectAsync(new($"ws://127.0.0.1:{string.Concat(await File.ReadAllLinesAsync(file, ct))}"), ct);
         JsonElement targetId = (await SendAsync("Target.createTarget", new { url = Blank })).GetProperty("targetId");
@@ -47,7 +47,7 @@ internal sealed class Chromium(CancellationToken ct) : IAsyncDisposable
 
     public Task<JsonElement> SendAsync(string method, object? arguments = null) => SendAsync(method, arguments, _tab);
 
-    /// <summary>Loads a page anew, and waits until an expression is true in it.</summary>
+    /// <summary>Reloads a page, and waits until an expression is true in it.</summary>
     public async Task OpenAsync(string url, string until = "true")
     {
         await SendAsync("Page.navigate", new { url = Blank });

@@ -3,7 +3,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Fleet.Browser;
 
-/// <summary>What the console's pages cost: until their first picture, and while they are open.</summary>
+/// <summary>Measures the console's time to first paint and its CPU usage.</summary>
 internal sealed class PageBench(Chromium browser, Uri console, Target managers, CancellationToken ct)
 {
     private const int Loads = 7;
@@ -33,7 +33,7 @@ internal sealed class PageBench(Chromium browser, Uri console, Target managers, 
         }
         await browser.SendAsync("Network.disable");
         await browser.OpenAsync(Chromium.Blank);
-        return $"median of {Loads}: {Machine.Median(ms):0} ms (at worst {ms.Max():0}); {Machine.Median(http) / 1000:0.0} KB by HTTP, "
+        return $"median of {Loads}: {Machine.Median(ms):0} ms (max {ms.Max():0}); {Machine.Median(http) / 1000:0.0} KB by HTTP, "
             + $"compressed, and {Machine.Median(webSocket) / 1000:0.0} KB by WebSocket";
     }
 

@@ -5,8 +5,8 @@ using Docker.Swarmkit.V1;
 namespace Skep.Bench.Fleet.Load;
 
 /// <summary>
-/// Creates services and times their placements. A placement lasts from the moment when the call that creates the service is due until the
-/// task arrives at its agent. So a call that starts late, because managers are behind, counts in full.
+/// Creates services and measures placement latency: from the scheduled time of the create call until the task reaches its agent. This
+/// avoids coordinated omission when the managers fall behind.
 /// </summary>
 /// <param name="replicas">The tasks of each service.</param>
 internal sealed class Deployment(int replicas)
@@ -21,7 +21,7 @@ internal sealed class Deployment(int replicas)
 
     public ConcurrentQueue<string> ServiceIds { get; } = [];
 
-    /// <summary>How many tasks all services ask for.</summary>
+    /// <summary>The total number of desired tasks.</summary>
     public int Wanted { get; private set; }
 
     /// <summary>How many tasks have arrived at agents, including replacements.</summary>
@@ -36,11 +36,11 @@ internal sealed class Deployment(int replicas)
         }
     }
 
-    /// <summary>Creates services with so many tasks together, and waits until all are placed.</summary>
+    /// <summary>Creates services with the given total of tasks, and waits until all are placed.</summary>
     /// <param name="control">The managers.</param>
     /// <param name="tasks">How many tasks.</param>
-    /// <param name="tasksPerSecond">The pace; infinity makes all due at once.</param>
-    /// <returns>The rate and the latencies, in words.</returns>
+    /// <param name="tasksPerSecond">The rate; infinity creates all tasks in one burst.</param>
+    /// <returns>A summary of the rate and latencies.</returns>
     public async Task<string> PlaceAsync(Control.ControlClient control, int tasks, double tasksPerSecond, CancellationToken ct)
     {
         (TimeSpan began, int first) = (_clock.Elapsed, ServiceIds.Count + 1);
@@ -59,10 +59,10 @@ internal sealed class Deployment(int replicas)
         });
         await Wait.UntilAsync($"{tasks} placements", () => _placementMs.Count == tasks, ct);
         _dueByName.Clear();
-        return $"{tasks / (_clock.Elapsed - began).TotalSeconds:N0} placements a second, {Latencies.Describe(_placementMs.Values)}";
+        return $"{tasks / (_clock.Elapsed - began).TotalSeconds:N0} placements per second, {Latencies.Describe(_placementMs.Values)}";
     }
 
-    /// <summary>Whether the managers say that all tasks run.</summary>
+    /// <summary>Whether the managers report all tasks as running.</summary>
     public async Task<bool> RunsAsync(Control.ControlClient control, CancellationToken ct) =>
         (await control.ListServiceStatusesAsync(new() { Services = { ServiceIds } }, cancellationToken: ct))
             .Statuses.Sum(static s => (long)s.RunningTasks) == Wanted;

@@ -9,7 +9,7 @@ using Skep.Api;
 
 namespace Skep.Bench.Fleet.Load;
 
-/// <summary>Times writes that go through consensus, alone and beside wrong logins.</summary>
+/// <summary>Measures Raft write latency with and without a flood of failed logins.</summary>
 internal static class LoginStorm
 {
     private const int Clients = 200;
@@ -36,7 +36,7 @@ internal static class LoginStorm
         Task<string> writes = WritesAsync(control, time, ct);
         await Task.WhenAll(Enumerable.Range(1, Clients).Select(async number =>
         {
-            // Each client has an address of its own, and each login a name, so that no single limit ends the storm.
+            // Vary the client address and the username, so that no single rate limit stops the flood.
             using HttpClient client = ClientAt(IPAddress.Parse($"127.0.1.{number}"));
             await Task.Delay(LoginPause * number / Clients, ct);
             while (!writes.IsCompleted)

@@ -4,10 +4,10 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Fleet.Load;
 
-/// <summary>A fleet and its services on some managers. It prints a line for each phase, with what the phase has cost.</summary>
+/// <summary>A fleet and its services. Prints the cost of each phase.</summary>
 internal sealed class Rig
 {
-    /// <summary>A failure makes eight changes in the store until the successor runs, so this rate makes 100 a second.</summary>
+    /// <summary>Each failure causes eight store changes, so this rate yields 100 changes per second.</summary>
     public const double FailuresPerSecond = 12.5;
 
     private readonly Target _target;
@@ -32,9 +32,9 @@ internal sealed class Rig
         return "";
     });
 
-    /// <summary>Places tasks. The phase lasts until the managers say that all run.</summary>
+    /// <summary>Places tasks, and waits until the managers report all as running.</summary>
     public Task DeployAsync(int tasks, double perSecond = double.PositiveInfinity) =>
-        PhaseAsync($"{tasks:N0} tasks, {(double.IsFinite(perSecond) ? $"{perSecond:N0} a second" : "all at once")}", async () =>
+        PhaseAsync($"{tasks:N0} tasks, {(double.IsFinite(perSecond) ? $"{perSecond:N0} per second" : "in one burst")}", async () =>
         {
             string result = await Deployment.PlaceAsync(_target.Control, tasks, perSecond, _ct);
             await Wait.UntilAsync("all reports", () => Fleet.Agents.All(static a => a.Machine.Reports.Count == 0), _ct);
@@ -42,7 +42,7 @@ internal sealed class Rig
             return result;
         });
 
-    /// <summary>Measures what goes on by itself.</summary>
+    /// <summary>Measures the steady state.</summary>
     public Task ObserveAsync(string name, TimeSpan time) => PhaseAsync(name, async () =>
     {
         await Task.Delay(time, _ct);

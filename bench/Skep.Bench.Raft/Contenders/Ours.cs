@@ -6,7 +6,7 @@ using Skep.Bench.Shared;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>Members of ours, with mTLS between them and to the client.</summary>
+/// <summary>Skep's Raft members, with mTLS between them and to the client.</summary>
 internal sealed class Ours(string parent, int members, string machine = "names") : Contender
 {
     public Processes Processes { get; } = new(parent, members, machine);
@@ -38,7 +38,7 @@ internal sealed class Ours(string parent, int members, string machine = "names")
             }
             catch (Exception e) when (e is SocketException or IOException)
             {
-                // Not up yet, or not any more.
+                // Not up yet, or stopped.
             }
         }
 
@@ -51,10 +51,7 @@ internal sealed class Ours(string parent, int members, string machine = "names")
         return new OurPipe(Certificates.Client(Loopback.Connect(port), Processes.Directory, own));
     }
 
-    /// <summary>
-    /// Commands of one length, numbered by their first four bytes, which the answer repeats before a byte that says whether it
-    /// was taken.
-    /// </summary>
+    /// <summary>Fixed-size commands with a four-byte number. The response repeats the number, followed by a success byte.</summary>
     private sealed class OurPipe(Stream stream) : Pipe(stream)
     {
         public const int AnswerSizeBytes = 5;

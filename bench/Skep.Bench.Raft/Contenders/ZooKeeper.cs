@@ -48,7 +48,7 @@ internal sealed class ZooKeeper(string parent, int members) : Contender
             });
         return BinaryPrimitives.ReadInt32BigEndian(created.AsSpan(12)) is 0 or NodeExists
             ? new ZooKeeperPipe(stream)
-            : throw new IOException("ZooKeeper does not take the node");
+            : throw new IOException("ZooKeeper rejected the znode");
     }
 
     private static byte[] Ask(NetworkStream stream, Action<IBufferWriter<byte>> write)

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>Writes answers at once, or together with all that come while others are being written.</summary>
+/// <summary>Writes responses immediately, batching those that arrive during a write.</summary>
 internal sealed class AnswerWriter(Stream stream)
 {
     private const int SizeBytes = 5;
@@ -59,7 +59,7 @@ internal sealed class AnswerWriter(Stream stream)
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
-            // The client went.
+            // The client disconnected.
         }
     }
 }

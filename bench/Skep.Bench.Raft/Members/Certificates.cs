@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>A root for the run, and a certificate for each process, which both sides of every stream check.</summary>
+/// <summary>A root CA for the run and a certificate per process, verified on both sides of every stream.</summary>
 internal static class Certificates
 {
     private const string Password = "bench";
@@ -37,7 +37,7 @@ internal static class Certificates
         return secured;
     }
 
-    /// <summary>As <see cref="ClientAsync"/>, waiting on this thread.</summary>
+    /// <summary>The synchronous version of <see cref="ClientAsync"/>.</summary>
     public static SslStream Client(Stream inner, string directory, X509Certificate2 own)
     {
         var secured = new SslStream(inner);

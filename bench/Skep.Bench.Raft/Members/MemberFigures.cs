@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>What only a member itself can tell, kept in a file beside its log.</summary>
+/// <summary>A member's internal statistics, stored in a file next to its log.</summary>
 internal sealed record MemberFigures(long Syncs, long HeapBytes)
 {
     private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(250);

@@ -64,14 +64,14 @@ internal static class MemberProcess
                 }
                 catch (Exception e) when (e is IOException or System.Security.Authentication.AuthenticationException)
                 {
-                    // The other side went.
+                    // The peer disconnected.
                 }
             });
         }
     }
 
-    // Commands of one length, numbered by their first four bytes, which the answer repeats; a fifth byte says whether it was taken,
-    // or for a question whether what it asks about is there. What came together is answered together.
+    // Fixed-size commands with a four-byte number. The response repeats the number; a fifth byte reports success, or for a query whether
+    // the key exists. Commands that arrive together get one batch of responses.
     private static async Task ServeAsync(Stream stream, ReplicaGroup group, SeenWrites seen)
     {
         var answers = new AnswerWriter(stream);
@@ -111,8 +111,7 @@ internal static class MemberProcess
 
     private static async Task AnswerAsync(List<(int Number, Task Proposal)> proposals, AnswerWriter answers)
     {
-        // They are decided in their order, so the others mostly are when the last is. Who is told that one was not taken asks
-        // another member.
+        // Commands commit in order, so wait for the last one first. A client retries rejected commands on another member.
         for (int i = proposals.Count - 1; i >= 0; i--)
         {
             await proposals[i].Proposal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

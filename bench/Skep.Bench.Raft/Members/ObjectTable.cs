@@ -4,10 +4,7 @@ using Skep.Raft;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>
-/// Objects by number, in pages. A snapshot takes hold of the pages as they are; a page that is written to afterwards is copied first,
-/// as the store's tables are.
-/// </summary>
+/// <summary>Objects by number, in copy-on-write pages, like the store's tables.</summary>
 internal sealed class ObjectTable : IStateMachine
 {
     public const int Objects = 500_000;

@@ -25,10 +25,10 @@ internal sealed class Processes : IAsyncDisposable
 
     public string Directory { get; }
 
-    /// <summary>Where clients reach each of them.</summary>
+    /// <summary>The client address of each member.</summary>
     public int[] ClientPorts => _ports[_processes.Length..];
 
-    /// <summary>The operating system's numbers of those that run.</summary>
+    /// <summary>The process IDs of the running members.</summary>
     public IEnumerable<int> Ids => _processes.Where(static p => p is not null).Select(static p => p!.Id);
 
     public double CpuSeconds => _processes.Sum(static p => p is null ? 0 : Loopback.CpuSeconds(p.Id));
@@ -37,7 +37,7 @@ internal sealed class Processes : IAsyncDisposable
         _processes[member] = Process.Start(
             Environment.ProcessPath!, ["member", Directory, $"{member + 1}", _machine, .. _ports.Select(static p => $"{p}")]);
 
-    /// <summary>kill -9, and its end awaited.</summary>
+    /// <summary>Kills a member with SIGKILL and waits for it to exit.</summary>
     public async Task KillAsync(int member)
     {
         if (_processes[member] is { } process)

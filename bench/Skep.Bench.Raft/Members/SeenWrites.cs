@@ -3,7 +3,7 @@ using Skep.Raft;
 
 namespace Skep.Bench.Raft;
 
-/// <summary>Remembers the writes that have a name, so that a client can ask afterwards for each that was acknowledged.</summary>
+/// <summary>Records named writes, so that a client can verify every acknowledged write afterward.</summary>
 internal sealed class SeenWrites : IStateMachine
 {
     private const int KindAt = 4;

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Skep.Bench.Shared;
 
-/// <summary>What a client saw with so many commands outstanding.</summary>
+/// <summary>A client's results at one concurrency.</summary>
 public sealed class ClientRun
 {
     private readonly List<double> _ms = [];
@@ -12,10 +12,10 @@ public sealed class ClientRun
 
     public double PerSecond { get; private set; }
 
-    /// <summary>Processor time of the members for each command, in microseconds.</summary>
+    /// <summary>The members' CPU time per command, in microseconds.</summary>
     public double CpuMicroseconds { get; private set; }
 
-    /// <summary>The longest time in which no answer came, of all connections; in milliseconds.</summary>
+    /// <summary>The longest time without a response on any connection, in milliseconds.</summary>
     public double MaxStallMs { get; private set; }
 
     public double Percentile(double part) => _ms[(int)(part * (_ms.Count - 1))];
@@ -23,9 +23,9 @@ public sealed class ClientRun
     public static Task<ClientRun> RunAsync(Contender contender, int outstanding, double seconds) =>
         RunAsync(contender, outstanding, (_, elapsed) => elapsed.TotalSeconds < seconds);
 
-    /// <param name="contender">Who is asked.</param>
-    /// <param name="outstanding">Commands that wait for their answers at any time.</param>
-    /// <param name="goOn">Whether more are sent, by how many were answered and how long it has been.</param>
+    /// <param name="contender">The system under test.</param>
+    /// <param name="outstanding">The number of commands in flight.</param>
+    /// <param name="goOn">Decides whether to continue, given the response count and elapsed time.</param>
     public static async Task<ClientRun> RunAsync(Contender contender, int outstanding, Func<int, TimeSpan, bool> goOn)
     {
         Pipe[] pipes = await contender.ConnectAsync(contender.ConnectionsFor(outstanding));

@@ -1,16 +1,16 @@
 namespace Skep.Bench.Shared;
 
-/// <summary>A group of members, each a process, that takes commands.</summary>
+/// <summary>A group of member processes that accepts commands.</summary>
 public abstract class Contender : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     public abstract string Name { get; }
 
-    /// <summary>Processor time of all members so far.</summary>
+    /// <summary>Total CPU time of all members.</summary>
     public abstract double CpuSeconds { get; }
 
-    /// <summary>How many connections its clients do best with at so many outstanding commands.</summary>
+    /// <summary>The best number of client connections for the given concurrency.</summary>
     public abstract int ConnectionsFor(int outstanding);
 
     public abstract ValueTask DisposeAsync();
@@ -43,7 +43,7 @@ public abstract class Contender : IAsyncDisposable
         }
     }
 
-    /// <returns>Where clients reach the leader; null when nobody leads.</returns>
+    /// <returns>The leader's client address; null if there is no leader.</returns>
     protected abstract Task<int?> FindLeaderAsync(CancellationToken ct);
 
     protected abstract Pipe Open(int port);

@@ -39,10 +39,7 @@ public sealed class Etcd : Contender
         }
     }
 
-    /// <summary>
-    /// Whether it is asked for values, as linearizable reads, which are etcd's default; else it is given some. Of connections
-    /// opened from then on.
-    /// </summary>
+    /// <summary>Whether new connections issue linearizable reads (etcd's default) instead of writes.</summary>
     public bool Reads { get; set; }
 
     public override string Name => "etcd";
@@ -80,8 +77,8 @@ public sealed class Etcd : Contender
     private static string Url(int port) => $"http://127.0.0.1:{port}";
 
     /// <summary>
-    /// KV.Put or KV.Range as gRPC has it on HTTP/2 (RFC 9113), a stream each, by hand: a general client takes several times the
-    /// processor time of a server's, on the same cores.
+    /// A minimal HTTP/2 (RFC 9113) client for KV.Put and KV.Range. A general gRPC client would use several times the server's CPU on the
+    /// same cores.
     /// </summary>
     private sealed class EtcdPipe : Pipe
     {
@@ -170,7 +167,7 @@ public sealed class Etcd : Contender
                     break;
                 case Headers when (flags & EndStream) != 0:
                     _streams.Remove(stream, out (int Slot, bool Answered) call);
-                    answered.Add(call.Answered ? call.Slot : throw new IOException("etcd refused a call"));
+                    answered.Add(call.Answered ? call.Slot : throw new IOException("etcd rejected a call"));
                     break;
                 case Settings when (flags & Acknowledge) == 0:
                     Head(replies, 0, Settings, Acknowledge, 0);

@@ -2,22 +2,22 @@ using System.Buffers;
 
 namespace Skep.Bench.Shared;
 
-/// <summary>A connection on which commands are sent without waiting for the answers to earlier ones.</summary>
+/// <summary>A pipelined connection.</summary>
 public abstract class Pipe(Stream stream) : IDisposable
 {
     public const int CommandSizeBytes = 128;
 
     public Stream Stream => stream;
 
-    /// <summary>Writes a command; its answer names the same slot.</summary>
+    /// <summary>Writes a command. Its response carries the same slot.</summary>
     public abstract void Encode(IBufferWriter<byte> output, int slot);
 
-    /// <summary>Takes whole answers off what was received.</summary>
-    /// <param name="received">What has come.</param>
-    /// <param name="answered">Takes the slots that were answered.</param>
-    /// <param name="replies">Takes what the other side must be told.</param>
-    /// <returns>How many bytes were taken.</returns>
-    /// <exception cref="IOException">A command was refused.</exception>
+    /// <summary>Parses complete responses from the received bytes.</summary>
+    /// <param name="received">The received bytes.</param>
+    /// <param name="answered">Receives the completed slots.</param>
+    /// <param name="replies">Receives bytes to send to the peer.</param>
+    /// <returns>The number of bytes consumed.</returns>
+    /// <exception cref="IOException">A command was rejected.</exception>
     public abstract int Decode(ReadOnlySpan<byte> received, List<int> answered, IBufferWriter<byte> replies);
 
     public void Dispose()

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Skep.Bench.Shared;
 
-/// <summary>Another system's servers, in a folder that is gone with them.</summary>
+/// <summary>The server processes of another system, in a temporary directory.</summary>
 public sealed class ServerProcesses(string parent, string name) : IAsyncDisposable
 {
     private readonly List<(string[] Command, Process Process)> _servers = [];
@@ -26,14 +26,14 @@ public sealed class ServerProcesses(string parent, string name) : IAsyncDisposab
         await _servers[server].Process.WaitForExitAsync();
     }
 
-    /// <summary>Starts a killed one with the command and in the folder it had.</summary>
+    /// <summary>Restarts a killed server with the same command and directory.</summary>
     public void StartAgain(int server)
     {
         _servers[server].Process.Dispose();
         _servers[server] = (_servers[server].Command, Launch(_servers[server].Command));
     }
 
-    /// <exception cref="InvalidOperationException">A server has ended by itself; says what it logged last.</exception>
+    /// <exception cref="InvalidOperationException">A server exited unexpectedly; the message has its last log lines.</exception>
     public void EnsureAlive()
     {
         foreach ((string[] command, Process process) in _servers)
@@ -41,7 +41,7 @@ public sealed class ServerProcesses(string parent, string name) : IAsyncDisposab
             if (process.HasExited)
             {
                 throw new InvalidOperationException(
-                    $"{name} ended with {process.ExitCode}:\n{string.Join('\n', File.ReadLines(command[0]).TakeLast(5))}");
+                    $"{name} exited with {process.ExitCode}:\n{string.Join('\n', File.ReadLines(command[0]).TakeLast(5))}");
             }
         }
     }
@@ -58,7 +58,7 @@ public sealed class ServerProcesses(string parent, string name) : IAsyncDisposab
         System.IO.Directory.Delete(Directory, recursive: true);
     }
 
-    // The shell is gone with exec: what runs is the program, with its output in a file.
+    // The shell redirects the output, and exec replaces it with the server.
     private static Process Launch(string[] command) =>
         Process.Start("/bin/sh", ["-c", "log=$1; shift; exec \"$@\" >>\"$log\" 2>&1 </dev/null", "sh", .. command]);
 }

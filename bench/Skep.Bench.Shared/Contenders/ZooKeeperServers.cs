@@ -9,9 +9,9 @@ public sealed class ZooKeeperServers : IAsyncDisposable
     public const string Jar = "/usr/share/java/zookeeper.jar";
     public const string Java = "/usr/bin/java";
 
-    /// <param name="parent">A folder on the disk to write to.</param>
+    /// <param name="parent">The data directory.</param>
     /// <param name="members">How many servers.</param>
-    /// <param name="heap">The most a server's heap may have, as java takes it.</param>
+    /// <param name="heap">The maximum heap size, in java's -Xmx format.</param>
     public ZooKeeperServers(string parent, int members, string heap)
     {
         Processes = new ServerProcesses(parent, "zookeeper");
@@ -41,11 +41,11 @@ public sealed class ZooKeeperServers : IAsyncDisposable
 
     public ServerProcesses Processes { get; }
 
-    /// <summary>Where clients reach each server.</summary>
+    /// <summary>The client address of each server.</summary>
     public int[] Ports { get; }
 
-    /// <summary>Asks a server, of any kind that knows the word, for its part.</summary>
-    /// <returns>What it calls itself, such as leader, follower or standalone; null when it serves nobody.</returns>
+    /// <summary>Queries a server's mode with a four-letter word.</summary>
+    /// <returns>The mode, such as leader, follower or standalone; null if it is not serving.</returns>
     public static async Task<string?> ModeAsync(int port, CancellationToken ct)
     {
         const string Mode = "Mode: ";

@@ -29,7 +29,7 @@ static void delivered(rd_kafka_t *kafka, const rd_kafka_message_t *message, void
 static rd_kafka_t *client(rd_kafka_type_t type, rd_kafka_conf_t *conf, const char *brokers)
 {
     char error[256];
-    // Without brokers it makes some of its own: that shows what the client alone can do.
+    // Without brokers, use librdkafka's mock cluster to measure the client's own limit.
     set(conf, strcmp(brokers, "mock") ? "bootstrap.servers" : "test.mock.num.brokers", strcmp(brokers, "mock") ? brokers : "3");
     rd_kafka_t *made = rd_kafka_new(type, conf, error, sizeof error);
     if (!made) {
@@ -66,7 +66,7 @@ static int produce(char **argv)
     set(conf, "topic.metadata.refresh.fast.interval.ms", "50");
     set(conf, "log_level", "2");
     if (argv[11]) {
-        // A frozen broker closes no connection, so only these tell the client that another one leads.
+        // A frozen broker keeps its connections open, so only these timeouts make the client find the new leader.
         set(conf, "socket.timeout.ms", argv[11]);
         set(conf, "request.timeout.ms", argv[11]);
         set(conf, "topic.metadata.refresh.interval.ms", "500");
@@ -164,7 +164,7 @@ static void *consume(void *kafka)
     return NULL;
 }
 
-// pace BROKERS TOPIC BYTES RATE SECONDS: the time from handing a record over until a consumer has it
+// pace BROKERS TOPIC BYTES RATE SECONDS: end-to-end latency
 static int pace(char **argv)
 {
     int bytes = atoi(argv[3]);

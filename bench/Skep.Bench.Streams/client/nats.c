@@ -34,7 +34,7 @@ static void say(int fd, const char *text, size_t length)
     }
 }
 
-// ask PORT SUBJECT BODY: prints the answer
+// ask PORT SUBJECT BODY: prints the response
 static int ask(char **argv)
 {
     static char text[BUFFER];
@@ -61,7 +61,7 @@ static int ask(char **argv)
     return 1;
 }
 
-// produce PORT SUBJECT BYTES OUTSTANDING SECONDS: a record each PUB, an acknowledgement each
+// produce PORT SUBJECT BYTES OUTSTANDING SECONDS: one PUB and one acknowledgment per record
 static int produce(char **argv)
 {
     static char out[BUFFER], in[BUFFER], record[65536];

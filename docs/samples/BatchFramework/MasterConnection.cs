@@ -5,7 +5,7 @@ using Skep.Mesos.Scheduler;
 
 namespace BatchFramework;
 
-/// <summary>A framework's subscription, in protobuf. It follows redirects, and subscribes again at the next leader.</summary>
+/// <summary>A framework's subscription, in protobuf. It follows redirects, and resubscribes after a failover.</summary>
 /// <param name="managers">The URLs of the managers.</param>
 /// <param name="login">USER:PASSWORD, or null.</param>
 /// <param name="framework">The framework; it gets its id with the first subscription.</param>
@@ -36,7 +36,7 @@ internal sealed class MasterConnection(string[] managers, string? login, Framewo
         }
     }
 
-    /// <summary>Makes a call. If it fails, the subscription begins again, and the framework must ask what became of its tasks.</summary>
+    /// <summary>Makes a call. On failure it resubscribes, and the framework must reconcile its tasks.</summary>
     public async Task<bool> CallAsync(Call call)
     {
         bool isDone = await TryAsync(async () =>
@@ -77,7 +77,7 @@ internal sealed class MasterConnection(string[] managers, string? login, Framewo
         string url = $"{(manager.Contains("://", StringComparison.Ordinal) ? "" : "http://")}{manager.TrimEnd('/')}/api/v1/scheduler";
         if (!Uri.TryCreate(url, UriKind.Absolute, out _leader) || _leader.Scheme is not ("http" or "https"))
         {
-            yield return Error($"'{manager}' is no address: expected HOST:PORT, or https://HOST:PORT");
+            yield return Error($"'{manager}' is not an address: expected HOST:PORT, or https://HOST:PORT");
             yield break;
         }
         var subscribe = new Call { Type = Call.Types.Type.Subscribe, Subscribe = new() { FrameworkInfo = framework } };

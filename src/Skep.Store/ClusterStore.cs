@@ -9,9 +9,9 @@ using Extension = Docker.Swarmkit.V1.Extension;
 namespace Skep.Store;
 
 /// <summary>
-/// The cluster's objects in memory: typed tables with indexes, changed by transactions, watched by subscriptions. One writer
-/// at a time; what it wrote is made durable by the proposer before any reader sees it. Without a proposer changes are applied
-/// at once, which is what tests and in-memory measurements want.
+/// The cluster's objects in memory: typed tables with indexes, changed by transactions, watched by subscriptions. One writer at a time;
+/// what it wrote is made durable by the proposer before any reader sees it. Without a proposer changes are applied immediately, which is
+/// what tests and in-memory measurements want.
 /// </summary>
 public sealed class ClusterStore : IDisposable
 {
@@ -30,7 +30,7 @@ public sealed class ClusterStore : IDisposable
     private readonly StoreTables _tables = new();
     private readonly CommitHub _hub = new(KeptCommits, KeptBytes);
     private readonly SemaphoreSlim _writer = new(1, 1);
-    // A transaction is made under it, and whoever makes one may read the committed state beside.
+    // Transactions are built under this lock, and may also read the committed state.
     private readonly ReaderWriterLockSlim _gate = new(LockRecursionPolicy.SupportsRecursion);
     private ulong _version;
     private volatile MembershipIndex _membership = new();
@@ -105,7 +105,7 @@ public sealed class ClusterStore : IDisposable
                 WriteTransaction tx = Begin();
                 Make(() =>
                 {
-                    // An item may make several changes, so there is room kept for them.
+                    // An item may make several changes, so a margin is left.
                     while (more && tx.ChangeCount < MaxChanges - 8 && tx.SizeBytes < BatchBytes)
                     {
                         change(tx, rest.Current);
@@ -144,7 +144,7 @@ public sealed class ClusterStore : IDisposable
     /// </summary>
     public IStoreLists CaptureLists() => Read(_ => new CapturedTables(_tables));
 
-    /// <summary>As <see cref="ReadAndSubscribe"/>, but writers go on while the delegate walks the objects.</summary>
+    /// <summary>As <see cref="ReadAndSubscribe"/>, but writers continue while the delegate walks the objects.</summary>
     public (TResult Result, StoreSubscription Subscription) LoadAndSubscribe<TResult>(Func<IStoreLists, TResult> load)
     {
         (IStoreLists lists, StoreSubscription subscription) = ReadAndSubscribe(_ => CaptureLists());
@@ -180,8 +180,8 @@ public sealed class ClusterStore : IDisposable
     /// <exception cref="InvalidDataException">The bytes are no transaction.</exception>
     public void Apply(ulong index, ReadOnlySpan<byte> transaction)
     {
-        // The writer's own transaction is at hand as objects; only others' (a restart's, a leader's, one that was given up by
-        // its writer and became durable all the same) are decoded. Which one it is its bytes say.
+        // The writer's own transaction is already available as objects, and is recognized by its bytes. Only others are decoded: after a
+        // restart, from the leader, or one that was committed after its writer gave up.
         IReadOnlyList<StoreAction>? actions = null;
         if (Volatile.Read(ref _proposing) is { } own && transaction.SequenceEqual(own.Bytes.Span)
             && ReferenceEquals(Interlocked.CompareExchange(ref _proposing, null, own), own))
@@ -197,7 +197,7 @@ public sealed class ClusterStore : IDisposable
             }
             catch (InvalidProtocolBufferException e)
             {
-                throw new InvalidDataException($"entry {index} of the log is no transaction of the store: {e.Message}", e);
+                throw new InvalidDataException($"log entry {index} is not a valid store transaction: {e.Message}", e);
             }
         }
         Apply(index, actions, transaction.Length, isDecoded);
@@ -206,7 +206,7 @@ public sealed class ClusterStore : IDisposable
     /// <summary>The whole state, as the log's snapshots carry it. Objects are shared, not copied.</summary>
     public Snapshot TakeSnapshot() => Capture()();
 
-    /// <summary>Takes hold of the whole state. Writers do not wait longer for it where there are many objects.</summary>
+    /// <summary>Captures the whole state. The time for which it blocks writers does not grow with the number of objects.</summary>
     /// <returns>Makes the snapshot, at any time and on any thread.</returns>
     internal Func<Snapshot> Capture()
     {
@@ -296,7 +296,7 @@ public sealed class ClusterStore : IDisposable
             throw new StoreException(
                 StoreErrorKind.TooLarge,
                 $"a transaction of {tx.ChangeCount} changes and {tx.SizeBytes} bytes is over the limit of {MaxChanges} changes and "
-                + $"{MaxTransactionBytes} bytes; make it in several");
+                + $"{MaxTransactionBytes} bytes; split it");
         }
         if (_proposer is null)
         {

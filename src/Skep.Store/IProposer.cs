@@ -16,7 +16,7 @@ public interface IProposer
     /// </summary>
     /// <param name="transaction">Never changed again: the log keeps it for members that are behind.</param>
     /// <param name="term">What <see cref="BeginAsync"/> gave before the transaction was made.</param>
-    /// <param name="ct">Gives up waiting.</param>
+    /// <param name="ct">Cancels the wait.</param>
     /// <returns>The index of the transaction in the log.</returns>
     /// <exception cref="StoreException">The transaction was not committed, or nobody knows whether it was.</exception>
     Task<ulong> ProposeAsync(ReadOnlyMemory<byte> transaction, ulong term, CancellationToken ct);

@@ -22,8 +22,7 @@ public enum StoreErrorKind
     TooLarge,
 
     /// <summary>
-    /// The log has no room on its disk. The message says so where the transaction may be done once there is room; else nothing
-    /// was changed.
+    /// The log's disk is full. Nothing was changed, unless the message says that the transaction may still be applied later.
     /// </summary>
     Full,
 
@@ -33,7 +32,7 @@ public enum StoreErrorKind
     /// <summary>Another member leads, or none is known to; nothing was changed.</summary>
     NotLeader,
 
-    /// <summary>The lead was lost while the transaction was under way: it may be committed yet, or never.</summary>
+    /// <summary>Leadership was lost while the transaction was in flight: it may or may not be committed.</summary>
     OutcomeUnknown,
 }
 
@@ -48,4 +47,4 @@ public sealed class StoreException(StoreErrorKind kind, string message, Exceptio
 }
 
 /// <summary>The reader of a subscription was slower than the store; it starts again from what the store holds.</summary>
-public sealed class StoreLaggedException() : Exception("the subscriber fell behind the store and must read it anew");
+public sealed class StoreLaggedException() : Exception("the subscriber fell behind the store and must read it again");

@@ -17,7 +17,7 @@ public sealed class StoredKind<T>(string kind, MessageParser<T> parser)
     public T? Find(IStoreView view, string key) => view.Get<Resource>(IdOf(key)) is { } stored ? Parse(stored) : null;
 
     /// <summary>All messages, in no order.</summary>
-    public List<(string Key, T Value)> All(IStoreLists view) => [.. view.List<Resource>().Select(Read).OfType<(string, T)>()];
+    public List<(string Key, T Value)> All(IStoreLists view) => [.. view.ResourcesOfKind(kind).Select(Read).OfType<(string, T)>()];
 
     /// <summary>The message in a resource; null if that is of another kind, or was made by the control API.</summary>
     public (string Key, T Value)? Read(Resource stored) =>

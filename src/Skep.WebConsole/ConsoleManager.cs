@@ -1,22 +1,9 @@
-using Skep.Store;
+using Skep.Access.Admission;
 
 namespace Skep.WebConsole;
 
 /// <summary>The manager that serves a console.</summary>
-public sealed record ConsoleManager
-{
-    /// <summary>Its host name.</summary>
-    public required string Name { get; init; }
-
-    /// <summary>The path of its control socket.</summary>
-    public required string ControlSocket { get; init; }
-
-    /// <summary>Its copy of the store. The console reads sessions, roles and labels there.</summary>
-    public required ClusterStore Store { get; init; }
-
-    /// <summary>Brings that copy up to everything that was committed before; false if no leader answers.</summary>
-    public required Func<CancellationToken, Task<bool>> CatchUp { get; init; }
-
-    /// <summary>Tells the URLs of the other managers' consoles.</summary>
-    public required Func<IReadOnlyList<string>> OtherConsoles { get; init; }
-}
+/// <param name="Name">Its host name.</param>
+/// <param name="Gateway">Makes users' calls.</param>
+/// <param name="OtherConsoles">Returns the URLs of the other managers' consoles.</param>
+public sealed record ConsoleManager(string Name, UserGateway Gateway, Func<IReadOnlyList<string>> OtherConsoles);

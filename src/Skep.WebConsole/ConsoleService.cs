@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Skep.Access;
 using Skep.Linux;
 using Skep.V1;
 using Skep.WebConsole.Web;
@@ -33,13 +34,13 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
         {
             return;
         }
-        WebServer server = await ServerAsync();
+        await ServerAsync();
         _logger.Serving(options.Url);
         if (!PageFiles.AreBuilt)
         {
             _logger.NoPages(PageFiles.WhyMissing);
         }
-        _offering = OfferFirstLinkAsync(server.Logins, options.Url, _stopping.Token);
+        _offering = OfferFirstLinkAsync(options.Url, _stopping.Token);
     }
 
     public override Task<LocateConsoleResponse> Locate(LocateConsoleRequest request, ServerCallContext context) => PageFiles.AreBuilt
@@ -78,7 +79,7 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
         {
             if (_stopping.IsCancellationRequested)
             {
-                throw Refusal.Of(StatusCode.Unavailable, "this manager stops");
+                throw Refusal.Of(StatusCode.Unavailable, "this manager is shutting down");
             }
             if (_server is null)
             {
@@ -90,15 +91,14 @@ public sealed class ConsoleService(ConsoleManager manager, ConsoleOptions? optio
         return _server;
     }
 
-    private async Task OfferFirstLinkAsync(Logins.LoginsClient logins, string url, CancellationToken ct)
+    private async Task OfferFirstLinkAsync(string url, CancellationToken ct)
     {
         for (TimeSpan pause = FirstRetry; ; pause = Backoff.Next(pause, MaxRetry))
         {
             try
             {
-                MakeLinkResponse made =
-                    await logins.MakeLinkAsync(new() { FirstAdministrator = true }, cancellationToken: ct);
-                _logger.FirstLink(url, made.Link);
+                string link = await manager.Gateway.MakeLinkAsync(new() { FirstAdministrator = true }, ct);
+                _logger.FirstLink(url, link);
                 return;
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)

@@ -16,21 +16,20 @@ public static class Authorizer
     /// <summary>Returns the caller, or throws the reason for refusing the call.</summary>
     /// <param name="certificate">The caller's certificate, which TLS has checked against the cluster's root; null if there is none.</param>
     /// <param name="headers">The headers of the call.</param>
-    /// <param name="method">The full name of the method, <c>/package.Service/Method</c>.</param>
+    /// <param name="access">Who may call the method.</param>
     /// <param name="cluster">The current state of the cluster.</param>
     /// <param name="remoteAddress">The address of the peer.</param>
     /// <exception cref="RpcException">PermissionDenied: the caller may not call this method.</exception>
     public static CallerIdentity Authorize(
-        CertificateFacts? certificate, Metadata headers, string method, ClusterMembership cluster, string? remoteAddress = null)
+        CertificateFacts? certificate, Metadata headers, NodeAccess access, ClusterMembership cluster, string? remoteAddress = null)
     {
-        Access access = CallCatalogue.Of(method).Access;
-        if (access == Access.Nobody)
+        if (access == NodeAccess.Nobody)
         {
-            throw Refuse($"{Denied}no access rule for method {method}");
+            throw Refuse($"{Denied}no access rule for this method");
         }
 
         IReadOnlyList<string> roles = RolesOf(access);
-        if (access == Access.Anybody)
+        if (access == NodeAccess.Anybody)
         {
             // A caller with an invalid certificate is treated like one without, because a join token may still be valid.
             return Decide(certificate, headers, roles, cluster, remoteAddress, out CallerIdentity? known) is null
@@ -44,8 +43,8 @@ public static class Authorizer
     }
 
     // In the order in which SwarmKit's errors name them.
-    private static IReadOnlyList<string> RolesOf(Access access) =>
-        access == Access.Managers ? [RoleNames.Manager] : [RoleNames.Worker, RoleNames.Manager];
+    private static IReadOnlyList<string> RolesOf(NodeAccess access) =>
+        access == NodeAccess.Managers ? [RoleNames.Manager] : [RoleNames.Worker, RoleNames.Manager];
 
     private static string? Decide(
         CertificateFacts? certificate,

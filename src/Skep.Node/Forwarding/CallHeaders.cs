@@ -1,7 +1,9 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Skep.Access.Admission;
 using Skep.Identity.Authorization;
 using Skep.Identity.Certificates;
+using Skep.Node.Listeners;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Skep.Node.Forwarding;
@@ -14,15 +16,12 @@ namespace Skep.Node.Forwarding;
 /// <param name="via">This manager's address, by which the leader knows that the call was handed on once.</param>
 internal sealed class CallHeaders(CallerIdentity? caller, string via) : HttpTransformer
 {
-    /// <summary>SwarmKit's mark of a call that was handed on (source: moby/swarmkit protobuf/plugin/raftproxy).</summary>
-    public const string Redirect = "redirect";
-
     /// <summary>
     /// In the refusal of a manager that does not lead (any more): it has done nothing, so that the call may be sent to another.
     /// </summary>
     public const string NotLeading = "skep-not-leading";
 
-    /// <summary>Whether the manager that was sent the call did not lead; nothing was answered then.</summary>
+    /// <summary>Whether the target manager was not the leader. No response has been written then.</summary>
     public bool MetNoLeader { get; private set; }
 
     public override async ValueTask TransformRequestAsync(
@@ -30,14 +29,15 @@ internal sealed class CallHeaders(CallerIdentity? caller, string via) : HttpTran
     {
         await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
 
-        // The authority is the destination's, which TLS asks for.
+        // TLS requires the destination's authority.
         proxyRequest.Headers.Host = null;
         foreach (string name in ForwardedCertificate.HeaderNames)
         {
             proxyRequest.Headers.Remove(name);
         }
-        proxyRequest.Headers.Remove(Redirect);
-        proxyRequest.Headers.TryAddWithoutValidation(Redirect, via);
+        proxyRequest.Headers.Remove(CallAdmission.Redirect);
+        proxyRequest.Headers.TryAddWithoutValidation(CallAdmission.Redirect, via);
+        GatewayHeaders.Forward(proxyRequest.Headers);
         if (caller is null)
         {
             return;

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Skep.Node.Forwarding;
 
-/// <summary>Answers a call that no service sees (gRPC over HTTP/2, "Trailers-Only").</summary>
+/// <summary>Rejects a call before any service sees it (gRPC over HTTP/2, "Trailers-Only").</summary>
 internal static class GrpcRefusal
 {
     public static void Write(HttpContext http, StatusCode code, string message)

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Net.Http.Headers;
+using Skep.Access.Calls;
 using Skep.Api.Calls;
 using Skep.Identity;
 using Skep.Identity.Authorization;
@@ -20,9 +21,8 @@ using Yarp.ReverseProxy.Forwarder;
 namespace Skep.Node.Forwarding;
 
 /// <summary>
-/// Brings each call to where it is answered: here, or at the leader, whichever manager was called. While there is no leader a call
-/// waits a moment for one, if one can be elected; then reads are answered from what is here, with a warning, and writes are refused with
-/// what is missing.
+/// Routes each call to the manager that responds: this one, or the leader. Without a leader, a call waits briefly if an election is
+/// possible. After that, reads are served from local state with a warning, and writes fail with the reason.
 /// </summary>
 internal sealed class LeaderForwarder : IDisposable
 {
@@ -38,7 +38,7 @@ internal sealed class LeaderForwarder : IDisposable
         Version = System.Net.HttpVersion.Version20,
         VersionPolicy = HttpVersionPolicy.RequestVersionExact,
 
-        // Streams are silent for as long as nothing happens; HTTP/2 pings end those of a leader that is cut off.
+        // Streams may be idle for a long time; HTTP/2 pings end those to a partitioned leader.
         ActivityTimeout = TimeSpan.FromDays(1),
         AllowResponseBuffering = false,
     };
@@ -51,7 +51,7 @@ internal sealed class LeaderForwarder : IDisposable
     private readonly Func<string> _advertised;
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<(string Address, bool Pings), HttpMessageInvoker> _leaders = new();
-    private volatile bool _founded;
+    private volatile bool _isBootstrapped;
 
     public LeaderForwarder(
         DurableStore store,
@@ -67,14 +67,14 @@ internal sealed class LeaderForwarder : IDisposable
     public async Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         CallRule rule = CallCatalogue.Of(http.Request.Path.Value);
-        if (rule.Access == Access.Nobody)
+        if (rule.Nodes == NodeAccess.Nobody)
         {
-            GrpcRefusal.Write(http, StatusCode.Unimplemented, $"unknown method {rule.Method}");
+            GrpcRefusal.Write(http, StatusCode.Unimplemented, $"unknown method {http.Request.Path.Value}");
             return;
         }
-        if (rule.Answerer == Answerer.Asked)
+        if (rule.Responder == Responder.Local)
         {
-            await AnswerAsync(http, next);
+            await RespondAsync(http, next);
             return;
         }
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
@@ -88,25 +88,25 @@ internal sealed class LeaderForwarder : IDisposable
         }
         catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
         {
-            // Nobody came to lead in time.
+            // No leader was elected in time.
         }
         catch (StoreException e)
         {
             GrpcRefusal.Write(http, StatusCode.Unavailable, e.Message);
             return;
         }
-        if (rule.Answerer != Answerer.LeaderForReads)
+        if (rule.Responder != Responder.LeaderForReads)
         {
             GrpcRefusal.Write(http, StatusCode.Unavailable, _watch.WhyNoLeader());
             return;
         }
-        if (!IsFounded())
+        if (!IsBootstrapped())
         {
             GrpcRefusal.Write(http, StatusCode.Unavailable, _watch.WhyNothingIsKnown());
             return;
         }
-        http.Response.Headers[CallRule.StaleHeader] = _watch.WhyStale();
-        await AnswerAsync(http, next);
+        http.Response.Headers[ResponseHeader.Stale] = _watch.WhyStale();
+        await RespondAsync(http, next);
     }
 
     public void Dispose()
@@ -117,7 +117,7 @@ internal sealed class LeaderForwarder : IDisposable
         }
     }
 
-    private async Task AnswerAsync(HttpContext http, RequestDelegate next)
+    private async Task RespondAsync(HttpContext http, RequestDelegate next)
     {
         IDisposable? open;
         try
@@ -135,7 +135,7 @@ internal sealed class LeaderForwarder : IDisposable
         }
     }
 
-    /// <returns>Whether the call was answered; not where nobody can come to lead.</returns>
+    /// <returns>Whether the call got a response; false if no leader can be elected.</returns>
     private async Task<bool> RouteAsync(HttpContext http, CallRule rule, RequestDelegate next, CancellationToken timeout)
     {
         while (!_watch.IsHopeless)
@@ -143,13 +143,13 @@ internal sealed class LeaderForwarder : IDisposable
             MembersView view = _store.Members.View;
             if (view.IsLeading)
             {
-                await FoundedAsync(timeout);
-                if (rule.Answerer == Answerer.LeaderForReads && !await IsCurrentAsync(timeout))
+                await BootstrappedAsync(timeout);
+                if (rule.Responder == Responder.LeaderForReads && !await IsCurrentAsync(timeout))
                 {
                     await WaitForAsync(v => v != view, timeout);
                     continue;
                 }
-                await AnswerAsync(http, next);
+                await RespondAsync(http, next);
                 return true;
             }
             if (view.LeaderId != view.SelfId && view.Find(view.LeaderId) is { } leader)
@@ -170,19 +170,19 @@ internal sealed class LeaderForwarder : IDisposable
         return false;
     }
 
-    // A founder leads a moment before it has written the cluster object, and a member that just started learns late how far its log
-    // counts. What they would say before, that there is no such object, is not true.
-    private bool IsFounded() => _founded || (_founded = _store.Store.Read(ClusterObject.Find) is not null);
+    // A bootstrapping manager leads briefly before it has written the cluster object, and a restarted member learns its commit index late.
+    // Until then they would wrongly report that the object does not exist.
+    private bool IsBootstrapped() => _isBootstrapped || (_isBootstrapped = _store.Store.Read(ClusterObject.Find) is not null);
 
-    private async Task FoundedAsync(CancellationToken ct)
+    private async Task BootstrappedAsync(CancellationToken ct)
     {
-        while (!IsFounded())
+        while (!IsBootstrapped())
         {
             await Task.Delay(RetryPause, _time, ct);
         }
     }
 
-    /// <summary>Returns when the members are as is wanted, or it is time to ask whether that is still to be waited for.</summary>
+    /// <summary>Returns when the members match the condition, or when the caller should check again.</summary>
     /// <exception cref="StoreException">This manager stops, or had to.</exception>
     private async Task WaitForAsync(Func<MembersView, bool> wanted, CancellationToken ct)
     {
@@ -194,15 +194,15 @@ internal sealed class LeaderForwarder : IDisposable
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            // Whoever waits looks again.
+            // The caller checks again.
         }
         catch (ObjectDisposedException e)
         {
-            throw new StoreException(StoreErrorKind.Stopped, "this manager stops", e);
+            throw new StoreException(StoreErrorKind.Stopped, "this manager is shutting down", e);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            throw new StoreException(StoreErrorKind.Stopped, $"this manager cannot go on: {e.Message}", e);
+            throw new StoreException(StoreErrorKind.Stopped, $"this manager cannot continue: {e.Message}", e);
         }
     }
 
@@ -219,7 +219,7 @@ internal sealed class LeaderForwarder : IDisposable
         }
     }
 
-    /// <returns>False when nothing was answered and the call may be sent again.</returns>
+    /// <returns>False if no response was written and the call may be retried.</returns>
     private async Task<bool> ForwardAsync(HttpContext http, CallRule rule, string address, Task replaced, CancellationToken timeout)
     {
         CallerIdentity? caller;
@@ -242,15 +242,15 @@ internal sealed class LeaderForwarder : IDisposable
     private async Task<bool> ForwardAsync(
         HttpContext http, CallRule rule, string address, CallerIdentity? caller, Task replaced, CancellationToken timeout)
     {
-        if (http.Request.Headers.ContainsKey(CallHeaders.Redirect))
+        if (http.Request.Headers.ContainsKey(CallAdmission.Redirect))
         {
-            GrpcRefusal.Write(http, StatusCode.Unavailable, $"the lead has gone from this manager to {address}; call again");
+            GrpcRefusal.Write(http, StatusCode.Unavailable, $"leadership has moved from this manager to {address}; try again");
             http.Response.Headers[CallHeaders.NotLeading] = address;
             return true;
         }
         if (!rule.StreamsRequest && !await BufferAsync(http, timeout))
         {
-            GrpcRefusal.Write(http, StatusCode.ResourceExhausted, $"a request of more than {MaxRequestSizeBytes} bytes is not taken");
+            GrpcRefusal.Write(http, StatusCode.ResourceExhausted, $"the request exceeds the limit of {MaxRequestSizeBytes} bytes");
             return true;
         }
         using HttpMessageInvoker? own = rule.HasOwnConnection ? ManagerChannel.InvokerAs(_identity, address) : null;
@@ -270,7 +270,7 @@ internal sealed class LeaderForwarder : IDisposable
         bool neverArrived = error == ForwarderError.Request && NeverArrived(http);
         bool again = rule.StreamsRequest
             ? rule.EndsWithLeader && neverArrived
-            : headers.MetNoLeader || rule.Answerer == Answerer.LeaderForReads || neverArrived;
+            : headers.MetNoLeader || rule.Responder == Responder.LeaderForReads || neverArrived;
         if (again && !http.Response.HasStarted)
         {
             http.Response.Clear();
@@ -282,25 +282,24 @@ internal sealed class LeaderForwarder : IDisposable
         }
         if (headers.MetNoLeader || (rule.EndsWithLeader && replaced.IsCompleted))
         {
-            GrpcRefusal.Write(http, StatusCode.Unavailable, $"the lead has gone from the manager at {address}; call again");
+            GrpcRefusal.Write(http, StatusCode.Unavailable, $"the manager at {address} is no longer the leader; try again");
             return true;
         }
         GrpcRefusal.Write(
             http,
             StatusCode.Unavailable,
-            $"the connection to the leading manager at {address} broke; whether it did what was asked is not known: "
-            + "look before you ask again");
+            $"lost the connection to the leader at {address}; the request may or may not have been applied: check before retrying");
         return true;
     }
 
-    // Pings find a frozen leader only after seconds. Sessions, and a read without a response yet, go to its successor at once.
+    // Pings find a frozen leader only after seconds. Sessions, and a read without a response yet, go to its successor immediately.
     private async Task<ForwarderError> SendAsync(
         HttpContext http, CallRule rule, HttpMessageInvoker invoker, CallHeaders headers, Task replaced)
     {
         using var ending = new CancellationTokenSource();
         Task<ForwarderError> sending =
             _forwarder.SendAsync(http, $"https://{RoleNames.Manager}", invoker, Config, headers, ending.Token).AsTask();
-        if ((rule.EndsWithLeader || rule.Answerer == Answerer.LeaderForReads)
+        if ((rule.EndsWithLeader || rule.Responder == Responder.LeaderForReads)
             && await Task.WhenAny(sending, replaced) != sending
             && (rule.EndsWithLeader || !http.Response.HasStarted))
         {
@@ -310,7 +309,7 @@ internal sealed class LeaderForwarder : IDisposable
     }
 
     // The leader may end a call while the caller's side is open, as when a shell exits. The forwarder reports that as an error of the
-    // request, though the answer is whole; a reset would make the caller drop what it has not read yet.
+    // request, though the response is complete; a reset would make the caller drop what it has not read yet.
     private static bool HasStatus(HttpContext http) =>
         http.Response.Headers.ContainsKey(HeaderNames.GrpcStatus)
         || http.Features.Get<IHttpResponseTrailersFeature>()?.Trailers.ContainsKey(HeaderNames.GrpcStatus) == true;

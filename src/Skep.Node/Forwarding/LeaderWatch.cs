@@ -3,13 +3,13 @@ using Skep.Store.Members;
 
 namespace Skep.Node.Forwarding;
 
-/// <summary>How long there has been no leader, and what to say of it.</summary>
+/// <summary>Tracks how long there has been no leader, and explains why.</summary>
 /// <param name="members">The members of the managers' group, as this manager knows them.</param>
 /// <param name="isConnected">Whether a member is reached.</param>
-/// <param name="nameOf">What people call a member.</param>
+/// <param name="nameOf">Returns a member's display name.</param>
 internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> isConnected, Func<ulong, string> nameOf, TimeProvider time)
 {
-    // Followers do not speak with each other before one of them asks for votes: connecting and voting take less than this.
+    // Followers do not connect to each other until one requests votes. Connecting and voting take less than this.
     private static readonly TimeSpan Election = TimeSpan.FromSeconds(1.5);
 
     // Where this manager starts, the others may be starting too.
@@ -20,13 +20,15 @@ internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> i
     private readonly Lock _gate = new();
     private (ulong Leader, TaskCompletionSource Replaced) _latest = (0, new());
 
-    /// <summary>Whether no leader is to be waited for: there has been none for a while, and too few members answer to elect one.</summary>
+    /// <summary>
+    /// Whether waiting for a leader is futile: there has been none for a while, and too few members are reachable to elect one.
+    /// </summary>
     public bool IsHopeless =>
         _leaderless is { } now && time.GetElapsedTime(now.Since) > now.Grace
         && members() is { LeaderId: 0 } view && view.Voters.ToList() is var voters
         && voters.Count(v => isConnected(v.Id)) <= voters.Count / 2;
 
-    /// <summary>Takes note of what the group says.</summary>
+    /// <summary>Records the group's current state.</summary>
     public void Observe(MembersView view)
     {
         _leaderless = view.LeaderId != 0 ? null : _leaderless ?? new(time.GetTimestamp(), Election);
@@ -49,34 +51,34 @@ internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> i
 
     /// <summary>What a reader is warned of.</summary>
     public string WhyStale() =>
-        $"there is no leading manager: this is what {nameOf(members().SelfId)} knew last and may be out of date. {Missing()}";
+        $"there is no leader: this is the last state known to {nameOf(members().SelfId)}, and may be out of date. {Missing()}";
 
-    /// <summary>Why a read is refused where there is not even something stale to tell.</summary>
+    /// <summary>The error for a read when there is not even stale data.</summary>
     public string WhyNothingIsKnown() =>
-        $"there is no leading manager, and {nameOf(members().SelfId)} knows nothing of the cluster yet. {Missing()}";
+        $"there is no leader, and {nameOf(members().SelfId)} has no cluster state yet. {Missing()}";
 
-    /// <summary>Why a write is refused, and what would mend it.</summary>
-    public string WhyNoLeader() => $"there is no leading manager, so nothing can be changed. {Missing()}";
+    /// <summary>The error for a write, with the fix.</summary>
+    public string WhyNoLeader() => $"there is no leader, so nothing can be changed. {Missing()}";
 
     private string Missing()
     {
         List<ClusterMember> voters = [.. members().Voters];
         if (voters.Count == 0)
         {
-            return "This manager waits to be taken in by the others: is one of them up?";
+            return "This manager is waiting for the other managers to add it: check that one of them is up";
         }
         if (voters.All(v => v.Id != members().SelfId))
         {
-            return "This manager does not vote yet and knows nothing of the others: they elect a leader if most of them are up";
+            return "This manager is not a voter yet and does not know the other managers: they elect a leader if a majority is up";
         }
         List<string> missing = [.. voters.Where(v => !isConnected(v.Id)).Select(v => $"{nameOf(v.Id)} ({v.Address})")];
         int needed = (voters.Count / 2) + 1;
         return missing.Count == 0
-            ? $"All {voters.Count} managers answer: an election is under way"
-            : $"{voters.Count - missing.Count} of {voters.Count} managers are up and {needed} are needed; not reached: "
+            ? $"All {voters.Count} managers are reachable: an election is in progress"
+            : $"{voters.Count - missing.Count} of {voters.Count} managers are up and {needed} are needed; unreachable: "
             + $"{string.Join(", ", missing)}. "
                 + $"Start them again; if addresses have changed, start each manager with {ManagersQuorum.HintFlag}. Only if they are "
-                + "lost for good, start one that is left with --force-new-cluster";
+                + "lost permanently, start a remaining one with --force-new-cluster";
     }
 
     private sealed record Leaderless(long Since, TimeSpan Grace);

@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Skep.Node.Listeners;
 
 /// <summary>
-/// Takes connections for HTTP/2 whose TLS handshake did not say what they speak. A SwarmKit node forgets to say it once it
-/// has renewed its certificate (source: moby/swarmkit ca/transport.go, loadNewTLSConfig), and Kestrel would hang up on it.
+/// Assumes HTTP/2 for connections without ALPN. A SwarmKit node omits it after renewing its certificate (source: moby/swarmkit
+/// ca/transport.go, loadNewTLSConfig), and Kestrel would close the connection.
 /// </summary>
 internal static class AssumedHttp2
 {

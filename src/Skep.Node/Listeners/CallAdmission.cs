@@ -1,6 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Skep.Access;
+using Skep.Access.Admission;
+using Skep.Access.Calls;
 using Skep.Api.Calls;
 using Skep.Identity;
 using Skep.Identity.Authorization;
@@ -9,13 +12,16 @@ using Skep.Identity.Certificates;
 namespace Skep.Node.Listeners;
 
 /// <summary>
-/// Decides once on every call, before a service sees it or it is handed on to the leader: calls on the control socket run as
-/// the node itself, calls on the remote port as what their certificate says. A removed node's open calls are ended.
-/// Every call that a node makes as a node, and not on behalf of a user, is reported to <c>heard</c> as a sign of life.
+/// Authenticates and authorizes every call before a service sees it or it is forwarded. Calls on the control socket run as the node itself,
+/// and calls on the remote port as their certificate's node. A removed node's open calls are aborted. A node's own calls are reported to
+/// <c>heard</c> as a sign of life.
 /// </summary>
 internal sealed class CallAdmission(
     NodeIdentitySource identity, Func<ClusterMembership> cluster, ActiveStreams streams, Action<string> heard)
 {
+    /// <summary>SwarmKit's header of a forwarded call (source: moby/swarmkit protobuf/plugin/raftproxy).</summary>
+    public const string Redirect = "redirect";
+
     /// <summary>Lets a call in, and notes the caller where services find it.</summary>
     /// <param name="http">The call.</param>
     /// <returns>The caller, and what is to be disposed when the call ends; both null where the control socket was called.</returns>
@@ -25,6 +31,7 @@ internal sealed class CallAdmission(
         if (http.Features.Get<ControlSocketFeature>() is not null)
         {
             http.Items[CallerIdentity.UserStateKey] = CallerIdentity.Local(identity.Current);
+            GatewayHeaders.Screen(http.Request.Headers, isForwardedByManager: false);
             return (null, null);
         }
         var headers = new Metadata();
@@ -46,9 +53,15 @@ internal sealed class CallAdmission(
                 string.IsNullOrEmpty(original) ? streams.Enter(facts.CommonName) : streams.Enter(original, facts.CommonName), http);
         try
         {
-            CallerIdentity caller = Authorizer.Authorize(facts, headers, http.Request.Path.Value ?? "", cluster(), RemoteAddress(http));
+            NodeAccess access = CallCatalogue.Of(http.Request.Path.Value).Nodes;
+            CallerIdentity caller = Authorizer.Authorize(facts, headers, access, cluster(), RemoteAddress(http));
+
+            // A follower forwards the calls of its control socket under its own certificate.
+            bool isFromControlSocket = caller is { IsManager: true, ForwardedBy: null } && http.Request.Headers.ContainsKey(Redirect);
+            GatewayHeaders.Screen(http.Request.Headers, isFromControlSocket);
+            http.Items[Principal.Key] = isFromControlSocket ? Principal.ControlSocket : Principal.Node(caller.NodeId, caller.RemoteAddress);
             http.Items[CallerIdentity.UserStateKey] = caller;
-            if (CallCatalogue.Of(http.Request.Path.Value).Access == Access.Nodes)
+            if (access == NodeAccess.Nodes)
             {
                 heard(caller.NodeId);
             }

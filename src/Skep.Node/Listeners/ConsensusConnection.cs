@@ -35,7 +35,7 @@ internal sealed class ConsensusConnection(
     {
         if (connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not { } certificate)
         {
-            Abort(connection, "a manager shows its certificate");
+            Abort(connection, "a manager's certificate is required");
             return;
         }
         var facts = CertificateFacts.Of(certificate);
@@ -48,7 +48,7 @@ internal sealed class ConsensusConnection(
         if (!facts.OrganizationalUnits.Contains(RoleNames.Manager) || facts.Organization != now.ClusterId
             || now.IsRemoved(facts.CommonName))
         {
-            Abort(connection, $"node {facts.CommonName} is no manager of this cluster");
+            Abort(connection, $"node {facts.CommonName} is not a manager of this cluster");
             return;
         }
         if (connection.Features.Get<IConnectionSocketFeature>()?.Socket is { } socket)
@@ -75,7 +75,7 @@ internal sealed class ConsensusConnection(
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or SocketException or ObjectDisposedException)
         {
-            // The other side went, was removed, or never said who it is.
+            // The peer disconnected, was removed, or never identified itself.
         }
         connection.Abort();
     }

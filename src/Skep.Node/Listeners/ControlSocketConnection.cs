@@ -18,7 +18,7 @@ internal static class ControlSocketConnection
     private static readonly TimeSpan OpeningTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The middleware of the control socket's listener.</summary>
-    /// <param name="tls">How a caller that wants TLS is answered; asked for each connection.</param>
+    /// <param name="tls">The TLS options; called for each connection.</param>
     /// <param name="time">Bounds the opening.</param>
     public static Func<ConnectionDelegate, ConnectionDelegate> Middleware(Func<SslServerAuthenticationOptions> tls, TimeProvider time) =>
         next => connection => RunAsync(connection, next, tls, time);
@@ -42,7 +42,7 @@ internal static class ControlSocketConnection
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or System.Security.Authentication.AuthenticationException)
         {
-            connection.Abort(new ConnectionAbortedException("the control socket's client did not open its connection: " + e.Message));
+            connection.Abort(new ConnectionAbortedException("the control socket's client did not complete its handshake: " + e.Message));
         }
     }
 

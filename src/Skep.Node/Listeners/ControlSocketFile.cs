@@ -3,15 +3,14 @@ using Skep.Linux;
 
 namespace Skep.Node.Listeners;
 
-/// <summary>The control socket's place on disk. Whoever can open it commands the cluster, so its folder and mode are the guard.</summary>
+/// <summary>The control socket's file. Access to it controls the cluster, so its directory and mode protect it.</summary>
 internal static partial class ControlSocketFile
 {
     /// <summary>
-    /// Makes room for the socket: creates its folder with mode 0700 where it is missing, refuses a path that belongs to
-    /// somebody else or is a link, and removes the socket of a daemon that is gone.
+    /// Prepares the path: creates a missing directory with mode 0700, rejects a link or another user's file, and removes a stale socket.
     /// </summary>
     /// <param name="path">Where it is to be.</param>
-    /// <param name="flag">By what its user said so.</param>
+    /// <param name="flag">The user specified this path.</param>
     /// <exception cref="NodeStartException">The place is not safe or is taken.</exception>
     public static void Prepare(string path, string flag = "--listen-control-api")
     {
@@ -19,28 +18,29 @@ internal static partial class ControlSocketFile
         if (length > UnixSocket.MaxPathBytes)
         {
             throw new NodeStartException(
-                $"{flag} {path}: the path has {length} bytes, a unix socket's may have {UnixSocket.MaxPathBytes}; choose a shorter one");
+                $"{flag} {path}: the path is {length} bytes long, and the limit for a unix socket is "
+                + $"{UnixSocket.MaxPathBytes}; choose a shorter one");
         }
         string directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
         if (!Directory.Exists(directory))
         {
             Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }
-        CheckOwner(directory, "the folder of the control socket", flag);
+        CheckOwner(directory, "the control socket's directory", flag);
 
-        // It may be a link, as /var/run mostly is, whose own mode says nothing: with a slash behind it, what it leads to is looked at.
+        // It may be a symbolic link such as /var/run, whose own mode is meaningless. A trailing slash resolves it.
         string linked = Path.TrimEndingDirectorySeparator(directory) + Path.DirectorySeparatorChar;
-        CheckOwner(linked, "the folder of the control socket", flag);
+        CheckOwner(linked, "the control socket's directory", flag);
         if ((StatusOf(linked, flag).Mode & (OthersMayWrite | UnixFileMode.StickyBit)) is > 0 and < UnixFileMode.StickyBit)
         {
             throw new NodeStartException(
-                $"{flag} {path}: others may write to {directory} and could put their own socket there; take that right away (chmod go-w) "
-                + "or choose a folder of your own");
+                $"{flag} {path}: other users can write to {directory} and could replace the socket; remove that permission (chmod go-w) "
+                + "or choose a directory of your own");
         }
         var file = new FileInfo(path);
         if (file.LinkTarget is not null)
         {
-            throw new NodeStartException($"{flag} {path}: it is a link; name the socket itself");
+            throw new NodeStartException($"{flag} {path}: it is a symbolic link; specify the socket itself");
         }
         if (!file.Exists && !Directory.Exists(path))
         {
@@ -49,11 +49,11 @@ internal static partial class ControlSocketFile
         CheckOwner(path, "the control socket", flag);
         if (StatusOf(path, flag).Type != FileType.Socket)
         {
-            throw new NodeStartException($"{flag} {path}: something that is no socket stands there; move it away or choose another path");
+            throw new NodeStartException($"{flag} {path}: the path exists and is not a socket; move it or choose another path");
         }
         if (SomebodyListens(path))
         {
-            throw new NodeStartException($"{flag} {path}: another process listens there; stop it or choose another path");
+            throw new NodeStartException($"{flag} {path}: another process is listening on it; stop it or choose another path");
         }
         File.Delete(path);
     }
@@ -78,7 +78,7 @@ internal static partial class ControlSocketFile
         if (Libc.ChangeOwner(path, uint.MaxValue, SystemGroup.Find(group)) != 0)
         {
             throw new NodeStartException(
-                $"--control-api-group {group}: {path} cannot be given to this group: {Marshal.GetLastPInvokeErrorMessage()}; run swarmd "
+                $"--control-api-group {group}: cannot change the group of {path}: {Marshal.GetLastPInvokeErrorMessage()}; run swarmd "
                 + "as root, or as a member of the group");
         }
 
@@ -112,7 +112,7 @@ internal static partial class ControlSocketFile
     }
 
     private static FileStatus StatusOf(string path, string flag) => FileStatus.Of(path, followsLinks: false)
-        ?? throw new NodeStartException($"{flag}: {path} cannot be looked at: {Marshal.GetLastPInvokeErrorMessage()}");
+        ?? throw new NodeStartException($"{flag}: cannot stat {path}: {Marshal.GetLastPInvokeErrorMessage()}");
 
     private const uint OthersMask = 0x3f; // 077
 

@@ -44,9 +44,10 @@ public static class NodeServices
     internal static IReadOnlyList<IManagerService> CreateOnManager(ServiceContext node)
     {
         var streams = new StreamsOnManager(node);
-        var console = new ConsoleOnManager(node, streams.Users);
+        var access = new AccessOnManager(node, streams.Credentials);
+        var console = new ConsoleOnManager(node, access.Gateway);
 
-        // Services end in this order, and offers use coordination and the console's passwords until they do.
-        return [new OffersOnManager(node, console.BasicLogins), new CoordinationOnManager(node), streams, console];
+        // Services end in this order, and offers use coordination and users' passwords until they do.
+        return [new OffersOnManager(node, access.BasicLogins), new CoordinationOnManager(node), streams, console, access];
     }
 }

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Skep.Access.Accounts;
 using Skep.Api;
 using Skep.Coordination.Client;
 using Skep.Identity.Tls;
@@ -16,7 +17,6 @@ using Skep.Node.Services.Offers;
 using Skep.Offers;
 using Skep.Store.Groups;
 using Skep.Store.Members;
-using Skep.WebConsole.Accounts;
 
 namespace Skep.Node.Services;
 

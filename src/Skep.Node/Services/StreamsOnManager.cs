@@ -42,6 +42,7 @@ internal sealed class StreamsOnManager : IManagerService
             hasBroker: StreamsFlags.Listener.Listen(node.Options.ServiceFlags) is not null,
             knowsLeader: () => node.Store.Members.View.LeaderId != 0,
             node.Time);
+        Credentials = new ScramCredentials(_service, node.Time);
         _overview = new StreamsOverviewService(_service, _service.NameOfNode);
         Groups =
         [
@@ -52,8 +53,8 @@ internal sealed class StreamsOnManager : IManagerService
         ];
     }
 
-    /// <summary>The streams' part of the calls about users.</summary>
-    public UsersService Users => new(_service);
+    /// <summary>The users' SCRAM credentials.</summary>
+    public ScramCredentials Credentials { get; }
 
     public IReadOnlyList<ServiceGroupPlan> Groups { get; }
 

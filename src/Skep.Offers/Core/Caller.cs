@@ -1,3 +1,4 @@
+using Skep.Access.Rules;
 using Skep.Specs;
 using Skep.V1;
 
@@ -20,9 +21,9 @@ internal sealed record Caller(Person? Person)
     /// <summary>The console asks the same of a service with a user of the host, its folders, or capabilities.</summary>
     public bool MayReachHost => Has(Grant.Types.Role.Administrator, static label => label.Length == 0);
 
-    public bool MayUse(string role) => Has(Grant.Types.Role.Operator, label => Covers(label, role));
+    public bool MayUse(string role) => Has(Grant.Types.Role.Operator, label => ShareGrants.Covers(label, role));
 
-    public bool Sees(string role) => Has(Grant.Types.Role.Viewer, label => Covers(label, role));
+    public bool Sees(string role) => Has(Grant.Types.Role.Viewer, label => ShareGrants.Covers(label, role));
 
     /// <exception cref="CallRefusedException">The user was not given one of the roles.</exception>
     public void RequireRoles(IEnumerable<string> roles)
@@ -39,9 +40,6 @@ internal sealed record Caller(Person? Person)
     }
 
     private static bool CoversSome(string label) => label.Length == 0 || label.Split('=')[0] == RolePaths.Label;
-
-    private static bool Covers(string label, string role) =>
-        label.Length == 0 || (label.Split('=', 2) is [RolePaths.Label, var given] && RolePaths.IsWithin(role, given));
 
     private bool Has(Grant.Types.Role min, Func<string, bool> isFor) =>
         Person?.Grants.Any(g => g.Role >= min && isFor(g.Label)) != false;

@@ -34,7 +34,7 @@ public static class StoreBackup
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new InvalidDataException($"this is no copy of a store: {e.Message}", e);
+            throw new InvalidDataException($"not a valid store backup: {e.Message}", e);
         }
     }
 }

@@ -34,18 +34,17 @@ public sealed class DurableStore
     /// <summary>This manager's id in all groups (Node.manager_status.raft_id).</summary>
     public ulong MemberId { get; }
 
-    /// <summary>Whether this manager founded the cluster.</summary>
+    /// <summary>Whether this manager bootstrapped the cluster.</summary>
     public bool IsFounder { get; }
 
     /// <summary>
-    /// Takes what other managers say beside the group's own messages, and from whom. On the thread that reads from them: it must return at
-    /// once. The first release says nothing here, and passes over what it hears.
+    /// Receives out-of-band messages from other managers. It runs on the receiving thread and must return immediately. Release 0.1.0 sends
+    /// none, and ignores those that it receives.
     /// </summary>
     public Action<ulong, ReadOnlyMemory<byte>>? Heard { get; set; }
 
     /// <summary>
-    /// Ends when the log is closed, and fails when the disk refuses a write or a sync for another reason than space. The process should
-    /// then stop and say so.
+    /// Completes when the log is closed. Fails on a disk error other than lack of space; the process should then report it and stop.
     /// </summary>
     public Task Completion => _group.Completion;
 
@@ -53,8 +52,8 @@ public sealed class DurableStore
     public RaftGroupMetrics Metrics => _group.Metrics;
 
     /// <summary>
-    /// Opens the managers' group, or begins it. The objects of the latest snapshot are there at once; later changes are applied when a
-    /// leader has said that they are committed.
+    /// Opens or bootstraps the managers' group. The latest snapshot is loaded immediately; later entries are applied once a leader reports
+    /// them as committed.
     /// </summary>
     /// <param name="host">The log. The store lives until it is closed; the objects can still be read after that.</param>
     /// <param name="options">How the group is opened.</param>
@@ -83,7 +82,7 @@ public sealed class DurableStore
             {
                 throw new InvalidOperationException(
                     $"the log belongs to raft member {known.Voters[0].Id:x}, not to {host.Member.Id:x}: use the state directory this "
-                    + "member was begun with");
+                    + "member was created with");
             }
             proposer.Group = group;
             return opened = new DurableStore(store, host, group, options.Founds);
@@ -95,15 +94,15 @@ public sealed class DurableStore
         }
     }
 
-    /// <summary>Says something to another manager, which its <see cref="Heard"/> takes; it may be lost on the way. Never waits.</summary>
+    /// <summary>Sends an out-of-band message to another manager's <see cref="Heard"/>. It may be lost, and never blocks.</summary>
     public void Tell(ulong member, ReadOnlySpan<byte> message) => _group.SendAside(member, message);
 
     /// <summary>Waits until this manager leads.</summary>
     public async Task UntilLeadingAsync(CancellationToken ct) =>
         await Members.WaitForAsync(static v => v.IsLeading, ct);
 
-    /// <summary>Returns when the store holds all that was committed when the call began: what is read then is not stale.</summary>
-    /// <exception cref="StoreException">No leader answers.</exception>
+    /// <summary>Returns when the store has everything that was committed before the call, so that a following read is not stale.</summary>
+    /// <exception cref="StoreException">No leader responds.</exception>
     public async Task ReadBarrierAsync(CancellationToken ct)
     {
         try

@@ -4,7 +4,7 @@ namespace Skep.Store.Durability;
 public sealed record DurableStoreOptions
 {
     /// <summary>
-    /// Whether this manager begins the group, alone, where the log holds nothing of it. Others wait for a leader to take them in.
+    /// Whether this manager bootstraps the group alone if the log is empty. Other managers wait for a leader to add them.
     /// </summary>
     public bool Founds { get; init; }
 

@@ -31,7 +31,7 @@ internal sealed class RaftProposer : IProposer
             throw Full(await full);
         }
         ReplicaStatus status = group.Status;
-        return status.IsReady ? status.Term : throw new StoreException(StoreErrorKind.NotLeader, "this manager does not lead");
+        return status.IsReady ? status.Term : throw new StoreException(StoreErrorKind.NotLeader, "this manager is not the leader");
     }
 
     public async Task<ulong> ProposeAsync(ReadOnlyMemory<byte> transaction, ulong term, CancellationToken ct)
@@ -46,7 +46,7 @@ internal sealed class RaftProposer : IProposer
                 _ = proposed.ContinueWith(
                     static t => _ = t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
                 LogFullException e = await full;
-                throw new StoreException(StoreErrorKind.Full, $"{e.Message}; what was asked for may be done once there is room", e);
+                throw new StoreException(StoreErrorKind.Full, $"{e.Message}; the change may still be applied once there is free space", e);
             }
             return await proposed;
         }

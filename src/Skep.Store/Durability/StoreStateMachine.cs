@@ -28,7 +28,7 @@ internal sealed class StoreStateMachine(ClusterStore store) : IStateMachine
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new InvalidDataException($"snapshot {index} is none of the store: {e.Message}", e);
+            throw new InvalidDataException($"snapshot {index} is not a valid store snapshot: {e.Message}", e);
         }
         return Task.CompletedTask;
     }

@@ -8,9 +8,9 @@ using Skep.Store.Members;
 namespace Skep.Store.Groups;
 
 /// <summary>
-/// Holds back groups that the first release does not know until every manager knows them, so that managers of both builds can share a
-/// cluster, and all can go back to the earlier build until then. The managers' leader asks the others, beside the messages of the managers'
-/// group; an earlier build does not answer. When all have answered at once, the leader notes the founders in the store.
+/// Delays groups that release 0.1.0 does not know until every manager knows them, so that both builds can share a cluster and can be
+/// downgraded until then. The leader queries the others out of band; an earlier build does not respond. When all have responded in one
+/// round, the leader records the initial members in the store.
 /// </summary>
 internal sealed class GroupBeginning
 {
@@ -24,7 +24,7 @@ internal sealed class GroupBeginning
     private readonly DurableStore _store;
     private readonly TimeProvider _time;
 
-    // The groups that this manager waits for, with the members that have answered.
+    // The groups that this manager waits for, with the members that have responded.
     private readonly ConcurrentDictionary<ulong, Channel<ulong>> _awaited = [];
 
     /// <param name="store">The managers' group.</param>
@@ -34,11 +34,11 @@ internal sealed class GroupBeginning
         store.Heard = Hear;
     }
 
-    /// <summary>Whether a group has begun. Those of the first release begin with the cluster.</summary>
+    /// <summary>Whether a group has started. Those of release 0.1.0 start with the cluster.</summary>
     public bool IsOver(ulong groupId) =>
         groupId <= NewestOfFirstRelease || _host.Holds(groupId) || _store.Store.Read(view => GroupFounders.Of(groupId, view)) is not null;
 
-    /// <summary>Returns when the group has begun. Until then this manager answers that it knows the group.</summary>
+    /// <summary>Returns when the group has started. Until then this manager reports that it knows the group.</summary>
     public async Task WaitAsync(ulong groupId, CancellationToken ct)
     {
         Channel<ulong> answers = _awaited.GetOrAdd(groupId, static _ => Channel.CreateBounded<ulong>(
@@ -59,7 +59,7 @@ internal sealed class GroupBeginning
                 }
                 catch (StoreException)
                 {
-                    // Another manager leads, or the disk is full: the next look decides anew.
+                    // Another manager leads, or the disk is full: the next round tries again.
                     await Task.Delay(Pace, _time, ct);
                 }
             }
@@ -70,12 +70,10 @@ internal sealed class GroupBeginning
         }
     }
 
-    /// <summary>
-    /// The members that the group begins with where the log holds nothing of it; none at a manager that the group's leader takes in.
-    /// </summary>
+    /// <summary>The group's initial members if the log has nothing of it; none on a manager that the group's leader adds.</summary>
     public IReadOnlyList<RaftMember> Founders(ulong groupId)
     {
-        // Nobody else is left who could have founded it.
+        // No other manager is left that could have bootstrapped it.
         bool isAlone = _store.Members.View.Members is [{ Kind: MemberKind.Voter } only] && only.Id == _host.Member.Id;
         if (isAlone || (groupId <= NewestOfFirstRelease && _store.IsFounder))
         {

@@ -7,19 +7,19 @@ using RaftMember = Skep.Raft.RaftMember;
 namespace Skep.Store.Groups;
 
 /// <summary>
-/// The store's note that a service's group has begun, and which managers founded it. All founders begin with the same list, so they begin
-/// one group, whenever each of them reads the note. It is an object of a kind that the first release stores and passes on, too.
+/// The store's record that a service's group has started, with its initial members. They all start with the same list, so they form one
+/// group whenever each reads the record. Release 0.1.0 stores and replicates this kind of object too.
 /// </summary>
 internal static class GroupFounders
 {
     private const string Kind = "skep.group";
 
-    /// <summary>The founders; null where the group has not begun.</summary>
+    /// <summary>The initial members; null if the group has not started.</summary>
     public static IReadOnlyList<RaftMember>? Of(ulong groupId, IStoreView view) =>
         view.Get<Resource>(Id(groupId))?.Annotations.Labels.OrderBy(static l => l.Key, StringComparer.Ordinal)
             .Select(static l => new RaftMember(ulong.Parse(l.Key, NumberStyles.HexNumber, CultureInfo.InvariantCulture), l.Value)).ToList();
 
-    /// <summary>Notes the founders, unless there is a note already.</summary>
+    /// <summary>Records the initial members, unless they are already recorded.</summary>
     public static void Note(ulong groupId, IEnumerable<ClusterMember> founders, WriteTransaction tx)
     {
         if (tx.Get<Resource>(Id(groupId)) is not null)

@@ -6,7 +6,7 @@ namespace Skep.Store.Groups;
 
 /// <summary>How a service wants its consensus group to be opened.</summary>
 /// <param name="Name">What messages, metrics and labels call the group.</param>
-/// <param name="Options">Its number and limits; <see cref="ServiceGroups"/> chooses the founders.</param>
+/// <param name="Options">Its number and limits; <see cref="ServiceGroups"/> chooses the initial members.</param>
 /// <param name="Machine">What the members agree on.</param>
 public sealed record ServiceGroupPlan(string Name, ReplicaGroupOptions Options, IStateMachine Machine);
 

@@ -9,7 +9,7 @@ public enum MemberKind
     /// <summary>It receives the log and does not vote yet.</summary>
     Learner,
 
-    /// <summary>A voter until the change that is under way is committed.</summary>
+    /// <summary>A voter until the change that is in progress is committed.</summary>
     Leaving,
 }
 
@@ -22,7 +22,7 @@ public sealed record ClusterMember(ulong Id, string Address, MemberKind Kind);
 /// <summary>The managers as one of them sees them at one moment.</summary>
 /// <param name="SelfId">The one who sees.</param>
 /// <param name="IsLeading">Whether it leads and holds all that was committed before.</param>
-/// <param name="LeaderId">Who leads as far as known; 0 when nobody is known to.</param>
+/// <param name="LeaderId">The known leader; 0 if there is none.</param>
 /// <param name="Members">The members as of the log's end.</param>
 /// <param name="LastIndex">The last entry of its log.</param>
 /// <param name="CommitIndex">The last entry known to be committed.</param>
@@ -37,7 +37,7 @@ public sealed record MembersView(
     ulong CommitIndex,
     ulong AppliedIndex)
 {
-    /// <summary>Those whose majority decides; while a change is under way the leaving ones decide too.</summary>
+    /// <summary>The members that form the quorum, including leaving ones while a change is in progress.</summary>
     public IEnumerable<ClusterMember> Voters => Members.Where(static m => m.Kind == MemberKind.Voter);
 
     /// <summary>The member of an id.</summary>
@@ -50,6 +50,6 @@ public sealed record MembersView(
 /// <summary>What a leader knows of a member.</summary>
 /// <param name="Id">The member.</param>
 /// <param name="LagEntries">How many entries it lacks on its disk.</param>
-/// <param name="Silence">How long ago it last answered.</param>
+/// <param name="Silence">How long ago it last responded.</param>
 /// <param name="IsCaughtUp">Whether it lacks so little that it may vote.</param>
 public sealed record MemberProgress(ulong Id, ulong LagEntries, TimeSpan Silence, bool IsCaughtUp);

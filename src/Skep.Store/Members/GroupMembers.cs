@@ -23,7 +23,7 @@ public sealed class GroupMembers
     /// <summary>Per member how many entries it lacks on its disk, as a leader knows it; empty elsewhere.</summary>
     public IReadOnlyDictionary<ulong, ulong> LagEntries => _group.Status.LagByMember;
 
-    /// <summary>Whether this member's disk is full. The others go on without its copy, and another should lead.</summary>
+    /// <summary>Whether this member's disk is full. The others continue without its replica, and another member should lead.</summary>
     public bool IsDiskFull => _group.UntilFull.IsCompleted;
 
     /// <summary>Waits until the members are as wanted.</summary>
@@ -31,7 +31,7 @@ public sealed class GroupMembers
     public async Task<MembersView> WaitForAsync(Func<MembersView, bool> wanted, CancellationToken ct) =>
         Of(await _group.WaitForAsync(status => wanted(Of(status)), ct));
 
-    /// <summary>Brings this member to all that was committed when the call began; false where no leader answers.</summary>
+    /// <summary>Catches up with everything that was committed before the call; false if no leader responds.</summary>
     /// <exception cref="ObjectDisposedException">The group is closed.</exception>
     public async Task<bool> TryCatchUpAsync(CancellationToken ct)
     {
@@ -52,7 +52,7 @@ public sealed class GroupMembers
         [.. (await _group.ReadProgressAsync(ct)).Select(
             static s => new MemberProgress(s.Id, s.LagEntries, TimeSpan.FromMilliseconds(s.SilentMs), s.IsCaughtUp))];
 
-    /// <summary>Whether a member is connected and answers requests for votes; also true if nothing was sent to it yet.</summary>
+    /// <summary>Whether a member is connected and responds to vote requests; also true if nothing was sent to it yet.</summary>
     public bool IsConnected(ulong member) => member == _host.Member.Id || _host.IsConnected(member);
 
     /// <summary>Where a member is reached. After a move the log still has the former address for a while.</summary>
@@ -75,10 +75,10 @@ public sealed class GroupMembers
     }
 
     /// <summary>Transfers the leadership to a member; returns when that one leads.</summary>
-    /// <exception cref="InvalidOperationException">The other did not take it; the message says why.</exception>
+    /// <exception cref="InvalidOperationException">The other member did not accept it; the message has the reason.</exception>
     public Task TransferAsync(ulong member, CancellationToken ct) => _group.TransferAsync(member, ct);
 
-    // Every call that comes in asks for it, so it is made anew only after a change.
+    // Every incoming call reads it, so it is rebuilt only after a change.
     private MembersView Of(ReplicaStatus status)
     {
         Seen last = _seen;

@@ -13,7 +13,7 @@ public static class MemberIds
 {
     private const ulong DrawnBits = 0xFFFF;
 
-    /// <summary>The id of a node that founds a cluster.</summary>
+    /// <summary>The id of a node that bootstraps a cluster.</summary>
     public static ulong OfFounder(string nodeId)
     {
         ArgumentException.ThrowIfNullOrEmpty(nodeId);
@@ -22,7 +22,7 @@ public static class MemberIds
         return Math.Max(1, BinaryPrimitives.ReadUInt64BigEndian(hash));
     }
 
-    /// <summary>The id of a node that joins; another each time, and never the founder's.</summary>
+    /// <summary>The id of a joining node: different each time, and never the bootstrap id.</summary>
     public static ulong OfJoiner(string nodeId, Random random)
     {
         ulong founder = OfFounder(nodeId);

@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Skep.Api;
 
 namespace Skep.Store.Tables;
@@ -6,7 +7,10 @@ namespace Skep.Store.Tables;
 internal sealed class CapturedTables(StoreTables tables) : IStoreLists
 {
     private readonly IEnumerable<IStoreObject>[] _all = [.. tables.All.Select(static t => t.Capture())];
+    private readonly Dictionary<string, IEnumerable<IStoreObject>> _byKind = tables.Resources.CaptureKinds();
 
     public IEnumerable<T> List<T>()
         where T : class, IStoreObject => (IEnumerable<T>)_all[(int)StoreTables.KindOf<T>()];
+
+    public IEnumerable<Resource> ResourcesOfKind(string kind) => (IEnumerable<Resource>?)_byKind.GetValueOrDefault(kind) ?? [];
 }

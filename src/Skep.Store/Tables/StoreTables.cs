@@ -20,13 +20,15 @@ internal sealed class StoreTables : IStoreView
             new Table<Cluster>(TableKind.Cluster, static o => o.Spec?.Annotations?.Name),
             new Table<Secret>(TableKind.Secret, static o => o.Spec?.Annotations?.Name),
             new Table<Config>(TableKind.Config, static o => o.Spec?.Annotations?.Name),
-            new Table<Resource>(TableKind.Resource, static o => o.Annotations?.Name),
+            Resources,
             new Table<Extension>(TableKind.Extension, static o => o.Annotations?.Name),
             new Table<Volume>(TableKind.Volume, static o => o.Spec?.Annotations?.Name),
         ];
     }
 
     public TaskTable Tasks { get; }
+
+    public ResourceTable Resources { get; } = new();
 
     public IReadOnlyList<ITable> All => _tables;
 
@@ -46,6 +48,8 @@ internal sealed class StoreTables : IStoreView
 
     public int Count<T>()
         where T : class, IStoreObject => Of<T>().Count;
+
+    public IEnumerable<Resource> ResourcesOfKind(string kind) => Resources.OfKind(kind);
 
     public IEnumerable<SwarmTask> TasksByService(string serviceId) => Tasks.ByService(serviceId);
 

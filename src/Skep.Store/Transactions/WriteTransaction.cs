@@ -120,6 +120,8 @@ public sealed class WriteTransaction : IStoreView
         return count;
     }
 
+    public IEnumerable<Resource> ResourcesOfKind(string kind) => Over(_committed.ResourcesOfKind(kind), r => r.Kind == kind);
+
     public IEnumerable<SwarmTask> TasksByService(string serviceId) =>
         Over(_committed.TasksByService(serviceId), t => t.ServiceId == serviceId);
 

@@ -57,7 +57,7 @@ internal sealed class CommitHub(int keptCommits, long keptBytes)
 
     public StoreSubscription SubscribeFromOldest(int capacity) => SubscribeFrom(_droppedUpTo, capacity)!;
 
-    /// <summary>After a restored snapshot the history is not this one's: nobody can resume, and everyone reads anew.</summary>
+    /// <summary>A restored snapshot has another history: no subscriber can resume, and all must read again.</summary>
     public void Reset(ulong version)
     {
         lock (_gate)

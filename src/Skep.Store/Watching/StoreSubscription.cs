@@ -2,7 +2,7 @@ using System.Threading.Channels;
 
 namespace Skep.Store;
 
-/// <summary>Commits as they are applied, in order, from a point on. Bounded: a reader that is too slow is told and starts anew.</summary>
+/// <summary>Commits in the order in which they are applied. The queue is bounded: a slow reader gets an error and starts again.</summary>
 public sealed class StoreSubscription : IDisposable
 {
     private readonly Channel<StoreCommit> _channel;

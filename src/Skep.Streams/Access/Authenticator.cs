@@ -31,14 +31,14 @@ internal sealed partial class Authenticator(Func<AccessState> state, Func<Task<b
     {
         if (!await isReady())
         {
-            return "the broker does not know the users yet";
+            return "the broker has not loaded the users yet";
         }
 
         lock (_limit)
         {
             TimeSpan wait = _limit.Wait(host, user, Now);
             return wait > TimeSpan.Zero
-                ? $"too many passwords from there were wrong; the next one is looked at in {wait.TotalSeconds:0.#} s" : null;
+                ? $"too many failed logins from this address; try again in {wait.TotalSeconds:0.#} s" : null;
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed partial class Authenticator(Func<AccessState> state, Func<Task<b
             }
         }
 
-        LogFailed(logger, user.Length <= User.MaxNameLength ? user : "(a long name)", host, reason);
+        LogFailed(logger, user.Length <= UserNames.MaxLength ? user : "(a long name)", host, reason);
         return Task.Delay(FailurePause, time, ct);
     }
 

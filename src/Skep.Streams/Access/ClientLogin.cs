@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Skep.Api;
 
 namespace Skep.Streams.Access;
 
@@ -50,7 +51,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
     {
         if (_mechanism is null)
         {
-            return (LoginResult.Refused, "a login begins with SaslHandshake, which names its mechanism");
+            return (LoginResult.Refused, "expected a SaslHandshake request first");
         }
 
         string text = Encoding.UTF8.GetString(message.Span);
@@ -63,7 +64,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         }
         catch (FormatException e)
         {
-            taken = (LoginResult.Refused, $"the message is none of {_mechanism}: {e.Message}");
+            taken = (LoginResult.Refused, $"invalid {_mechanism} message: {e.Message}");
         }
 
         if (taken.Result == LoginResult.Done)
@@ -98,11 +99,11 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
             return ((LoginResult.Later, later), user);
         }
 
-        bool? isRight = password.Length <= Access.User.MaxPasswordLength
+        bool? isRight = password.Length <= UserNames.MaxPasswordLength
             ? await authenticator.Passwords.IsRightAsync(user, password, ct) : false;
         return (isRight switch
         {
-            null => (LoginResult.Later, "too many clients log in at this moment"),
+            null => (LoginResult.Later, "too many logins are in progress"),
             true when authenticator.Knows(user) => (LoginResult.Done, ""),
             _ => (LoginResult.Refused, Wrong),
         }, user);

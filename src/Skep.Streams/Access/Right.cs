@@ -1,4 +1,5 @@
 using System.Net;
+using Skep.Api;
 using Skep.V1;
 
 namespace Skep.Streams.Access;
@@ -45,16 +46,16 @@ internal sealed record Right(
     /// <summary>Why the ACL is invalid; null if it is valid.</summary>
     public string? Refusal =>
         Resource is not (StreamsResource.Topic or StreamsResource.Group or StreamsResource.Cluster)
-            ? $"a right for resource type {(int)Resource}: expected 2 (topic), 3 (group) or 4 (cluster)"
-        : Name.Length is 0 or > MaxNameLength ? $"a right for a name of {Name.Length} characters: expected 1 to {MaxNameLength}"
+            ? $"invalid ACL resource type {(int)Resource}: expected 2 (topic), 3 (group) or 4 (cluster)"
+        : Name.Length is 0 or > MaxNameLength ? $"ACL resource name of {Name.Length} characters: expected 1 to {MaxNameLength}"
         : Name != All && Name.Contains('*', StringComparison.Ordinal)
-            ? $"a right for '{Name}': a * stands alone for all names, or behind the beginning of some, as in 'web-*'"
+            ? $"invalid ACL resource name '{Name}': use * alone for all names, or after a prefix, as in 'web-*'"
         : Resource == StreamsResource.Cluster && (Name != ClusterName || IsPrefix)
-            ? $"a right for the cluster '{Name}': expected {ClusterName}"
-        : User.Length is 0 or > Access.User.MaxNameLength ? "a right without a user: expected a name, or * for everybody"
-        : Host != All && !IPAddress.TryParse(Host, out _) ? $"a right for the host '{Host}': expected an address, or * for any"
+            ? $"invalid ACL cluster name '{Name}': expected {ClusterName}"
+        : User.Length is 0 or > UserNames.MaxLength ? "invalid ACL user: expected a name, or * for all users"
+        : Host != All && !IPAddress.TryParse(Host, out _) ? $"invalid ACL host '{Host}': expected an address, or * for any"
         : Operation is < StreamsOperation.All or > StreamsOperation.IdempotentWrite
-            ? $"a right for operation {(int)Operation}: expected 2 (all) to 12"
+            ? $"invalid ACL operation {(int)Operation}: expected 2 (all) to 12"
         : null;
 
     /// <summary>Whether it matches a client.</summary>

@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Metadata;
@@ -14,7 +15,7 @@ internal sealed class AccessCalls(
     private const sbyte Any = 1, Match = 2, Literal = 3, Prefixed = 4;
     private const sbyte Deny = 2, Allow = 3;
     private const string UserPrefix = "User:";
-    private const string Refused = "this needs a login with the right to alter the cluster: swarmctl streams allow USER administer '*'";
+    private const string Refused = "this requires the Alter permission on the cluster: swarmctl streams allow USER administer '*'";
 
     private Task _lastCredentialChange = Task.CompletedTask;
 
@@ -81,7 +82,7 @@ internal sealed class AccessCalls(
                 ? $"the principal '{asked.Principal}': expected {UserPrefix}NAME"
                 : asked.PatternType is not (Literal or Prefixed) || asked.PermissionType is not (Deny or Allow)
                 ? "expected a literal or prefixed name, and a permission that allows or denies"
-                : asked.Principal[UserPrefix.Length..] is var user and not Right.All ? Access.User.NameRefusal(user)
+                : asked.Principal[UserPrefix.Length..] is var user and not Right.All ? UserNames.Validate(user)
                 : null;
             Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
                 : refusal is not null ? new Outcome(KafkaError.InvalidRequest, refusal)

@@ -9,15 +9,19 @@ namespace Skep.Streams.Managers;
 /// <summary>Proposes commands for gRPC callers.</summary>
 internal static class AccessCommands
 {
-    /// <exception cref="RpcException">The command is refused, or there is no leader.</exception>
-    public static async Task<Outcome> RunAsync(StreamsService streams, StreamsCommand command)
+    public static void RequireBegun(StreamsService streams)
     {
         if (!streams.HasBegun)
         {
             throw new RpcException(new Status(
-                StatusCode.Unavailable, "the managers keep users once all of them run Skep 0.2 or later: try again after the upgrade"));
+                StatusCode.Unavailable, "users and ACLs require Skep 0.2 or later on all managers: try again after the upgrade"));
         }
+    }
 
+    /// <exception cref="RpcException">The command is refused, or there is no leader.</exception>
+    public static async Task<Outcome> RunAsync(StreamsService streams, StreamsCommand command)
+    {
+        RequireBegun(streams);
         Outcome outcome;
         try
         {
@@ -25,7 +29,7 @@ internal static class AccessCommands
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, $"the managers could not agree on it ({e.Message}): try again"));
+            throw new RpcException(new Status(StatusCode.Unavailable, $"the change could not be committed ({e.Message}): try again"));
         }
 
         StatusCode code = outcome.Error switch

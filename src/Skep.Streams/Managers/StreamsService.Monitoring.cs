@@ -12,7 +12,7 @@ public sealed partial class StreamsService
     /// <summary>Tells the name of a node by its id.</summary>
     public Func<string, string> NameOfNode { get; init; } = static id => id;
 
-    private bool IsLeading => _log?.Status().IsReady == true;
+    internal bool IsLeading => _log?.Status().IsReady == true;
 
     /// <summary>What is wrong with brokers and partitions now.</summary>
     internal StreamsFindings Findings() => new(Metadata, IsLeading ? ReportedFaults : null, NameOfNode);

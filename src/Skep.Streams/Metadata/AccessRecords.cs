@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.V1;
@@ -8,8 +9,6 @@ namespace Skep.Streams.Metadata;
 /// <summary>How users and ACLs are stored in the metadata, and how commands change them. It is pure.</summary>
 internal static class AccessRecords
 {
-    private const int MaxUsers = 100_000;
-
     /// <summary>Each denial scans all ACLs once.</summary>
     private const int MaxPermissions = 10_000;
 
@@ -41,7 +40,7 @@ internal static class AccessRecords
     public static Outcome Put(AccessState now, PutUser command, StreamsRecords changes)
     {
         V1.User user = command.User;
-        if (User.NameRefusal(user.Name) is { } refusal)
+        if (UserNames.Validate(user.Name) is { } refusal)
         {
             return new Outcome(KafkaError.UnacceptableCredential, refusal);
         }
@@ -49,18 +48,18 @@ internal static class AccessRecords
         bool isKnown = now.Users.ContainsKey(user.Name);
         if (command.HasIsNew && command.IsNew == isKnown)
         {
-            return isKnown ? new Outcome(KafkaError.DuplicateResource, $"there is a user '{user.Name}' already")
+            return isKnown ? new Outcome(KafkaError.DuplicateResource, $"user '{user.Name}' already exists")
                 : new Outcome(KafkaError.ResourceNotFound, $"there is no user '{user.Name}'");
         }
 
         if (!isKnown)
         {
             string? alike = now.Users.Keys.FirstOrDefault(u => u.Equals(user.Name, StringComparison.OrdinalIgnoreCase));
-            if (alike is not null || now.Users.Count >= MaxUsers)
+            if (alike is not null || now.Users.Count >= UserNames.MaxUsers)
             {
                 return new Outcome(KafkaError.UnacceptableCredential, alike is not null
-                    ? $"there is a user '{alike}': names must differ in more than upper and lower case"
-                    : $"there are {MaxUsers} users, and no more are taken");
+                    ? $"user '{alike}' already exists: names must differ in more than case"
+                    : $"the cluster has the maximum of {UserNames.MaxUsers} users");
             }
         }
 
@@ -105,14 +104,14 @@ internal static class AccessRecords
         {
             return new Outcome(
                 KafkaError.InvalidRequest,
-                "nobody has a right yet, so all clients would be refused: give some with swarmctl streams allow");
+                "there are no ACLs yet, so all clients would be denied: add some with swarmctl streams allow");
         }
 
         if (now.Rights.Count + added.Length - removed.Length > MaxPermissions)
         {
             return new Outcome(
                 KafkaError.InvalidRequest,
-                $"there would be more than {MaxPermissions} rights: give them for beginnings of names, as in 'web-*'");
+                $"there would be more than {MaxPermissions} ACLs: use prefixes, as in 'web-*'");
         }
 
         changes.Records.AddRange(removed.Select(static r => RecordOf(r, isRemoved: true)));

@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
-using Skep.WebConsole.Accounts;
+using Skep.Access.Accounts;
 
 namespace Skep.WebConsole.OpenId;
 

@@ -1,17 +1,15 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using Skep.V1;
-using Skep.WebConsole.Accounts;
-using Skep.WebConsole.Bridge;
+using Skep.Access;
+using Skep.Access.Accounts;
+using Skep.Access.Admission;
 
 namespace Skep.WebConsole.OpenId;
 
 /// <summary>Sends a browser to the provider. When it returns as a user of the cluster, it gets a link that logs this user in.</summary>
 /// <param name="url">The console's origin.</param>
-/// <param name="logins">Makes the link.</param>
-/// <param name="logger">Hears of failures.</param>
-internal sealed class OpenIdLogin(OpenIdProvider provider, string url, Logins.LoginsClient logins, ILogger logger)
+internal sealed class OpenIdLogin(OpenIdProvider provider, string url, UserGateway gateway, ILogger logger)
 {
     private const string Path = "/login/openid";
     private const string Cookie = "skep-openid";
@@ -43,12 +41,13 @@ internal sealed class OpenIdLogin(OpenIdProvider provider, string url, Logins.Lo
         IQueryCollection query = http.Request.Query;
         if (http.Request.Cookies[Cookie] is not { } secret || AttemptOf(secret).State != query["state"])
         {
-            throw Refusal.Denied("this login did not begin in this browser, or took too long: try again");
+            throw Refusal.Denied("this login was not started in this browser, or has expired: try again");
         }
         http.Response.Cookies.Delete(Cookie, _cookie);
-        string code = (string?)query["code"] ?? throw Refusal.Denied($"the provider says: {query["error"]} {query["error_description"]}");
+        string code = (string?)query["code"]
+            ?? throw Refusal.Denied($"the provider returned an error: {query["error"]} {query["error_description"]}");
         string name = await provider.NameAsync(code, AttemptOf(secret), ct);
-        return "/#link=" + (await logins.MakeLinkAsync(new() { User = name }, cancellationToken: ct)).Link;
+        return "/#link=" + await gateway.MakeLinkAsync(new() { User = name }, ct);
     });
 
     private LoginAttempt AttemptOf(string secret) => new(secret, $"{url}{Path}/done");
@@ -62,7 +61,7 @@ internal sealed class OpenIdLogin(OpenIdProvider provider, string url, Logins.Lo
         }
         catch (RpcException e)
         {
-            string reason = ConsoleLog.Printable(e.Status.Detail);
+            string reason = LogText.Printable(e.Status.Detail);
             logger.OpenIdFailed(reason);
             http.Response.Redirect("/#refused=" + Uri.EscapeDataString(reason));
         }

@@ -4,12 +4,13 @@ using System.Text.Json;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
+using Skep.Access;
 
 namespace Skep.WebConsole.OpenId;
 
 /// <summary>
-/// Talks to a provider of OpenID Connect, by the authorization code flow with PKCE. Logins are rare, so each one asks for the provider's
-/// endpoints and keys, and a changed key needs no care.
+/// An OpenID Connect client that uses the authorization code flow with PKCE. Logins are rare, so each one fetches the provider's endpoints
+/// and keys, which also handles key rotation.
 /// </summary>
 internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) : IDisposable
 {
@@ -131,11 +132,11 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
             string body = await response.Content.ReadAsStringAsync(ct);
             return response.IsSuccessStatusCode
                 ? JsonElement.Parse(body)
-                : throw Refusal.Denied($"{url} answered {(int)response.StatusCode}: {body}");
+                : throw Refusal.Denied($"{url} returned {(int)response.StatusCode}: {body}");
         }
         catch (Exception e) when (e is HttpRequestException or JsonException or TaskCanceledException && !ct.IsCancellationRequested)
         {
-            throw Refusal.Denied($"{url} gave no answer in JSON: {e.GetBaseException().Message}");
+            throw Refusal.Denied($"{url} did not return JSON: {e.GetBaseException().Message}");
         }
     }
 }

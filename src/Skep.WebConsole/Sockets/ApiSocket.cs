@@ -1,8 +1,9 @@
 using System.Net.WebSockets;
 using Grpc.Core;
+using Skep.Access;
+using Skep.Access.Accounts;
+using Skep.Access.Admission;
 using Skep.V1;
-using Skep.WebConsole.Accounts;
-using Skep.WebConsole.Bridge;
 
 namespace Skep.WebConsole.Sockets;
 
@@ -16,7 +17,7 @@ internal sealed class ApiSocket : IDisposable
     // For the client's first frame, and for its last.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private readonly ApiBridge _bridge;
+    private readonly UserGateway _gateway;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _closed;
     private readonly JsonSocket _socket;
@@ -24,15 +25,15 @@ internal sealed class ApiSocket : IDisposable
     // Only the loop that receives touches it.
     private readonly Dictionary<int, SocketCall> _calls = [];
 
-    public ApiSocket(WebSocket socket, ApiBridge bridge, TimeProvider time)
+    public ApiSocket(WebSocket socket, UserGateway gateway, TimeProvider time)
     {
-        (_bridge, _time, _closed) = (bridge, time, new CancellationTokenSource(Timeout, time));
+        (_gateway, _time, _closed) = (gateway, time, new CancellationTokenSource(Timeout, time));
         _socket = new JsonSocket(socket, _closed.Token);
     }
 
     /// <summary>Serves the socket until it ends.</summary>
     /// <param name="client">Where it comes from.</param>
-    /// <param name="hello">Tells what the manager says about itself.</param>
+    /// <param name="hello">Returns the manager's description.</param>
     /// <param name="loggedIn">Called once the client has shown a session.</param>
     /// <param name="ct">Ends it.</param>
     public async Task RunAsync(LoginClient client, Func<ConsoleHello> hello, Action loggedIn, CancellationToken ct)
@@ -44,7 +45,7 @@ internal sealed class ApiSocket : IDisposable
         {
             ClientMessage? first = await _socket.ReceiveAsync(ApiJson.LargestLoginBytes);
             var credentials = new Credentials(first?.Token ?? "", client);
-            using IDisposable place = await _bridge.Gatekeeper.EnterAsync(credentials, _closed.Token);
+            using IDisposable place = await _gateway.EnterAsync(credentials, _closed.Token);
             _closed.CancelAfter(System.Threading.Timeout.InfiniteTimeSpan);
             loggedIn();
             loops = [BeatAsync(credentials, hello), ReceiveAllAsync(credentials)];
@@ -90,7 +91,7 @@ internal sealed class ApiSocket : IDisposable
         do
         {
             ConsoleHello hello = about();
-            (hello.Person, hello.Session) = _bridge.Gatekeeper.As(credentials, static caller => (caller.Person, caller.Session));
+            (hello.Person, hello.Session) = _gateway.Identify(credentials);
             await _socket.SendAsync(json =>
             {
                 if (!hello.Equals(said))
@@ -110,15 +111,15 @@ internal sealed class ApiSocket : IDisposable
             await ForgetEndedAsync();
             if (frame is { Watch: null, Call: null })
             {
-                // The call may have ended while the frame was under way.
+                // The call may have ended while the frame was in flight.
                 _calls.GetValueOrDefault(frame.Id)?.Take(frame);
                 continue;
             }
             if (_calls.Count >= MaxCalls || _calls.ContainsKey(frame.Id))
             {
-                throw Refusal.TooMuch($"a socket takes at most {MaxCalls} open calls, each with an id of its own");
+                throw Refusal.TooMuch($"a socket allows at most {MaxCalls} open calls, each with a unique id");
             }
-            var call = new SocketCall(frame, _socket, _bridge, credentials, _time);
+            var call = new SocketCall(frame, _socket, _gateway, credentials, _time);
             _calls.Add(frame.Id, call);
             call.Start();
         }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Skep.Access;
 
 namespace Skep.WebConsole.Sockets;
 
@@ -15,7 +16,7 @@ internal sealed partial record ClientMessage(
         }
         catch (JsonException e)
         {
-            throw Refusal.Invalid($"expected a frame of the API as a JSON object: {ConsoleLog.Printable(e.Message)}");
+            throw Refusal.Invalid($"expected a frame of the API as a JSON object: {LogText.Printable(e.Message)}");
         }
     }
 

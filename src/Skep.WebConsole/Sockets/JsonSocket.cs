@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net.WebSockets;
 using System.Text.Json;
-using Skep.WebConsole.Bridge;
+using Skep.Access;
 
 namespace Skep.WebConsole.Sockets;
 

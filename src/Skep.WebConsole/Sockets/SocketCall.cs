@@ -2,14 +2,15 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
-using Skep.WebConsole.Accounts;
-using Skep.WebConsole.Bridge;
-using Skep.WebConsole.Rules;
+using Skep.Access;
+using Skep.Access.Accounts;
+using Skep.Access.Admission;
+using Skep.Access.Calls;
 
 namespace Skep.WebConsole.Sockets;
 
 /// <summary>One call on a WebSocket. Both sides of a stream acknowledge messages, so a slow one holds up no other call.</summary>
-internal sealed class SocketCall(ClientMessage opening, JsonSocket socket, ApiBridge bridge, Credentials credentials, TimeProvider time)
+internal sealed class SocketCall(ClientMessage opening, JsonSocket socket, UserGateway gateway, Credentials credentials, TimeProvider time)
     : IDisposable
 {
     /// <summary>How many messages of each side may be unacknowledged.</summary>
@@ -26,7 +27,7 @@ internal sealed class SocketCall(ClientMessage opening, JsonSocket socket, ApiBr
 
     public bool IsCancelled => _cancelled.IsCancellationRequested;
 
-    private ApiMethod Method => ApiMethods.Get(opening.Watch ?? opening.Call!);
+    private ApiMethod Method => CallCatalogue.Get(opening.Watch ?? opening.Call!);
 
     public void Start() => Completion = Task.Run(RunAsync);
 
@@ -42,7 +43,7 @@ internal sealed class SocketCall(ClientMessage opening, JsonSocket socket, ApiBr
         }
         if (frame.Send?.GetRawText() is { } json && (json.Length > LargestInputBytes || !_input.Writer.TryWrite(Method.ParseRequest(json))))
         {
-            throw Refusal.TooMuch($"a stream takes at most {Window} unacknowledged messages of {LargestInputBytes} bytes each");
+            throw Refusal.TooMuch($"a stream allows at most {Window} unacknowledged messages of {LargestInputBytes} bytes each");
         }
         if (frame.Cancel)
         {
@@ -83,21 +84,21 @@ internal sealed class SocketCall(ClientMessage opening, JsonSocket socket, ApiBr
 
     private async Task ServeAsync(CancellationToken ct)
     {
-        using IDisposable place = await bridge.Gatekeeper.EnterAsync(credentials, ct);
+        using IDisposable place = await gateway.EnterAsync(credentials, ct);
         ApiMethod method = Method;
         IMessage request = method.ParseRequest(opening.Request?.GetRawText() ?? "");
         if (opening.Watch is not null)
         {
-            await new SocketWatch(opening.Id, socket, bridge, credentials, time).RunAsync(method, request, ct);
+            await new SocketWatch(opening.Id, socket, gateway, credentials, time).RunAsync(method, request, ct);
         }
         else if (method.Descriptor.IsServerStreaming)
         {
             IAsyncEnumerable<IMessage> further = method.Descriptor.IsClientStreaming ? InputAsync(ct) : AsyncEnumerable.Empty<IMessage>();
-            await bridge.StreamAsync(method, request, further, DeliverAsync, credentials, ct);
+            await gateway.StreamAsync(method, request, further, DeliverAsync, credentials, ct);
         }
         else
         {
-            throw Refusal.Invalid($"{method.Name} gives one answer: watch it, or POST to /api/v1/{method.Name}");
+            throw Refusal.Invalid($"{method.Name} is a unary method: watch it, or POST to /api/v1/{method.Name}");
         }
     }
 

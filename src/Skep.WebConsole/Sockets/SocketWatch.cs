@@ -2,17 +2,18 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Core;
-using Skep.WebConsole.Accounts;
-using Skep.WebConsole.Bridge;
-using Skep.WebConsole.Rules;
+using Skep.Access;
+using Skep.Access.Accounts;
+using Skep.Access.Admission;
+using Skep.Access.Calls;
 
 namespace Skep.WebConsole.Sockets;
 
 /// <summary>
-/// Repeats a read, and sends each answer that differs from the last. Its cost depends on how long the read takes, and not on how many
+/// Repeats a read, and sends each response that differs from the last. Its cost depends on how long the read takes, and not on how many
 /// changes the cluster makes.
 /// </summary>
-internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, Credentials credentials, TimeProvider time)
+internal sealed class SocketWatch(int id, JsonSocket socket, UserGateway gateway, Credentials credentials, TimeProvider time)
 {
     // A read is followed by a pause of so many times its duration, within the two bounds.
     private const int PauseFactor = 50;
@@ -29,24 +30,24 @@ internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, C
 
     public async Task RunAsync(ApiMethod method, IMessage request, CancellationToken ct)
     {
-        if (method.Rule.IsAudited || method.Rule == MethodRule.LogIn || method.Descriptor.IsServerStreaming)
+        if (method.Rule.IsAudited || method.IsLogIn || method.Descriptor.IsServerStreaming)
         {
-            throw Refusal.Invalid($"{method.Name} cannot be watched: expected a method that reads and gives one answer");
+            throw Refusal.Invalid($"{method.Name} cannot be watched: expected a read-only unary method");
         }
         while (true)
         {
-            // People see their own changes at once.
+            // Users see their own changes immediately.
             var ownChange = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            bridge.Changed += OnChanged;
+            gateway.Changed += OnChanged;
             try
             {
-                (ulong version, long start) = (bridge.StoreVersion, time.GetTimestamp());
+                (ulong version, long start) = (gateway.StoreVersion, time.GetTimestamp());
                 await ReadAsync(method, request, ct);
                 await PauseAsync(time.GetElapsedTime(start), version, ownChange.Task, ct);
             }
             finally
             {
-                bridge.Changed -= OnChanged;
+                gateway.Changed -= OnChanged;
             }
 
             void OnChanged(string token)
@@ -72,22 +73,22 @@ internal sealed class SocketWatch(int id, JsonSocket socket, ApiBridge bridge, C
             paused += ShortestPause;
         }
         while (!ownChange.IsCompleted && paused < MaxPause
-            && (paused < min || (paused < PauseWithoutChanges && bridge.StoreVersion == version)));
+            && (paused < min || (paused < PauseWithoutChanges && gateway.StoreVersion == version)));
     }
 
     private async Task ReadAsync(ApiMethod method, IMessage request, CancellationToken ct)
     {
         try
         {
-            Answer answer = await bridge.CallAsync(method, request, credentials, ct);
-            if (answer.Message.CalculateSize() > LargestResponseBytes)
+            CallResponse response = await gateway.CallAsync(method, request, credentials, ct);
+            if (response.Message.CalculateSize() > LargestResponseBytes)
             {
-                throw Refusal.TooMuch($"a watched answer may have {LargestResponseBytes} bytes: watch a page of the service Lists instead");
+                throw Refusal.TooMuch($"a watched response is limited to {LargestResponseBytes} bytes: watch a page of Lists instead");
             }
-            await SendIfNewAsync(Convert.ToHexString(SHA256.HashData(answer.Message.ToByteArray())) + answer.Stale, json =>
+            await SendIfNewAsync(Convert.ToHexString(SHA256.HashData(response.Message.ToByteArray())) + response.Stale, json =>
             {
-                json.WriteMessage("message", answer.Message);
-                if (answer.Stale is { } stale)
+                json.WriteMessage("message", response.Message);
+                if (response.Stale is { } stale)
                 {
                     json.WriteString("stale", stale);
                 }

@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Http;
 namespace Skep.WebConsole.Web;
 
 /// <summary>
-/// Bounds the connections that have shown no session. A further one closes the oldest, so that half-open connections neither use up
-/// the manager's memory nor keep people out.
+/// Limits the connections without a session. A new one closes the oldest, so that half-open connections neither exhaust memory nor lock
+/// users out.
 /// </summary>
 internal sealed class AnonymousConnections
 {

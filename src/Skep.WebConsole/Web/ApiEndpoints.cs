@@ -2,18 +2,19 @@ using System.Net;
 using System.Net.WebSockets;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
+using Skep.Access;
+using Skep.Access.Accounts;
+using Skep.Access.Admission;
+using Skep.Access.Calls;
 using Skep.Api;
 using Skep.Api.Calls;
 using Skep.V1;
-using Skep.WebConsole.Accounts;
-using Skep.WebConsole.Bridge;
-using Skep.WebConsole.Rules;
 using Skep.WebConsole.Sockets;
 
 namespace Skep.WebConsole.Web;
 
-/// <summary>Answers the requests below <c>/api/v1</c>.</summary>
-internal sealed class ApiEndpoints(ConsoleManager manager, ApiBridge bridge, AnonymousConnections anonymous, TimeProvider time)
+/// <summary>Serves the requests below <c>/api/v1</c>.</summary>
+internal sealed class ApiEndpoints(ConsoleManager manager, UserGateway gateway, AnonymousConnections anonymous, TimeProvider time)
 {
     private const string Bearer = "Bearer ";
 
@@ -26,10 +27,10 @@ internal sealed class ApiEndpoints(ConsoleManager manager, ApiBridge bridge, Ano
         http,
         static json =>
         {
-            foreach (ApiMethod method in ApiMethods.All.Where(static m => m.Rule.Check != MethodRule.Closed.Check))
+            foreach (ApiMethod method in CallCatalogue.All.Where(static m => m.Needs is not null))
             {
                 json.WriteStartObject(method.Name);
-                json.WriteString("needs", method.Rule.Needs);
+                json.WriteString("needs", method.Needs);
                 json.WriteString("request", method.Descriptor.InputType.FullName);
                 json.WriteString("answer", method.Descriptor.OutputType.FullName);
                 json.WriteBoolean("is_stream", method.Descriptor.IsServerStreaming);
@@ -41,29 +42,29 @@ internal sealed class ApiEndpoints(ConsoleManager manager, ApiBridge bridge, Ano
 
     public async Task CallAsync(HttpContext http, ApiMethod method, CancellationToken ct)
     {
-        if (method.Rule == MethodRule.LogIn)
+        if (method.IsLogIn)
         {
             var login = (LogInRequest)method.ParseRequest(await HttpJson.ReadAsync(http, ApiJson.LargestLoginBytes));
-            await HttpJson.SendAsync(http, await bridge.LogInAsync(login, ClientOf(http), ct));
+            await HttpJson.SendAsync(http, await gateway.LogInAsync(login, ClientOf(http), ct));
             return;
         }
         var credentials = new Credentials(TokenOf(http), ClientOf(http));
-        using IDisposable place = await bridge.Gatekeeper.EnterAsync(credentials, ct);
+        using IDisposable place = await gateway.EnterAsync(credentials, ct);
         anonymous.Trust(http);
         IMessage request = method.ParseRequest(await HttpJson.ReadAsync(http, ApiJson.LargestRequestBytes));
         if (method.Descriptor.IsClientStreaming)
         {
-            throw Refusal.Invalid($"{method.Name} takes a stream: call it over the WebSocket /api/v1/socket");
+            throw Refusal.Invalid($"{method.Name} has a streaming request: call it over the WebSocket /api/v1/socket");
         }
         if (method.Descriptor.IsServerStreaming)
         {
             http.Response.ContentType = "application/x-ndjson";
-            await bridge.StreamAsync(method, request, AsyncEnumerable.Empty<IMessage>(), SendLineAsync, credentials, ct);
+            await gateway.StreamAsync(method, request, AsyncEnumerable.Empty<IMessage>(), SendLineAsync, credentials, ct);
             return;
         }
-        Answer answer = await bridge.CallAsync(method, request, credentials, ct);
-        http.Response.Headers[CallRule.StaleHeader] = answer.Stale;
-        await HttpJson.SendAsync(http, answer.Message);
+        CallResponse response = await gateway.CallAsync(method, request, credentials, ct);
+        http.Response.Headers[ResponseHeader.Stale] = response.Stale;
+        await HttpJson.SendAsync(http, response.Message);
 
         Task SendLineAsync(IMessage message, CancellationToken ending) =>
             HttpJson.SendAsync(http, json => json.WriteMessage("message", message), ending);
@@ -73,11 +74,11 @@ internal sealed class ApiEndpoints(ConsoleManager manager, ApiBridge bridge, Ano
     {
         if (!http.WebSockets.IsWebSocketRequest)
         {
-            throw Refusal.Invalid("expected a WebSocket here; a proxy must pass on the headers Upgrade and Connection");
+            throw Refusal.Invalid("expected a WebSocket here; a proxy must forward the headers Upgrade and Connection");
         }
         var pings = new WebSocketAcceptContext { KeepAliveInterval = PingPeriod, KeepAliveTimeout = PingPeriod };
         using WebSocket accepted = await http.WebSockets.AcceptWebSocketAsync(pings);
-        using var socket = new ApiSocket(accepted, bridge, time);
+        using var socket = new ApiSocket(accepted, gateway, time);
         await socket.RunAsync(ClientOf(http), Hello, () => anonymous.Trust(http), ct);
 
         ConsoleHello Hello() => new()
@@ -95,7 +96,7 @@ internal sealed class ApiEndpoints(ConsoleManager manager, ApiBridge bridge, Ano
 
     private static LoginClient ClientOf(HttpContext http) => new()
     {
-        UserAgent = ConsoleLog.Printable(http.Request.Headers.UserAgent.ToString()),
+        UserAgent = LogText.Printable(http.Request.Headers.UserAgent.ToString()),
         Address = http.Connection.RemoteIpAddress switch
         {
             null => http.Features.Get<TunnelClient>()!.Address,

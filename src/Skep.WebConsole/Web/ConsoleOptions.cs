@@ -9,13 +9,13 @@ public sealed record ConsoleOptions
     /// <summary>Where it listens.</summary>
     public required IPEndPoint Listen { get; init; }
 
-    /// <summary>The origin by which people reach it, such as <c>https://skep.example.com</c>.</summary>
+    /// <summary>The origin by which users reach it, such as <c>https://skep.example.com</c>.</summary>
     public required string Url { get; init; }
 
-    /// <summary>Further names by which people may reach it.</summary>
+    /// <summary>Further names by which users may reach it.</summary>
     public IReadOnlyCollection<string> Hosts { get; init; } = [];
 
-    /// <summary>How it answers a connection to one of the machine's addresses; null without TLS.</summary>
+    /// <summary>The TLS options for a connection to one of the machine's addresses; null without TLS.</summary>
     public Func<IPAddress, SslServerAuthenticationOptions>? Tls { get; init; }
 
     /// <summary>The provider for logins by OpenID Connect; null if there is none.</summary>

@@ -1,19 +1,19 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Skep.Access;
+using Skep.Access.Calls;
 using Skep.V1;
-using Skep.WebConsole.Accounts;
 using Skep.WebConsole.OpenId;
-using Skep.WebConsole.Rules;
 
 namespace Skep.WebConsole.Web;
 
-/// <summary>Guards each request, and finds what answers it.</summary>
+/// <summary>Checks and routes each request.</summary>
 internal sealed class ConsoleSite(ConsoleManager manager, RequestGuard guard, ApiEndpoints api, OpenIdLogin? openId)
 {
-    // Anybody may ask, and finding out reads all accounts. So one that was found counts until the manager starts again.
+    // This request needs no login, and the check reads all users. So a positive result is cached until the manager restarts.
     private bool _hasAdministrator;
 
-    public async Task AnswerAsync(HttpContext http, CancellationToken stopping)
+    public async Task RespondAsync(HttpContext http, CancellationToken stopping)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
         try
@@ -40,10 +40,10 @@ internal sealed class ConsoleSite(ConsoleManager manager, RequestGuard guard, Ap
             ("GET", ["api", "v1", "about"]) => HttpJson.SendAsync(http, About(http)),
             ("GET", ["api", "v1", "methods"]) => ApiEndpoints.ListMethodsAsync(http),
             ("GET", ["api", "v1", "socket"]) => api.ServeSocketAsync(http, ct),
-            ("POST", ["api", "v1", var service, var method]) => api.CallAsync(http, ApiMethods.Get($"{service}/{method}"), ct),
+            ("POST", ["api", "v1", var service, var method]) => api.CallAsync(http, CallCatalogue.Get($"{service}/{method}"), ct),
             ("GET", ["login", "openid"]) when openId is not null => openId.BeginAsync(http, ct),
             ("GET", ["login", "openid", "done"]) when openId is not null => openId.FinishAsync(http, ct),
-            _ => throw Refusal.Of(StatusCode.NotFound, "nothing is here: expected GET / or POST /api/v1/SERVICE/METHOD"),
+            _ => throw Refusal.Of(StatusCode.NotFound, "not found: expected GET / or POST /api/v1/SERVICE/METHOD"),
         };
 
     private Task SendPageAsync(HttpContext http)
@@ -54,7 +54,7 @@ internal sealed class ConsoleSite(ConsoleManager manager, RequestGuard guard, Ap
 
     private AboutConsole About(HttpContext http)
     {
-        _hasAdministrator = _hasAdministrator || manager.Store.Read(StoredAccounts.HasAdministrator);
+        _hasAdministrator = _hasAdministrator || manager.Gateway.HasAdministrator;
         return new AboutConsole { HasOpenid = openId is not null && !ApiEndpoints.IsTunnelled(http), HasAdministrator = _hasAdministrator };
     }
 }

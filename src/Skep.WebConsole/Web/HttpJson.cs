@@ -4,8 +4,8 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Skep.Access;
 using Skep.Api;
-using Skep.WebConsole.Bridge;
 
 namespace Skep.WebConsole.Web;
 
@@ -53,7 +53,7 @@ internal static class HttpJson
         await http.Response.Body.WriteAsync((byte[])[.. ApiJson.Object(writeMembers).Span, (byte)'\n'], ct);
     }
 
-    /// <summary>Sends an error: as the answer, or as the last line of a stream.</summary>
+    /// <summary>Sends an error: as the response, or as the last line of a stream.</summary>
     public static Task SendAsync(HttpContext http, Status error)
     {
         if (http.Response.HasStarted)

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Skep.Access;
 
 namespace Skep.WebConsole.Web;
 
@@ -10,7 +11,7 @@ internal static class PageFiles
     public const string Index = "index.html";
 
     public const string WhyMissing =
-        "This swarmd was built without npm, so it has the console's API and not its pages: install Node.js and build it again";
+        "This swarmd was built without npm, so it has the console's API but not its pages: install Node.js and build it again";
 
     public static bool AreBuilt => typeof(PageFiles).Assembly.GetManifestResourceInfo(ResourceOf(Index)) is not null;
 

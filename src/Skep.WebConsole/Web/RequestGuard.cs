@@ -1,12 +1,13 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using Skep.Access;
 using Skep.Api.Calls;
 
 namespace Skep.WebConsole.Web;
 
 /// <summary>Refuses requests that another site makes a browser send, and tells the browser what the page may do.</summary>
 /// <param name="options">The console's names; null if only <c>swarmctl console</c> reaches it.</param>
-/// <param name="otherConsoles">The other managers' consoles, whose pages go on here when their manager fails.</param>
+/// <param name="otherConsoles">The other managers' consoles, whose pages fail over to this one when their manager fails.</param>
 internal sealed class RequestGuard(ConsoleOptions? options, Func<IReadOnlyList<string>> otherConsoles)
 {
     private readonly HashSet<string> _hosts = new(
@@ -32,11 +33,11 @@ internal sealed class RequestGuard(ConsoleOptions? options, Func<IReadOnlyList<s
         if (!otherConsoles().Contains(origin)
             && !otherConsoles().Contains(origin.Replace("//localhost:", "//127.0.0.1:", StringComparison.Ordinal)))
         {
-            throw Refusal.Denied($"pages of {ConsoleLog.Printable(origin)} may not call this console: expected one of its own pages");
+            throw Refusal.Denied($"pages of {LogText.Printable(origin)} may not call this console: expected one of its own pages");
         }
         headers.AccessControlAllowOrigin = origin;
         headers.AccessControlAllowHeaders = "Authorization, Content-Type";
-        headers.AccessControlExposeHeaders = CallRule.StaleHeader;
+        headers.AccessControlExposeHeaders = ResponseHeader.Stale;
         headers.AccessControlMaxAge = "600";
     }
 
@@ -50,7 +51,7 @@ internal sealed class RequestGuard(ConsoleOptions? options, Func<IReadOnlyList<s
             + "img-src 'self' data: blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
     }
 
-    // Any port will do, because people forward ports. A stranger's name that resolves to this machine will not.
+    // Any port is accepted, because users forward ports. A foreign name that resolves to this machine is not (DNS rebinding).
     private bool IsOwnHost(HttpContext http)
     {
         string host = http.Request.Host.Host.Trim('[', ']');

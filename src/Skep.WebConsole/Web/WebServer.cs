@@ -1,7 +1,5 @@
 using System.Net;
 using System.Net.Security;
-using Grpc.Core;
-using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -9,8 +7,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Skep.V1;
-using Skep.WebConsole.Bridge;
 using Skep.WebConsole.OpenId;
 
 namespace Skep.WebConsole.Web;
@@ -25,7 +21,6 @@ internal sealed class WebServer : IAsyncDisposable
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly AnonymousConnections _anonymous = new();
-    private readonly GrpcChannel _channel;
     private readonly OpenIdProvider? _provider;
     private readonly WebApplication _app;
 
@@ -33,16 +28,12 @@ internal sealed class WebServer : IAsyncDisposable
     public WebServer(ConsoleManager manager, ConsoleOptions? options, TimeProvider time, ILoggerFactory logs)
     {
         ILogger logger = logs.CreateLogger<WebServer>();
-        _channel = ManagerConnection.Open(manager.ControlSocket);
-        CallInvoker calls = _channel.CreateCallInvoker();
-        Logins = new Logins.LoginsClient(calls);
         _provider = options?.OpenId is { } openId ? new OpenIdProvider(openId, time) : null;
-        var bridge = new ApiBridge(manager, calls, new Gatekeeper(manager, time, logger), time);
         var site = new ConsoleSite(
             manager,
             new RequestGuard(options, manager.OtherConsoles),
-            new ApiEndpoints(manager, bridge, _anonymous, time),
-            _provider is null ? null : new OpenIdLogin(_provider, options!.Url, Logins, logger));
+            new ApiEndpoints(manager, manager.Gateway, _anonymous, time),
+            _provider is null ? null : new OpenIdLogin(_provider, options!.Url, manager.Gateway, logger));
 
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         builder.Services.AddSingleton(logs).AddLogging();
@@ -52,12 +43,10 @@ internal sealed class WebServer : IAsyncDisposable
         _app = builder.Build();
         _app.UseWebSockets();
         CancellationToken stopping = _app.Lifetime.ApplicationStopping;
-        _app.Run(http => site.AnswerAsync(http, stopping));
+        _app.Run(http => site.RespondAsync(http, stopping));
     }
 
     public TunnelListener Tunnels { get; } = new();
-
-    public Logins.LoginsClient Logins { get; }
 
     public Task StartAsync() => _app.StartAsync();
 
@@ -67,7 +56,6 @@ internal sealed class WebServer : IAsyncDisposable
         await _app.StopAsync(timeout.Token);
         await _app.DisposeAsync();
         _provider?.Dispose();
-        _channel.Dispose();
     }
 
     private static SslServerAuthenticationOptions ForBrowsers(Func<IPAddress, SslServerAuthenticationOptions> tls, IPAddress local)

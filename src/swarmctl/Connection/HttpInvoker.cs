@@ -16,7 +16,7 @@ namespace Swarmctl.Connection;
 internal sealed class HttpInvoker(HttpMessageInvoker http, Action<string>? stale = null) : CallInvoker
 {
     // The header in which a manager that could not ask the leader tells why its answer may be out of date.
-    private const string StaleHeader = Skep.Api.Calls.CallRule.StaleHeader;
+    private const string StaleHeader = Skep.Api.Calls.ResponseHeader.Stale;
 
     private static readonly MediaTypeHeaderValue ContentType = new("application/grpc");
 

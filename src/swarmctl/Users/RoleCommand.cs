@@ -14,9 +14,9 @@ internal static class RoleCommand
     private static readonly Argument<string[]> Words = CommandFactory.Words(Usage);
     private static readonly Option<string> Label = CommonFlags.Text(
         "--label", "Only for services, secrets, configs and networks with this label (key=value)");
-    private static readonly Option<bool> Shell = new("--shell") { Description = "May also run commands in tasks, and copy their files" };
-    private static readonly Option<bool> Screens = new("--screens") { Description = "May also see and use the windows of tasks" };
-    private static readonly Option<bool> Secrets = new("--secrets") { Description = "May also manage secrets, and give them to programs" };
+    private static readonly Option<bool> Shell = new("--shell") { Description = "Also allow running commands and copying files in tasks" };
+    private static readonly Option<bool> Screens = new("--screens") { Description = "Also allow viewing and using the windows of tasks" };
+    private static readonly Option<bool> Secrets = new("--secrets") { Description = "Also allow managing and using secrets" };
 
     public static Command Make() => CommandFactory.Make(
         "role", "Set a user's role in the console, for the cluster or for one label", RunAsync, Words, Label, Shell, Screens, Secrets);

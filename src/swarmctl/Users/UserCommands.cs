@@ -12,24 +12,24 @@ namespace Swarmctl.Users;
 /// <summary><c>swarmctl user …</c>: the cluster's users.</summary>
 internal static class UserCommands
 {
-    // Letters and digits that nobody takes for another.
+    // Letters and digits that cannot be confused.
     private const string PasswordLetters = "abcdefghijkmnpqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789";
     private const int PasswordLength = 32;
 
     private static readonly Argument<string[]> Name = CommandFactory.Words("NAME");
     private static readonly Option<string> From = CommonFlags.Text(
-        "--password-file", "File with the password, - for standard input (default: asked for, or made and printed)");
+        "--password-file", "File with the password, - for standard input (default: prompt, or generate and print one)");
     private static readonly Option<string> For = CommonFlags.Text(
-        "--for", "Where the password logs in: all, or console, which keeps it from the brokers (default: all, or as before)");
+        "--for", "Where the password is valid: all, or console for no SCRAM credential (default: all, or unchanged)");
 
     public static Command All() => CommandFactory.Group(
-        "user", "The users of the cluster, who log in to the console and to streams",
+        "user", "Manage users of the console and of streams",
         CommandFactory.Make("add", "Add a user", (s, ct) => PutAsync(s, isNew: true, ct), Name, From, For),
         CommandFactory.Make("ls", "List users with their roles in the console", ListAsync),
-        CommandFactory.Make("password", "Give a user another password", (s, ct) => PutAsync(s, isNew: false, ct), Name, From, For),
+        CommandFactory.Make("password", "Change a user's password", (s, ct) => PutAsync(s, isNew: false, ct), Name, From, For),
         RoleCommand.Make(),
         RemoveCommand.Make(
-            "Remove a user with all rights, and end the user's connections", Name, "remove command takes at least one user", RemoveAsync));
+            "Remove users with their roles and ACLs, and disconnect them", Name, "remove command takes at least one user", RemoveAsync));
 
     private static async Task PutAsync(Session s, bool isNew, CancellationToken ct)
     {
@@ -40,7 +40,7 @@ internal static class UserCommands
             request.ForStreams = Choice.Of(s, For, "all", "console") == "all";
         }
         string? given = s.Flags.GetValue(From) is { } file ? PasswordFile.Read(file, From.Name)
-            : TerminalSecret.Ask($"Password for {name} (empty to have one made): ");
+            : TerminalSecret.Ask($"Password for {name} (empty to generate one): ");
         string password = string.IsNullOrEmpty(given) ? RandomNumberGenerator.GetString(PasswordLetters, PasswordLength) : given;
         request.Password = password;
         await ClientOf(s).PutAsync(request, cancellationToken: ct);

@@ -14,7 +14,7 @@ internal static class AuditCommand
     private static readonly Option<ulong> Offset = CommonFlags.Count("--offset", "Number of newer entries to skip");
 
     public static Command Make() => CommandFactory.Make(
-        "audit", "List who changed what, the newest first; words search people, methods and targets", RunAsync, Search, Limit, Offset);
+        "audit", "Show the audit log, newest first; arguments search users, methods and targets", RunAsync, Search, Limit, Offset);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
@@ -38,7 +38,7 @@ internal static class AuditCommand
         s.Output.Write(table);
         if (list.Total == 0 && request.Search.Length == 0)
         {
-            s.Errors.WriteLine("The audit list begins when a console first starts: swarmd --console, or swarmctl console.");
+            s.Errors.WriteLine("The audit log is empty until a console first starts: swarmd --console, or swarmctl console.");
         }
     }
 }

@@ -23,11 +23,11 @@ internal static class ConsoleCommand
     private static readonly Option<ulong> Port = CommonFlags.Count("--port", "Port on this machine's loopback (default: any free one)");
     private static readonly Option<bool> LinkOnly = new("--link")
     {
-        Description = "Only print a link that logs in once at the console of a manager with --console",
+        Description = "Only print a single-use login link for a manager that runs with --console",
     };
     private static readonly Option<bool> Open = new("--open")
     {
-        Description = "Start a browser with the link; other users of this machine can see it among the processes",
+        Description = "Open the link in a browser; other users of this machine can see it in the process list",
     };
 
     public static Command Make() => CommandFactory.Make(
@@ -58,13 +58,14 @@ internal static class ConsoleCommand
         {
             await ShowLinkAsync(
                 s,
-                served.Length > 0 ? served : throw new UserException("no manager runs with --console: start one so, or leave out --link"),
+                served.Length > 0 ? served
+                    : throw new UserException("no manager runs with --console: start one with that flag, or omit --link"),
                 ct);
             return;
         }
         using TcpListener listener = LoopbackPort.Listen((int)port, "--port 8081");
         await ShowLinkAsync(s, $"http://{listener.LocalEndpoint}", ct);
-        s.Errors.WriteLine("Open this link in a browser: it logs in once, with all rights. Interrupt to end.");
+        s.Errors.WriteLine("Open this link in a browser: it works once, and grants all permissions. Press Ctrl-C to stop.");
         ulong run = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         await LoopbackPort.ServeAsync(s, listener, browser => CarryAsync(tunnel, run, browser, ct), ct);
     }
@@ -84,7 +85,7 @@ internal static class ConsoleCommand
             }
             catch (Win32Exception)
             {
-                s.Errors.WriteLine("Warning: no browser could be started here; open the link yourself");
+                s.Errors.WriteLine("Warning: cannot start a browser; open the link manually");
             }
         }
     }

@@ -21,7 +21,7 @@ public sealed class The_REST_API
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 0);
         Daemon follower = c.JoinManager("node-2", await c.ManagerTokenAsync(), "--console", $"{_port}");
         await c.ReachableAsync(2);
-        await Wait.Until("the audit list begins", () => follower.Log.Contains("#setup=", StringComparison.Ordinal));
+        await Wait.Until("the audit log starts", () => follower.Log.Contains("#setup=", StringComparison.Ordinal));
         string password = (await c.OkAsync("user", "add", "ann", "--for", "console")).Trim();
         await c.OkAsync("user", "role", "ann", "Operator", "--label", "team=shop");
         await c.CreateAsync("other", "exec sleep 100000");

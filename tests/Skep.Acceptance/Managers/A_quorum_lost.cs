@@ -40,7 +40,7 @@ public sealed class A_quorum_lost
 
         Said refused = await c.CtlAsync("service", "create", "--name", "during", "--image", "redis", "--replicas", "0");
         Assert.Equal(255, refused.Exit);
-        Assert.Matches("^Error: .*there is no leading manager, so nothing can be changed", refused.Errors);
+        Assert.Matches("^Error: .*there is no leader, so nothing can be changed", refused.Errors);
         Assert.Contains("1 of 3 managers are up and 2 are needed", refused.Errors, StringComparison.Ordinal);
         Assert.Contains("Start them again", refused.Errors, StringComparison.Ordinal);
         AssertNames(gone, refused.Errors);

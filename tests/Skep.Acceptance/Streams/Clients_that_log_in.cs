@@ -94,7 +94,7 @@ public sealed class Clients_that_log_in(BrokerWithUsers broker) : IClassFixture<
         {
         }
         Assert.InRange(guesses, 6, MaxGuesses - 1); // each guess is tried with two mechanisms
-        Assert.Contains("too many passwords from there were wrong", await broker.Cluster.LogsAsync(), StringComparison.Ordinal);
+        Assert.Contains("too many failed logins from this address", await broker.Cluster.LogsAsync(), StringComparison.Ordinal);
         Assert.Contains("orders", (await broker.StreamsAsync("reader", null, "ls")).Ok, StringComparison.Ordinal);
     }
 

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Skep.Api.Calls;
 using Skep.Identity.Authorization;
 using Skep.Identity.Certificates;
 
@@ -6,9 +7,9 @@ namespace Skep.Identity.Tests.Authorization;
 
 public sealed class AuthorizerTests
 {
-    private const string ForNodes = "/docker.swarmkit.v1.Dispatcher/Session";
-    private const string ForManagers = "/docker.swarmkit.v1.Control/ListNodes";
-    private const string ForAnybody = "/docker.swarmkit.v1.NodeCA/IssueNodeCertificate";
+    private const NodeAccess ForNodes = NodeAccess.Nodes;
+    private const NodeAccess ForManagers = NodeAccess.Managers;
+    private const NodeAccess ForAnybody = NodeAccess.Anybody;
 
     private static readonly ClusterMembership Cluster = new("thiscluster", id => id == "removed");
     private static readonly CertificateFacts Worker = new("w1", ["swarm-worker"], "thiscluster");
@@ -64,8 +65,8 @@ public sealed class AuthorizerTests
 
     [Fact]
     public void A_method_without_a_rule_is_refused_to_managers_too() => Refused(
-        "Permission denied: no access rule for method /nobody.knows/This",
-        () => Authorizer.Authorize(Manager, [], "/nobody.knows/This", Cluster));
+        "Permission denied: no access rule for this method",
+        () => Authorizer.Authorize(Manager, [], NodeAccess.Nobody, Cluster));
 
     [Fact]
     public void A_manager_may_forward_a_workers_call()

@@ -25,10 +25,10 @@ public sealed class Waiting_for_a_leader
         _time.Advance(TimeSpan.FromSeconds(1.6));
         Assert.True(_watch.IsHopeless);
         Assert.Equal(
-            "there is no leading manager, so nothing can be changed. 1 of 3 managers are up and 2 are needed; not reached: node-2 "
+            "there is no leader, so nothing can be changed. 1 of 3 managers are up and 2 are needed; unreachable: node-2 "
             + "(10.0.0.2:4242), node-3 (10.0.0.3:4242). "
             + "Start them again; if addresses have changed, start each manager with --join-addr ADDRESS-OF-ANOTHER-MANAGER. Only if "
-            + "they are lost for good, start one that is left with --force-new-cluster",
+            + "they are lost permanently, start a remaining one with --force-new-cluster",
             _watch.WhyNoLeader());
     }
 
@@ -80,8 +80,8 @@ public sealed class Waiting_for_a_leader
         Observe(leader: 0);
         _view = _view with { SelfId = 4 };
         Assert.Equal(
-            "there is no leading manager, so nothing can be changed. This manager does not vote yet and knows nothing of the others: "
-            + "they elect a leader if most of them are up",
+            "there is no leader, so nothing can be changed. This manager is not a voter yet and does not know the other managers: "
+            + "they elect a leader if a majority is up",
             _watch.WhyNoLeader());
     }
 

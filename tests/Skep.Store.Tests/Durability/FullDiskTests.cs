@@ -33,7 +33,7 @@ public sealed class FullDiskTests
             Assert.Equal(StoreErrorKind.Full, refused.Kind);
             Assert.Contains(directory.Log, refused.Message, StringComparison.Ordinal);
             Assert.Equal(created, durable.Store.Read(v => v.Count<Service>()));
-            Assert.Contains("may be done once there is room", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("may still be applied once there is free space", refused.Message, StringComparison.Ordinal);
             refused = await Assert.ThrowsAsync<StoreException>(() => durable.Store.UpdateAsync(tx => tx.Create(Services.Make("another"))));
             Assert.Equal(StoreErrorKind.Full, refused.Kind);
 

@@ -36,7 +36,7 @@ public sealed class Permissions_by_Kafkas_calls
     [InlineData("User:ANONYMOUS")]
     [InlineData("User:CN=test1,O=Acme")]
     public async Task An_ACL_for_a_name_that_no_user_can_have_is_refused(string principal) =>
-        Assert.Contains("cannot be a user's name", (await AllowAsync(principal)).ErrorMessage);
+        Assert.Contains("invalid user name", (await AllowAsync(principal)).ErrorMessage);
 
     [Fact]
     public async Task Create_on_the_cluster_allows_creating_any_topic()

@@ -49,13 +49,13 @@ public sealed class Rights_of_users
     public void Access_cannot_be_closed_before_anybody_has_a_right()
     {
         Outcome outcome = _managers.Do(new StreamsCommand { Rights = new ChangeStreamsRightsRequest { Close = true } });
-        Assert.Contains("nobody has a right yet", outcome.Message, StringComparison.Ordinal);
+        Assert.Contains("there are no ACLs yet", outcome.Message, StringComparison.Ordinal);
         Assert.False(Now.IsClosed);
     }
 
     [Theory]
     [InlineData("alcie", "orders", "*", "there is no user 'alcie'")]
-    [InlineData("*", "*-orders", "*", "a * stands alone")]
+    [InlineData("*", "*-orders", "*", "use * alone")]
     [InlineData("*", "orders", "somewhere", "expected an address")]
     public void A_right_that_would_never_hold_is_refused(string user, string topic, string host, string why)
     {
@@ -114,7 +114,7 @@ public sealed class Rights_of_users
         Put("alice");
         Outcome outcome = Put("Alice");
         Assert.Equal(KafkaError.UnacceptableCredential, outcome.Error);
-        Assert.Contains("there is a user 'alice'", outcome.Message, StringComparison.Ordinal);
+        Assert.Contains("user 'alice' already exists", outcome.Message, StringComparison.Ordinal);
     }
 
     [Fact]

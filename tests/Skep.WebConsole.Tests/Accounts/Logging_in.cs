@@ -2,9 +2,9 @@ using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
+using Skep.Access.Accounts;
 using Skep.Api;
 using Skep.V1;
-using Skep.WebConsole.Accounts;
 using static System.Net.HttpStatusCode;
 
 namespace Skep.WebConsole.Tests.Accounts;
@@ -16,7 +16,7 @@ public sealed class Logging_in : TestConsole
     {
         string link = await LinkAsync(new() { FirstAdministrator = true }), other = await LinkAsync(new() { FirstAdministrator = true });
 
-        (await LogInAsync("ann", "short", link)).Is(BadRequest, "too short");
+        (await LogInAsync("ann", "short", link)).Is(BadRequest, "expected 8 to 1024");
         string token = (await LogInAsync("ann", Password, link))["token"];
 
         (await PostAsync(token, "Audit/List")).IsOk();
@@ -123,6 +123,7 @@ public sealed class Logging_in : TestConsole
     public async Task A_session_ends_by(string method, string request)
     {
         string token = await UserAsync("ann");
+        await UserAsync("bob");
 
         (await PostAsync(token, method, request)).IsOk();
 
@@ -130,7 +131,7 @@ public sealed class Logging_in : TestConsole
     }
 
     [Fact]
-    public async Task People_change_only_their_own_password_and_need_the_current_one()
+    public async Task Users_change_only_their_own_password_and_need_the_current_one()
     {
         await UserAsync("ann");
         string bob = await UserAsync("bob", "viewer");
@@ -149,7 +150,7 @@ public sealed class Logging_in : TestConsole
     {
         await UserAsync("ann");
         string link = await LinkAsync(new() { User = "ann" });
-        await Users.Remove(new() { Name = "ann" }, null!);
+        await Users.Remove(new() { Name = "ann" }, CallOf.ControlSocket);
         await Users.Put(new() { Name = "ann", Password = Password, IsNew = true }, null!);
 
         (await LogInAsync("ann", Password)).Is(Forbidden, "has no role");
@@ -157,7 +158,7 @@ public sealed class Logging_in : TestConsole
     }
 
     [Fact]
-    public async Task Too_many_sessions_of_a_person_end_the_oldest()
+    public async Task Too_many_sessions_of_a_user_end_the_oldest()
     {
         string oldest = await UserAsync("ann"), newest = "";
         for (int i = 0; i < StoredSessions.MaxPerUser; i++)
@@ -181,5 +182,6 @@ public sealed class Logging_in : TestConsole
         Assert.All([Password, token, link], secret => Assert.DoesNotContain(secret, stored, StringComparison.Ordinal));
     }
 
-    private async Task<string> LinkAsync(MakeLinkRequest purpose) => (await Logins.MakeLink(purpose, null!)).Link;
+    private async Task<string> LinkAsync(MakeLinkRequest purpose) =>
+        (await Logins.MakeLink(purpose, CallOf.ControlSocket)).Link;
 }

@@ -91,7 +91,7 @@ public sealed class Logging_in_by_OpenID_Connect : TestConsole
     {
         _state = "theirs";
 
-        Assert.Matches("^#refused=.*did not begin in this browser", await OutcomeAsync());
+        Assert.Matches("^#refused=.*was not started in this browser", await OutcomeAsync());
     }
 
     private static ECDsaSecurityKey NewKey() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));

@@ -1,4 +1,4 @@
-using Skep.WebConsole.Accounts;
+using Skep.Access.Accounts;
 
 namespace Skep.WebConsole.Tests.Accounts;
 
@@ -32,7 +32,7 @@ public sealed class Users_below_administrator : TestConsole
 
         await GrantAsync("ann", "administrator");
         Assert.True(users.Exist());
-        await Users.Remove(new() { Name = "bob" }, null!);
+        await Users.Remove(new() { Name = "bob" }, CallOf.ControlSocket);
         Assert.False(users.Exist());
     }
 

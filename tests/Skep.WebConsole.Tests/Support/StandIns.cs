@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Skep.Access;
 using Skep.V1;
 
 namespace Skep.WebConsole.Tests.Support;
@@ -15,34 +16,20 @@ internal sealed class HeldClock : TimeProvider
     public override long GetTimestamp() => Now.Ticks;
 }
 
-/// <summary>The streams' list of users.</summary>
-internal sealed class ListOfUsers : Users.UsersBase
-{
-    private readonly SortedSet<string> _names = [];
-
-    public override Task<PutUserResponse> Put(PutUserRequest request, ServerCallContext context)
-    {
-        _names.Add(request.Password.Length >= 8 ? request.Name : throw Refusal.Invalid("the password is too short"));
-        return Task.FromResult(new PutUserResponse());
-    }
-
-    public override Task<RemoveUserResponse> Remove(RemoveUserRequest request, ServerCallContext context)
-    {
-        _names.Remove(request.Name);
-        return Task.FromResult(new RemoveUserResponse());
-    }
-
-    public override Task<ListUsersResponse> List(ListUsersRequest request, ServerCallContext context) =>
-        Task.FromResult(new ListUsersResponse { Names = { _names } });
-}
-
 /// <summary>Tasks whose shells answer each frame with its input, and whose files have no end.</summary>
 internal sealed class EchoTasks : TaskConnections.TaskConnectionsBase
 {
     public TaskCompletionSource ShellClosed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Who opened the last shell.</summary>
+    public Principal? Caller { get; private set; }
+
+    public override Task Forward(IAsyncStreamReader<ClientFrame> from, IServerStreamWriter<TaskFrame> to, ServerCallContext context) =>
+        Exec(from, to, context);
+
     public override async Task Exec(IAsyncStreamReader<ClientFrame> from, IServerStreamWriter<TaskFrame> to, ServerCallContext context)
     {
+        Caller = Principal.Of(context);
         try
         {
             await foreach (ClientFrame frame in from.ReadAllAsync())

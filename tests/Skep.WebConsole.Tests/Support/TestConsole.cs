@@ -2,21 +2,23 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
+using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Skep.Access.Accounts;
+using Skep.Access.Admission;
+using Skep.Access.Auditing;
 using Skep.Store;
 using Skep.V1;
-using Skep.WebConsole.Accounts;
-using Skep.WebConsole.Auditing;
 using Skep.WebConsole.OpenId;
 using Skep.WebConsole.Web;
 
 namespace Skep.WebConsole.Tests.Support;
 
-/// <summary>A console on the loopback, with the real logins, roles and audit list behind a control socket.</summary>
+/// <summary>A console on the loopback, with the real logins, roles and audit log behind a control socket.</summary>
 public abstract class TestConsole : IAsyncLifetime
 {
     protected const string Password = "correct horse";
@@ -31,8 +33,9 @@ public abstract class TestConsole : IAsyncLifetime
         Store = new ClusterStore(Time);
         var passwords = new Passwords(Time, NullLogger<Passwords>.Instance, iterations: 10);
         Audit = new AuditService(Store, Time, NullLogger<AuditService>.Instance);
-        Users = new ClusterUsers(new ListOfUsers(), Store, passwords);
-        People = new PeopleService(Users, Store);
+        var sync = new UserSync(Store, new FakeStreams(), Time, NullLogger<UserSync>.Instance);
+        Users = new ClusterUsers(passwords, sync);
+        People = new PeopleService(Store, sync);
         Logins = new LoginsService(Users, Store, passwords, Audit, Time);
     }
 
@@ -52,6 +55,10 @@ public abstract class TestConsole : IAsyncLifetime
 
     protected LoginsService Logins { get; }
 
+    protected UserGateway Gateway { get; private set; } = null!;
+
+    protected GrpcChannel ControlSocket { get; private set; } = null!;
+
     protected IPEndPoint Address { get; private set; } = null!;
 
     protected bool HasLeader { get; set; } = true;
@@ -62,14 +69,9 @@ public abstract class TestConsole : IAsyncLifetime
     {
         string socket = Path.Combine(_directory.FullName, "control.sock");
         await StartManagerAsync(socket);
-        var manager = new ConsoleManager
-        {
-            Name = "manager-1",
-            ControlSocket = socket,
-            Store = Store,
-            CatchUp = _ => Task.FromResult(HasLeader),
-            OtherConsoles = static () => [OtherConsole],
-        };
+        Gateway = new UserGateway(Store, _ => Task.FromResult(HasLeader), socket, Time, NullLogger<UserGateway>.Instance);
+        ControlSocket = ManagerConnection.Open(socket);
+        var manager = new ConsoleManager("manager-1", Gateway, static () => [OtherConsole]);
 
         // A socket that is bound and does not listen keeps the port from others, and lets the server take it.
         using var reserved = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -86,6 +88,8 @@ public abstract class TestConsole : IAsyncLifetime
         GC.SuppressFinalize(this);
         Http.Dispose();
         await _server.DisposeAsync();
+        Gateway.Dispose();
+        ControlSocket.Dispose();
         await _manager.DisposeAsync();
         _directory.Delete(recursive: true);
     }
@@ -98,7 +102,8 @@ public abstract class TestConsole : IAsyncLifetime
         return (await LogInAsync(name, Password))["token"];
     }
 
-    protected Task GrantAsync(string name, string grant) => People.SetRole(new() { Name = name, Grant = Grants.Parse(grant) }, null!);
+    protected Task GrantAsync(string name, string grant) =>
+        People.SetRole(new() { Name = name, Grant = Grants.Parse(grant) }, CallOf.ControlSocket);
 
     internal Task<Reply> LogInAsync(string name = "", string password = "", string link = "") =>
         PostAsync("", "Logins/LogIn", new LogInRequest { Name = name, Password = password, Link = link }.ToString());
@@ -117,9 +122,15 @@ public abstract class TestConsole : IAsyncLifetime
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         builder.Services.AddRoutingCore().AddSingleton(Audit).AddSingleton(Users).AddSingleton(People).AddSingleton(Logins)
-            .AddSingleton(Tasks).AddGrpc();
+            .AddSingleton(Tasks).AddSingleton(new CallInterceptor(Store, Audit, Time))
+            .AddGrpc(static grpc => grpc.Interceptors.Add<CallInterceptor>());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(k => k.ListenUnixSocket(socket, static l => l.Protocols = HttpProtocols.Http2));
         _manager = builder.Build();
+        _manager.Use((http, next) =>
+        {
+            GatewayHeaders.Screen(http.Request.Headers, isForwardedByManager: false);
+            return next(http);
+        });
         _manager.MapGrpcService<AuditService>();
         _manager.MapGrpcService<ClusterUsers>();
         _manager.MapGrpcService<PeopleService>();

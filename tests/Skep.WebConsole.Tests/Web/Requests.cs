@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text;
-using Skep.WebConsole.Bridge;
 using static System.Net.HttpStatusCode;
 
 namespace Skep.WebConsole.Tests.Web;
@@ -21,7 +20,7 @@ public sealed class Requests : TestConsole
         Assert.Equal(status, (await PostAsync(await UserAsync("ann"), "People/List", change: r => r.Headers.Add(header, value))).Status);
 
     [Fact]
-    public async Task Need_a_session_and_its_rights()
+    public async Task Need_a_session_and_its_permissions()
     {
         (await PostAsync("", "People/List")).Is(Unauthorized, "log in first");
         (await PostAsync(await UserAsync("bob", "viewer"), "People/List")).Is(Forbidden, "needs the role administrator; bob has: viewer");

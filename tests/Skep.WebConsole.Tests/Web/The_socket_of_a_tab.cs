@@ -15,7 +15,7 @@ public sealed class The_socket_of_a_tab : TestConsole
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(2));
 
     [Fact]
-    public async Task Sends_a_watched_answer_again_when_it_changes()
+    public async Task Sends_a_watched_response_again_when_it_changes()
     {
         await OpenAsync("""{"id": 7, "watch": "People/List"}""");
         Assert.Equal(1, (int?)(await NextAsync("message"))["total"]);
@@ -37,14 +37,14 @@ public sealed class The_socket_of_a_tab : TestConsole
     }
 
     [Fact]
-    public async Task Ends_a_shell_when_the_right_is_taken_away()
+    public async Task Ends_a_shell_when_the_permission_is_taken_away()
     {
         await OpenAsync(Shell);
         await NextAsync("message");
 
         await GrantAsync("ann", "administrator");
 
-        Assert.Contains("needs the right shell", (string?)(await NextAsync("error"))["message"]);
+        Assert.Contains("needs the permission shell", (string?)(await NextAsync("error"))["message"]);
         await Tasks.ShellClosed.Task.WaitAsync(_timeout.Token);
     }
 
@@ -53,7 +53,7 @@ public sealed class The_socket_of_a_tab : TestConsole
     {
         await OpenAsync();
 
-        await Users.Remove(new() { Name = "ann" }, null!);
+        await Users.Remove(new() { Name = "ann" }, CallOf.ControlSocket);
 
         Assert.Equal("Unauthenticated", (string?)(await NextAsync("error"))["code"]);
     }
@@ -76,9 +76,9 @@ public sealed class The_socket_of_a_tab : TestConsole
     [Theory]
     [InlineData("""{"id": 1, "watch": "Users/Remove"}""", "cannot be watched")]
     [InlineData("""{"id": 1, "watch": "Logins/LogIn"}""", "cannot be watched")]
-    [InlineData("""{"id": 1, "watch": "Logins/MakeLink"}""", "does not offer")]
-    [InlineData("""{"id": 1, "call": "Watch/Watch"}""", "does not offer")]
-    [InlineData("""{"id": 1, "call": "People/List"}""", "gives one answer")]
+    [InlineData("""{"id": 1, "watch": "Logins/MakeLink"}""", "not available to users")]
+    [InlineData("""{"id": 1, "call": "Watch/Watch"}""", "not available to users")]
+    [InlineData("""{"id": 1, "call": "People/List"}""", "is a unary method")]
     [InlineData("""{"id": 1, "wach": "People/List"}""", "wach")]
     [InlineData("null", "expected a frame")]
     public async Task Refuses(string frame, string words)
@@ -116,7 +116,7 @@ public sealed class The_socket_of_a_tab : TestConsole
             open.Enqueue(client);
             if (open.Count > AnonymousConnections.Max * 3 / 2)
             {
-                // Reset, and not answered after a time-out.
+                // Reset, and not answered after a timeout.
                 using TcpClient oldest = open.Dequeue();
                 await Assert.ThrowsAnyAsync<IOException>(() => oldest.GetStream().ReadExactlyAsync(new byte[1], _timeout.Token).AsTask());
             }

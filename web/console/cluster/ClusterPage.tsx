@@ -5,7 +5,7 @@ import { useWatch } from "../api/watch";
 import { pathTo } from "../frame/route";
 import { Page } from "../parts/Layout";
 import { ErrorNote, Pending } from "../parts/State";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { NewServiceButton, ServiceList } from "../services/ServicesPage";
 import { count, type Count, counted, numberOf } from "../text/format";
 import { ChangesAndUse } from "../usage/ChangesAndUse";

@@ -6,7 +6,7 @@ import { useWatch } from "../api/watch";
 import { goTo } from "../frame/route";
 import { Page } from "../parts/Layout";
 import { Pending } from "../parts/State";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { changeService } from "../services/change";
 import { labels } from "./access";
 import { Editor } from "./Editor";

@@ -3,7 +3,7 @@ import { useCell } from "../api/cell";
 import { messageOf } from "../api/errors";
 import { Page } from "../parts/Layout";
 import { ErrorNote } from "../parts/State";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { Announcement } from "./Announcement";
 import { ConnectionNotes } from "./ConnectionNotes";
 import { Dialog } from "./Dialog";
@@ -20,7 +20,8 @@ addEventListener("keydown", (event) => {
 });
 
 export function Frame() {
-  const [path = "", ...rest] = useCell(route);
+  const [given = "", ...rest] = useCell(route);
+  const path = given === "people" ? "users" : given; // the route of release 0.2.0
   const subject = `${path}/${rest[0] ?? ""}`;
   const main = useRef<HTMLElement>(null);
   useLayoutEffect(() => {

@@ -1,4 +1,4 @@
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { NOTHING } from "../text/format";
 import { pathTo } from "./route";
 

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { useCell } from "../api/cell";
 import { call, connection, endSession } from "../api/client";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { Brand } from "./Brand";
 import { goTo, pathTo } from "./route";
 import { SECTIONS } from "./sections";

@@ -7,10 +7,10 @@ import { NetworksPage } from "../networks/NetworksPage";
 import { ManagersPage } from "../nodes/ManagersPage";
 import { NodePage } from "../nodes/NodePage";
 import { NodesPage } from "../nodes/NodesPage";
-import { AccountPage } from "../people/AccountPage";
-import { AuditPage } from "../people/AuditPage";
-import { PeoplePage } from "../people/PeoplePage";
-import type { Rights } from "../people/rights";
+import { AccountPage } from "../users/AccountPage";
+import { AuditPage } from "../users/AuditPage";
+import { UsersPage } from "../users/UsersPage";
+import type { Rights } from "../users/permissions";
 import { ConfigPage } from "../secrets/ConfigPage";
 import { StoredFilesPage } from "../secrets/StoredFilesPage";
 import { ServicePage } from "../services/ServicePage";
@@ -64,7 +64,7 @@ export const SECTIONS: Section[][] = [
     { path: "dataplane", title: "Data plane", isFor: clusterViewers, page: () => <DataPlanePage /> },
   ],
   [
-    { path: "people", title: "Users", isFor: (rights) => rights.hasAnywhere("ADMINISTRATOR"), page: () => <PeoplePage /> },
+    { path: "users", title: "Users", isFor: (rights) => rights.hasAnywhere("ADMINISTRATOR"), page: () => <UsersPage /> },
     { path: "audit", title: "Audit log", isFor: (rights) => rights.has("ADMINISTRATOR"), page: () => <AuditPage /> },
     { path: "account", title: "Account", isFor: () => true, page: () => <AccountPage /> },
   ],

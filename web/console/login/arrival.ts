@@ -14,7 +14,7 @@ function takeLink(): void {
   if (kind === "setup") {
     arrival.set({ setupLink: value });
   } else if (kind === "refused") {
-    loginNotice.set(`The login by OpenID Connect failed: ${value.slice(0, MAX_REFUSAL_LENGTH)}`);
+    loginNotice.set(`OpenID Connect login failed: ${value.slice(0, MAX_REFUSAL_LENGTH)}`);
   } else {
     arrival.set({ isLoggingIn: true });
     logIn({ link: value })

@@ -6,7 +6,7 @@ import { Check, type Entries, Field, LabelsField } from "../parts/Form";
 import { Chips, Page } from "../parts/Layout";
 import { List, useList } from "../parts/List";
 import { Detailed } from "../parts/Table";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { UsedByList } from "../services/UsedByList";
 import { pairsOf } from "../text/pairs";
 

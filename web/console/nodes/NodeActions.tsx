@@ -4,7 +4,7 @@ import { ask, askToRemove } from "../frame/Dialog";
 import { goTo } from "../frame/route";
 import { swarmctl } from "../parts/Command";
 import { LabelsField } from "../parts/Form";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { pairsOf } from "../text/pairs";
 
 const CHANGES = {

@@ -3,7 +3,7 @@ import { Command } from "../parts/Command";
 import { Card, Chips, Page } from "../parts/Layout";
 import { List, useList } from "../parts/List";
 import { Detailed } from "../parts/Table";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { count, words } from "../text/format";
 import { pairsOf } from "../text/pairs";
 import { useUsage } from "../usage/current";

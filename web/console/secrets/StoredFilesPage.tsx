@@ -11,7 +11,7 @@ import { type Entries, Field, LabelsField } from "../parts/Form";
 import { Chips, Page } from "../parts/Layout";
 import { List, useList } from "../parts/List";
 import { Ago } from "../parts/Time";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { UsedByList } from "../services/UsedByList";
 import { bytes } from "../text/format";
 import { pairsOf } from "../text/pairs";

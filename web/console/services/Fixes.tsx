@@ -5,7 +5,7 @@ import { useWatch } from "../api/watch";
 import { announce } from "../frame/Announcement";
 import { useAction } from "../parts/action";
 import { ErrorNote } from "../parts/State";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 
 const BRIEF_FIXES = 2;
 

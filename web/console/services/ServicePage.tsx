@@ -10,7 +10,7 @@ import { CopyButton } from "../parts/Command";
 import { Card, Chips, Facts, Page, TextBlock } from "../parts/Layout";
 import { Pending } from "../parts/State";
 import { Ago } from "../parts/Time";
-import { type Right, useRights } from "../people/rights";
+import { type Right, useRights } from "../users/permissions";
 import { Screen } from "../tasks/Screen";
 import { Shell } from "../tasks/Shell";
 import { TaskChoice } from "../tasks/TaskChoice";

@@ -5,7 +5,7 @@ import { Chips, Page } from "../parts/Layout";
 import { List, useList } from "../parts/List";
 import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { count } from "../text/format";
 import { useUsageColumns } from "../usage/current";
 import { portsOf, ServiceState, taskCount } from "./ServiceState";

@@ -7,7 +7,7 @@ import { List, useList } from "../parts/List";
 import { State, type Tone } from "../parts/State";
 import { type Column, Detailed } from "../parts/Table";
 import { Ago, clockTime, useNow } from "../parts/Time";
-import { useRights } from "../people/rights";
+import { useRights } from "../users/permissions";
 import { words } from "../text/format";
 import { useUsageColumns } from "../usage/current";
 

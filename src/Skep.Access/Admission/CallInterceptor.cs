@@ -1,0 +1,103 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Skep.Access.Accounts;
+using Skep.Access.Auditing;
+using Skep.Access.Calls;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Access.Admission;
+
+/// <summary>
+/// Runs before every handler. It identifies the user of a call from a gateway, and audits all other calls that the catalogue marks. A
+/// cluster that has never had a console has no audit log, and saves the extra write.
+/// </summary>
+public sealed class CallInterceptor(ClusterStore store, AuditService audit, TimeProvider time) : Interceptor
+{
+    // The console of a 0.2.0 manager does not send the session.
+    private static readonly Principal UnknownUser = new("(console)", IsUser: true);
+
+    public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
+        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
+        Admit(context) is { } method
+            ? AuditedCall.RunAsync(Describe(method, request, context), audit.RecordAsync, () => continuation(request, context))
+            : continuation(request, context);
+
+    public override Task ServerStreamingServerHandler<TRequest, TResponse>(
+        TRequest request, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
+        ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
+        Admit(context) is { } method
+            ? AuditedCall.RunAsync(
+                Describe(method, request, context), audit.RecordAsync, () => continuation(request, responseStream, context))
+            : continuation(request, responseStream, context);
+
+    public override Task<TResponse> ClientStreamingServerHandler<TRequest, TResponse>(
+        IAsyncStreamReader<TRequest> requestStream, ServerCallContext context,
+        ClientStreamingServerMethod<TRequest, TResponse> continuation) =>
+        continuation(Admit(requestStream, context), context);
+
+    public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
+        IAsyncStreamReader<TRequest> requestStream, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
+        DuplexStreamingServerMethod<TRequest, TResponse> continuation) =>
+        continuation(Admit(requestStream, context), responseStream, context);
+
+    /// <returns>The method, if the call needs an audit entry.</returns>
+    private ApiMethod? Admit(ServerCallContext context)
+    {
+        // Agents' calls are frequent, and neither users' nor audited.
+        if (CallCatalogue.Find(context.Method) is not { } method || (method.Needs is null && !method.Rule.IsAudited))
+        {
+            return null;
+        }
+        if (context.RequestHeaders.Get(GatewayHeaders.Audited) is not null)
+        {
+            context.UserState[Principal.Key] = context.RequestHeaders.GetValue(GatewayHeaders.Session) is { } token
+                ? UserOf(token)
+                : UnknownUser;
+            return null;
+        }
+        return method.Rule.IsAudited && store.Read(AuditLog.Last) > 0 ? method : null;
+    }
+
+    private IAsyncStreamReader<T> Admit<T>(IAsyncStreamReader<T> requests, ServerCallContext context) =>
+        Admit(context) is not { } method ? requests : new AuditedStream<T>(requests, first =>
+        {
+            // swarmctl opens a call for each connection to a port or a display, and these would push all other entries out.
+            AuditEntry entry = Describe(method, first, context);
+            return first is ClientFrame { Request: { Port: not null } or { Display: not null } }
+                && store.Read(view => AuditLog.Repeats(view, entry, time.GetUtcNow()))
+                ? Task.CompletedTask
+                : audit.RecordAsync(entry);
+        });
+
+    // Not Unauthenticated: a new leader may not have applied the login yet, and the page would discard its token.
+    private Principal UserOf(string token) => store.Read(view => StoredSessions.Find(view, Tokens.Hash(token))) is { } session
+        ? new(session.Name, session.Client.Address, IsUser: true)
+        : throw Refusal.Of(StatusCode.Unavailable, "the leader does not know this session: try again");
+
+    private AuditEntry Describe(ApiMethod method, object? request, ServerCallContext context)
+    {
+        Principal caller = Principal.Of(context);
+        return store.Read(view => AuditText.Describe(caller.Name, caller.Address, method.Name, (IMessage)request!, view));
+    }
+
+    // The handler gets the first message only after its entry is committed.
+    private sealed class AuditedStream<T>(IAsyncStreamReader<T> requests, Func<T, Task> record) : IAsyncStreamReader<T>
+    {
+        private bool _isRecorded;
+
+        public T Current => requests.Current;
+
+        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        {
+            bool hasNext = await requests.MoveNext(cancellationToken);
+            if (hasNext && !_isRecorded)
+            {
+                await record(Current);
+                _isRecorded = true;
+            }
+            return hasNext;
+        }
+    }
+}

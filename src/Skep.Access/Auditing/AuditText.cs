@@ -1,0 +1,115 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Skep.Api;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Access.Auditing;
+
+/// <summary>Describes a request for the audit log. It omits the text of changed fields, which may be secret.</summary>
+internal static class AuditText
+{
+    /// <summary>The script with which the console lists a directory (web/console/files/listing.ts).</summary>
+    public const string ListScript = """cd "$1" && find . -mindepth 1 -maxdepth 1 -exec stat -c '%A %s %Y %n/' {} +""";
+
+    /// <summary>Removes what an error quotes from the request, such as a malformed environment variable.</summary>
+    public static string Redact(string error) => (error.IndexOf('"'), error.LastIndexOf('"')) switch
+    {
+        ( < 0, _) => error,
+        var (first, last) => $"{error[..first]}\"…\"{(last > first ? error[(last + 1)..] : "")}",
+    };
+
+    public static AuditEntry Describe(string who, string address, string method, IMessage request, IStoreView view)
+    {
+        (string id, string? name) = Target(request, view);
+        return new AuditEntry
+        {
+            Who = who,
+            Address = address,
+            Method = method,
+            Target = name ?? "",
+            TargetId = id,
+            Detail = Detail(request, view),
+        };
+    }
+
+    private static (string Id, string? Name) Target(IMessage request, IStoreView view)
+    {
+        return request switch
+        {
+            CreateServiceRequest r => ("", r.Spec?.Annotations?.Name),
+            UpdateServiceRequest r => Stored<Service>(r.ServiceId),
+            RemoveServiceRequest r => Stored<Service>(r.ServiceId),
+            CreateSecretRequest r => ("", r.Spec?.Annotations?.Name),
+            UpdateSecretRequest r => Stored<Secret>(r.SecretId),
+            RemoveSecretRequest r => Stored<Secret>(r.SecretId),
+            CreateConfigRequest r => ("", r.Spec?.Annotations?.Name),
+            UpdateConfigRequest r => Stored<Config>(r.ConfigId),
+            RemoveConfigRequest r => Stored<Config>(r.ConfigId),
+            CreateNetworkRequest r => ("", r.Spec?.Annotations?.Name),
+            RemoveNetworkRequest r => Stored<Network>(r.NetworkId),
+            UpdateNodeRequest r => Stored<Node>(r.NodeId),
+            RemoveNodeRequest r => Stored<Node>(r.NodeId),
+            DrainNodeRequest r => Stored<Node>(r.NodeId),
+            RebalanceServiceRequest r => Stored<Service>(r.ServiceId),
+            UpdateClusterRequest r => (r.ClusterId, r.Spec?.Annotations?.Name),
+            RemoveTaskRequest r => Stored<SwarmTask>(r.TaskId),
+            ClientFrame { Request: { } r } => Stored<SwarmTask>(r.TaskId),
+            PutUserRequest r => ("", r.Name),
+            RemoveUserRequest r => ("", r.Name),
+            SetRoleRequest r => ("", r.Name),
+            SetShareRequest r => ("", r.Name),
+            RemoveShareRequest r => ("", r.Name),
+            ReleaseLocalVolumeRequest r => ("", r.Name),
+            RemoveLocalVolumeRequest r => ("", r.Name),
+            FrameworkRequest r => ("", r.Framework),
+            LogOutRequest r => (r.SessionId, ""),
+            _ => ("", ""),
+        };
+
+        (string, string?) Stored<T>(string id)
+            where T : class, IStoreObject => (id, view.Get<T>(id) switch
+            {
+                Node node => ObjectNames.Of(node),
+                SwarmTask task => ObjectNames.ServiceAndSlot(task),
+                var other => ObjectAnnotations.Of(other, view)?.Name,
+            });
+    }
+
+    private static string Detail(IMessage request, IStoreView view) => request switch
+    {
+        UpdateServiceRequest { Rollback: UpdateServiceRequest.Types.Rollback.Previous } => "rollback",
+        UpdateServiceRequest r => Changes(view.Get<Service>(r.ServiceId)?.Spec, r.Spec),
+        RebalanceServiceRequest { DryRun: true } => "dry run",
+        UpdateNodeRequest r => Changes(view.Get<Node>(r.NodeId)?.Spec, r.Spec),
+        UpdateClusterRequest { Rotation: { } keys } when keys.CalculateSize() > 0 => $"rotates {Changes(new KeyRotation(), keys)}",
+        UpdateClusterRequest r => Changes(view.Get<Cluster>(r.ClusterId)?.Spec, r.Spec),
+
+        // A listing is recognized by its exact command, so that a shell cannot pass for one.
+        ClientFrame { Request.Exec: { Command: ["/bin/sh", "-c", ListScript, "sh", var path], Env: [], Terminal: null } } =>
+            $"lists {path}",
+        ClientFrame { Request.Exec: { } exec } => $"{(exec.Terminal is null ? "runs" : "shell")} {exec.Command.FirstOrDefault()}",
+        ClientFrame { Request.Copy: { } copy } => $"{(copy.IntoTask ? "writes" : "reads")} {copy.Path}",
+        ClientFrame { Request.Port: { } port } => $"port {port.Port}",
+        PutUserRequest r => r.IsNew ? "new user" : "new password",
+        SetRoleRequest { Grant: { } grant } => GrantText.Of(grant),
+        ChangeStreamsRightsRequest r => MessageJson.Format(r),
+        _ => "",
+    };
+
+    private static string Changes(IMessage? old, IMessage? wanted) =>
+        old is null || wanted is null ? "" : string.Join(", ", ChangedFields(old, wanted));
+
+    private static IEnumerable<string> ChangedFields(IMessage old, IMessage wanted) =>
+        old.Descriptor.Fields.InDeclarationOrder().SelectMany(field =>
+            (field.Accessor.GetValue(old), field.Accessor.GetValue(wanted)) switch
+            {
+                var (before, after) when Equals(before, after) => [],
+                (IMessage before, IMessage after) when field.MessageType.File.Package == field.File.Package =>
+                    ChangedFields(before, after).Select(inner => $"{field.Name}.{inner}"),
+                var (_, after) when field is { IsRepeated: false, FieldType: FieldType.Enum or FieldType.UInt64 or FieldType.Int64 } =>
+                    [$"{field.Name}={after}"],
+                _ => [field.Name],
+            });
+}

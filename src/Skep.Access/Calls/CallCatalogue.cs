@@ -1,0 +1,236 @@
+using System.Collections.Frozen;
+using Docker.Swarmkit.V1;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+using Skep.Access.Rules;
+using Skep.Api.Calls;
+using Skep.V1;
+using static Skep.Access.Rules.Permission;
+using static Skep.Access.Rules.UserRule;
+using Row = (string Methods, Skep.Access.Calls.CallRule Rule);
+
+namespace Skep.Access.Calls;
+
+/// <summary>
+/// One row for each method that managers serve. Authorization, forwarding and auditing read it, and a test fails without it. Node access
+/// to SwarmKit's methods follows its option <c>tls_authorization</c> (source: moby/swarmkit api/*.proto).
+/// </summary>
+public static class CallCatalogue
+{
+    private const string Session = "a session";
+    private const string Reach = "the role operator, and permissions for what the service uses";
+
+    private static readonly CallRule Local = new(NodeAccess.Managers, Responder.Local);
+    private static readonly CallRule OfManagers = new(NodeAccess.Managers, Responder.Leader);
+    private static readonly CallRule OfNodes = new(NodeAccess.Nodes, Responder.Leader);
+    private static readonly CallRule OfAnybody = new(NodeAccess.Anybody, Responder.Leader);
+    private static readonly CallRule Unknown = new(NodeAccess.Nobody, Responder.Leader);
+
+    // Only the leader that started an agent's session knows it.
+    private static readonly CallRule OfAgentSession = OfNodes with { EndsWithLeader = true };
+
+    /// <summary>All methods.</summary>
+    public static readonly IReadOnlyList<ApiMethod> All =
+        [.. Services(), .. Attachments(), .. Machines(), .. Overviews(), .. UsersAndLogins(), .. BetweenNodes()];
+
+    private static readonly FrozenDictionary<string, ApiMethod> ByName = All.ToFrozenDictionary(static m => m.Name);
+    private static readonly FrozenDictionary<string, ApiMethod> ByPath = All.ToFrozenDictionary(static m => m.Path);
+
+    /// <summary>The method with a name such as <c>Control/GetService</c>.</summary>
+    /// <exception cref="RpcException">There is no such method.</exception>
+    public static ApiMethod Get(string name) => ByName.GetValueOrDefault(name)
+        ?? throw Refusal.Of(StatusCode.NotFound, $"unknown method {LogText.Printable(name)}: GET /api/v1/methods lists all methods");
+
+    /// <summary>The rule for a gRPC path. An unknown method of Skep goes to the leader, which may run a later version.</summary>
+    public static CallRule Of(string? path) =>
+        Find(path ?? "")?.Rule ?? (path?.StartsWith("/skep.v1.", StringComparison.Ordinal) == true ? OfManagers : Unknown);
+
+    internal static ApiMethod? Find(string path) => ByPath.GetValueOrDefault(path);
+
+    private static ApiMethod[] Services() =>
+    [
+        .. SwarmKit(
+            nameof(Control), static () => Control.Descriptor,
+            ("GetService", Read(On<Service, GetServiceRequest>(View, static r => r.ServiceId))),
+            ("ListServices", Read(Filtered<Service, ListServicesResponse>(static r => r.Services))),
+            ("ListServiceStatuses", Read(Checked<ListServiceStatusesRequest>(View.Name, RequestChecks.ServiceStatuses))),
+            ("CreateService", Write(Checked<CreateServiceRequest>(Reach, ServiceChecks.Create))),
+            ("UpdateService", Write(Checked<UpdateServiceRequest>(Reach, ServiceChecks.Update))),
+            ("RemoveService", Write(On<Service, RemoveServiceRequest>(Operate, static r => r.ServiceId))),
+            ("GetTask", Read(On<SwarmTask, GetTaskRequest>(View, static r => r.TaskId))),
+            ("ListTasks", Read(Filtered<SwarmTask, ListTasksResponse>(static r => r.Tasks))),
+            ("RemoveTask", Write(On<SwarmTask, RemoveTaskRequest>(Operate, static r => r.TaskId)))),
+        .. Own(
+            nameof(Why), static () => Why.Descriptor,
+            // WhyTask and WhyService can return log lines, so they must need at least what SubscribeLogs needs.
+            ("WhyTask", Read(On<SwarmTask, WhyTaskRequest>(View, static r => r.TaskId))),
+            ("WhyService", Read(Checked<WhyServiceRequest>(View.Name, RequestChecks.WhyService))),
+            ("WillFit", AtLeader(Checked<WillFitRequest>(Operate.Name, ServiceChecks.WillFit))),
+            ("Fixes", Read(On<Service, FixesRequest>(View, static r => r.ServiceId).Keeping<FixesResponse, Fix>(
+                static r => r.Fixes, static (_, fix) => fix.UpdateNode is null))),
+            ("ClusterStatus", Read(Everywhere(View)))),
+        .. Own(nameof(Plans), static () => Plans.Descriptor, ("Plan", AtLeader(Checked<PlanRequest>(Reach, ServiceChecks.Plan)))),
+        .. SwarmKit(
+            nameof(Logs), static () => Logs.Descriptor,
+            ("SubscribeLogs", AtLeader(Checked<SubscribeLogsRequest>(View.Name, RequestChecks.Logs)))),
+        .. Own(
+            nameof(TaskConnections), static () => TaskConnections.Descriptor,
+            ("Exec Copy", Piped(Write(Checked<ClientFrame>(Shell.Name, RequestChecks.Shell)))),
+            ("Forward", Piped(Write(Everywhere(Shell)))), // the ports of a process task are those of its machine
+            ("Look", Piped(Write(Checked<ClientFrame>(Screens.Name, RequestChecks.Look)))),
+            ("ListViewers", AtLeader(Somewhere(View).Keeping<ListViewersResponse, Viewer>(
+                static r => r.Viewers, static (caller, viewer) => caller.Sees(caller.View.Get<SwarmTask>(viewer.TaskId))))),
+            ("Listen", OfAgentSession),
+            ("Serve", Piped(OfNodes))),
+    ];
+
+    private static IEnumerable<ApiMethod> Attachments() => SwarmKit(
+        nameof(Control), static () => Control.Descriptor,
+        ("GetSecret", Read(On<Secret, GetSecretRequest>(View, static r => r.SecretId))), // managers never return the data
+        ("ListSecrets", Read(Filtered<Secret, ListSecretsResponse>(static r => r.Secrets))),
+        ("CreateSecret", Write(Checked<CreateSecretRequest>(Secrets.Name, RequestChecks.CreateSecret))),
+        ("UpdateSecret", Write(Relabels<Secret, UpdateSecretRequest>(Secrets, static r => (r.SecretId, r.Spec?.Annotations)))),
+        ("RemoveSecret", Write(On<Secret, RemoveSecretRequest>(Secrets, static r => r.SecretId))),
+        ("GetConfig", Read(On<Config, GetConfigRequest>(View, static r => r.ConfigId))),
+        ("ListConfigs", Read(Filtered<Config, ListConfigsResponse>(static r => r.Configs))),
+        ("CreateConfig", Write(Checked<CreateConfigRequest>(Operate.Name, static (c, r) => c.Require(Operate, r.Spec?.Annotations)))),
+        ("UpdateConfig", Write(Relabels<Config, UpdateConfigRequest>(Operate, static r => (r.ConfigId, r.Spec?.Annotations)))),
+        ("RemoveConfig", Write(On<Config, RemoveConfigRequest>(Operate, static r => r.ConfigId))),
+        ("GetNetwork", Read(On<Network, GetNetworkRequest>(View, static r => r.NetworkId))),
+        ("ListNetworks", Read(Filtered<Network, ListNetworksResponse>(static r => r.Networks))),
+        ("CreateNetwork", Write(Checked<CreateNetworkRequest>(Operate.Name, RequestChecks.CreateNetwork))),
+        ("RemoveNetwork", Write(Checked<RemoveNetworkRequest>(Operate.Name, RequestChecks.RemoveNetwork))),
+        ("GetVolume ListVolumes", Read(Everywhere(View))),
+        ("CreateVolume UpdateVolume RemoveVolume", Write(Everywhere(Administer))),
+
+        // Password hashes and the audit log are resources.
+        ("GetExtension GetResource ListResources", Read(Closed)),
+        ("CreateExtension RemoveExtension CreateResource UpdateResource RemoveResource", Write(Closed)));
+
+    private static ApiMethod[] Machines() =>
+    [
+        .. SwarmKit(
+            nameof(Control), static () => Control.Descriptor,
+            ("GetNode ListNodes", Read(Everywhere(View))),
+            ("UpdateNode", Write(Checked<UpdateNodeRequest>(Everywhere(Operate).Needs, RequestChecks.UpdateNode))),
+            ("GetCluster ListClusters", Read(Everywhere(Administer))), // they contain the join tokens
+            ("RemoveNode UpdateCluster", Write(Everywhere(Administer)))),
+        .. Own(
+            nameof(Moves), static () => Moves.Descriptor,
+            ("DrainNode", Write(Everywhere(Operate))),
+            ("RebalanceService", Write(On<Service, RebalanceServiceRequest>(Operate, static r => r.ServiceId)))),
+        .. Own(
+            nameof(Managers), static () => Managers.Descriptor,
+            ("Status", Read(Everywhere(View))), ("MarkSilentNodesDown", Write(Everywhere(Operate))), ("CannotManage Backup", OfManagers)),
+        .. Own(
+            nameof(Volumes), static () => Volumes.Descriptor,
+            ("List Inspect", Read(Everywhere(View))), ("Release Remove", Write(Everywhere(Operate)))),
+        .. Own(
+            nameof(NodeHealth), static () => NodeHealth.Descriptor,
+            ("Show ListFullDisks", Read(Everywhere(View))), ("Report", OfAgentSession)),
+        .. SwarmKit(
+            nameof(CA), static () => CA.Descriptor,
+            ("GetRootCACertificate", Local with { Nodes = NodeAccess.Anybody, Users = Somewhere(View) }), ("GetUnlockKey", Local)),
+    ];
+
+    private static ApiMethod[] Overviews() =>
+    [
+        .. Own(
+            nameof(Lists), static () => Lists.Descriptor,
+            ("Services", Read(Narrowed<ServiceRowsRequest>(static r => r.AnyLabel))),
+            ("Counts", Read(Narrowed<TaskCountsRequest>(static r => r.AnyLabel))),
+            ("Tasks", Read(Narrowed<TaskRowsRequest>(static r => r.AnyLabel))),
+            ("Secrets Configs Networks", Read(Narrowed<RowsRequest>(static r => r.AnyLabel))),
+            ("History", Read(Narrowed<HistoryRequest>(static r => r.AnyLabel))),
+            ("Nodes", Read(Everywhere(View)))),
+        .. Own(
+            nameof(Usage), static () => Usage.Descriptor,
+            ("Top", AtLeader(Narrowed<UsageTopRequest>(static r => r.AnyLabel))),
+            ("Series", AtLeader(Narrowed<UsageSeriesRequest>(static r => r.AnyLabel))),
+            ("DataPlanes", AtLeader(Everywhere(View))),
+            ("Report", OfAgentSession)),
+        .. Own(
+            nameof(Shares), static () => Shares.Descriptor,
+            ("List", AtLeader(Everywhere(View))), ("Set Remove", Write(Everywhere(Operate)))),
+        .. Own(
+            nameof(Frameworks), static () => Frameworks.Descriptor,
+            ("List Inspect", AtLeader(Everywhere(View))), ("Teardown", Write(Everywhere(Operate)))),
+        .. Own(
+            nameof(StreamsOverview), static () => StreamsOverview.Descriptor,
+            ("Brokers Topics Partitions Groups Status", Read(Everywhere(View)))),
+        .. Own(
+            nameof(CoordinationOverview), static () => CoordinationOverview.Descriptor,
+            ("Status Sessions Browse", Read(Everywhere(View)))),
+    ];
+
+    private static ApiMethod[] UsersAndLogins() =>
+    [
+        .. Own(
+            nameof(Logins), static () => Logins.Descriptor,
+            ("LogIn", AtLeader(LogIn)), // LogIn and MakeLink write their own entries
+            ("MakeLink", OfManagers),
+            ("ChangePassword", Write(Checked<ChangePasswordRequest>(Session, RequestChecks.ChangePassword))),
+            ("ListSessions", Read(Checked<ListSessionsRequest>(Session, RequestChecks.ListSessions))),
+            ("LogOut", Write(Checked<LogOutRequest>(Session, RequestChecks.LogOut)))),
+        .. Own(
+            nameof(People), static () => People.Descriptor,
+            ("List", Read(Somewhere(Administer).Then(RequestChecks.HideOtherGrants))),
+            ("SetRole", Write(Checked<SetRoleRequest>(Administer.Name, RequestChecks.SetRole).Then(RequestChecks.HideOtherGrants)))),
+        .. Own(
+            nameof(Users), static () => Users.Descriptor,
+            ("List", AtLeader(Everywhere(Administer))),
+            ("Put", Write(Everywhere(Administer))),
+            ("Remove", Write(Checked<RemoveUserRequest>(Everywhere(Administer).Needs, RequestChecks.RemoveUser)))),
+        .. Own(
+            nameof(StreamsRights), static () => StreamsRights.Descriptor,
+            ("List", AtLeader(Everywhere(View))), ("Change", Write(Everywhere(Administer)))),
+        .. Own(nameof(Audit), static () => Audit.Descriptor, ("List", Read(Everywhere(Administer))), ("Record", OfManagers)),
+        .. Own(
+            nameof(ConsoleTunnel), static () => ConsoleTunnel.Descriptor, ("Locate", Local),
+            ("Open", Local with { StreamsRequest = true })),
+    ];
+
+    // None of these is for users. Watch would show all objects.
+    private static ApiMethod[] BetweenNodes() =>
+    [
+        .. SwarmKit(nameof(Watch), static () => Watch.Descriptor, ("Watch", Local)),
+        .. SwarmKit(nameof(Health), static () => Health.Descriptor, ("Check", Local)),
+        .. SwarmKit(
+            "Raft", static () => Docker.Swarmkit.V1.Raft.Descriptor,
+            ("ProcessRaftMessage ResolveAddress", Local), ("StreamRaftMessage", Local with { StreamsRequest = true })),
+        .. SwarmKit(nameof(RaftMembership), static () => RaftMembership.Descriptor, ("Join Leave", OfManagers)),
+        .. SwarmKit(nameof(NodeCA), static () => NodeCA.Descriptor, ("IssueNodeCertificate NodeCertificateStatus", OfAnybody)),
+        .. SwarmKit(
+            nameof(Dispatcher), static () => Dispatcher.Descriptor,
+            ("Session Heartbeat UpdateTaskStatus UpdateVolumeStatus Tasks Assignments", OfAgentSession)),
+        .. SwarmKit(nameof(ResourceAllocator), static () => ResourceAllocator.Descriptor, ("AttachNetwork DetachNetwork", OfNodes)),
+        .. SwarmKit(
+            nameof(LogBroker), static () => LogBroker.Descriptor,
+            ("ListenSubscriptions", OfAgentSession), ("PublishLogs", OfNodes with { StreamsRequest = true })),
+        .. Own(nameof(Unlocking), static () => Unlocking.Descriptor, ("Unlock", Local)),
+        .. Own(nameof(ExpiredCertificates), static () => ExpiredCertificates.Descriptor, ("Renew", OfAnybody)),
+        .. Own(
+            nameof(Packages), static () => Packages.Descriptor,
+            ("Describe", OfNodes), ("Fetch", OfNodes with { HasOwnConnection = true }), ("Keep", Piped(OfManagers))),
+        .. Own(nameof(StreamsManagers), static () => StreamsManagers.Descriptor, ("Serve", Piped(OfAgentSession))),
+    ];
+
+    // A read that any manager can serve while there is no leader.
+    private static CallRule Read(UserRule users) => new(NodeAccess.Managers, Responder.LeaderForReads) { Users = users };
+
+    // A read of what only the leader knows.
+    private static CallRule AtLeader(UserRule users) => OfManagers with { Users = users };
+
+    private static CallRule Write(UserRule users) => OfManagers with { Users = users, IsAudited = true };
+
+    private static CallRule Piped(CallRule rule) => rule with { StreamsRequest = true, HasOwnConnection = true };
+
+    private static IEnumerable<ApiMethod> SwarmKit(string service, Func<ServiceDescriptor> describe, params Row[] rows) =>
+        Rows("docker.swarmkit.v1", service, describe, rows);
+
+    private static IEnumerable<ApiMethod> Own(string service, Func<ServiceDescriptor> describe, params Row[] rows) =>
+        Rows("skep.v1", service, describe, rows);
+
+    private static IEnumerable<ApiMethod> Rows(string package, string service, Func<ServiceDescriptor> describe, Row[] rows) =>
+        rows.SelectMany(static row => row.Methods.Split(' '), (row, name) => new ApiMethod(package, service, name, describe, row.Rule));
+}

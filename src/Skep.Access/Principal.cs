@@ -1,0 +1,23 @@
+using Grpc.Core;
+
+namespace Skep.Access;
+
+/// <summary>Who made a call. Handlers get it from <see cref="Of"/>, on whichever manager the call arrived.</summary>
+/// <param name="Name">The name in the audit log. Names in parentheses are not users.</param>
+/// <param name="Address">Where the call came from, if that is known.</param>
+/// <param name="IsUser">Whether the caller has a session, and not the control socket or a node's certificate.</param>
+public sealed record Principal(string Name, string Address = "", bool IsUser = false)
+{
+    /// <summary>The key of the principal in <c>ServerCallContext.UserState</c>.</summary>
+    public const string Key = "skep.principal";
+
+    /// <summary>A client of any manager's control socket.</summary>
+    public static readonly Principal ControlSocket = new("(control socket)");
+
+    /// <summary>A client with a node's certificate.</summary>
+    public static Principal Node(string nodeId, string? address) => new($"(node {nodeId})", address ?? "");
+
+    /// <summary>The caller of a handler.</summary>
+    public static Principal Of(ServerCallContext context) =>
+        context.UserState.TryGetValue(Key, out object? known) ? (Principal)known : ControlSocket;
+}

@@ -1,0 +1,58 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Specs;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Access.Rules;
+
+/// <summary>An authenticated user, and the cluster's objects at the time of a call. It is valid during one read.</summary>
+internal sealed record Caller(Person Person, LoginSession Session, IStoreView View)
+{
+    /// <summary>Whether the user has a permission for an object; without an object, for the whole cluster.</summary>
+    public bool Has(Permission permission, Annotations? target = null) => Person.Grants.Any(g => permission.IsIn(g) && Covers(g, target));
+
+    public bool Sees(IStoreObject? stored) => Has(Permission.View, ObjectAnnotations.Of(stored, View));
+
+    /// <summary>Requires a permission for the whole cluster.</summary>
+    public void RequireEverywhere(Permission permission, string what = "this")
+    {
+        if (!Has(permission))
+        {
+            throw Lacks(what, $"{permission.Name} for the whole cluster");
+        }
+    }
+
+    /// <summary>Requires a permission for an object with these labels.</summary>
+    public void Require(Permission permission, Annotations? target, string what = "this")
+    {
+        if (!Has(permission, target))
+        {
+            throw Lacks(what, $"{permission.Name} for one of its labels, or for the whole cluster");
+        }
+    }
+
+    /// <summary>Requires a permission for a stored object. The error does not reveal whether the object exists.</summary>
+    public void Require<T>(Permission permission, string id, string what = "this")
+        where T : class, IStoreObject => Require(permission, ObjectAnnotations.Of(View.Get<T>(id), View), what);
+
+    /// <summary>Requires a permission for any label, and returns the labels that it is bound to: none if it holds everywhere.</summary>
+    public string[] RequireSomewhere(Permission permission) => Has(permission) ? []
+        : Person.Grants.Where(permission.IsIn).Select(static g => g.Label).ToArray() is { Length: > 0 } labels ? labels
+        : throw Lacks("this", permission.Name);
+
+    /// <summary>Requires the role operator for a share, as frameworks do.</summary>
+    public void RequireShare(string share)
+    {
+        if (!Person.Grants.Any(g => Permission.Operate.IsIn(g) && ShareGrants.Covers(g.Label, share)))
+        {
+            string label = $"{RolePaths.Label}={LogText.Printable(share)}";
+            throw Lacks($"the label {label}", $"{Permission.Operate.Name} for {label}, or for the whole cluster");
+        }
+    }
+
+    private static bool Covers(Grant grant, Annotations? target) => grant.Label.Length == 0 || new LabelScope([grant.Label]).Allows(target);
+
+    private Grpc.Core.RpcException Lacks(string what, string needed) =>
+        Refusal.Denied($"{what} needs {needed}; {Person.Name} has: {GrantText.Of(Person)}");
+}

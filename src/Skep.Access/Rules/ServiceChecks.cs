@@ -1,0 +1,216 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf;
+using Grpc.Core;
+using Skep.Api;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.V1;
+
+namespace Skep.Access.Rules;
+
+/// <summary>
+/// Decides who may create or change a service. Anyone who can change its image or command can read its secrets, configs and mounts, so that
+/// needs permissions for them too. Scaling and restarting need only the role.
+/// </summary>
+internal static class ServiceChecks
+{
+    private const string PrivilegedUlimit = "the ulimit rtprio, rttime, nice or memlock";
+
+    public static void Create(Caller caller, CreateServiceRequest request)
+    {
+        caller.Require(Permission.Operate, request.Spec?.Annotations, "a new service");
+        CheckLabels(caller, request.Spec, null);
+        CheckReach(caller, request.Spec ?? new());
+    }
+
+    public static void Update(Caller caller, UpdateServiceRequest request)
+    {
+        caller.Require<Service>(Permission.Operate, request.ServiceId);
+        Service stored = caller.View.Get<Service>(request.ServiceId)
+            ?? throw Refusal.Of(StatusCode.NotFound, $"service {request.ServiceId} not found");
+        RequestChecks.RequireVersion(stored, request.ServiceVersion);
+        RestoreHidden(stored, request.Spec);
+        ServiceSpec wanted =
+            (request.Rollback == UpdateServiceRequest.Types.Rollback.Previous ? stored.PreviousSpec : request.Spec) ?? stored.Spec;
+        caller.Require(Permission.Operate, wanted.Annotations, "the changed service");
+        CheckLabels(caller, wanted, stored);
+        if (!ProgramOf(wanted).Equals(ProgramOf(stored.Spec)))
+        {
+            CheckReach(caller, wanted);
+        }
+    }
+
+    /// <summary>A plan needs the permissions of the calls that would carry it out.</summary>
+    public static void Plan(Caller caller, PlanRequest request)
+    {
+        caller.RequireSomewhere(Permission.Operate);
+        PlanLimits.Check(request);
+        UserRule.Narrowed<PlanRequest>(static r => r.AnyLabel).Check(caller, request);
+        foreach (NetworkSpec network in request.Networks)
+        {
+            RequestChecks.CreateNetwork(caller, new() { Spec = network });
+        }
+        foreach (SecretSpec secret in request.Secrets)
+        {
+            RequestChecks.CreateSecret(caller, new() { Spec = secret });
+        }
+        foreach (ConfigSpec config in request.Configs)
+        {
+            caller.Require(Permission.Operate, config.Annotations, "a new config");
+        }
+
+        // A user who may create an object may also use it, so only references to stored objects are left to check.
+        foreach (PlannedService planned in request.Services)
+        {
+            Service? stored = caller.View.Get<Service>(planned.ServiceId);
+            RestoreHidden(stored, planned.Spec);
+            ServiceSpec spec = SpecReferences.Without(planned.Spec ?? new(), request);
+            if (planned.ServiceId.Length == 0)
+            {
+                Create(caller, new() { Spec = spec });
+            }
+            else
+            {
+                Update(caller, new() { ServiceId = planned.ServiceId, ServiceVersion = stored?.Meta.Version, Spec = spec });
+            }
+            if (!spec.Equals(planned.Spec))
+            {
+                CheckReach(caller, spec); // the reference to a new object changes the program
+            }
+        }
+    }
+
+    public static void WillFit(Caller caller, WillFitRequest request)
+    {
+        caller.RequireSomewhere(Permission.Operate);
+        if (request.ServiceId.Length > 0)
+        {
+            caller.Require<Service>(Permission.View, request.ServiceId);
+            RestoreHidden(caller.View.Get<Service>(request.ServiceId), request.Spec);
+        }
+    }
+
+    // Only new and changed labels are checked, so a service that has one can still be updated.
+    private static void CheckLabels(Caller caller, ServiceSpec? wanted, Service? stored)
+    {
+        foreach ((ServiceLabel label, string value) in SkepLabels.GrantedBy(wanted, stored))
+        {
+            if (label.Permission == LabelPermission.Share)
+            {
+                caller.RequireShare(value);
+            }
+            else if (label.Permission != LabelPermission.None)
+            {
+                Permission needed = label.Permission == LabelPermission.ClusterOperator ? Permission.Operate : Permission.Administer;
+                caller.RequireEverywhere(needed, $"the label {label.Name}");
+            }
+        }
+    }
+
+    // A spec that was read as JSON and sent back lacks what JSON does not show.
+    private static void RestoreHidden(Service? stored, ServiceSpec? wanted)
+    {
+        if (stored?.Spec?.Task?.Generic is { } runtime && wanted?.Task?.Generic is { } shown
+            && MessageJson.Format(runtime) == MessageJson.Format(shown))
+        {
+            wanted.Task.Generic = runtime.Clone();
+        }
+
+        // A registry's password must not open other images.
+        if (stored?.Spec?.Task?.Container is { PullOptions: not null } old && wanted?.Task?.Container is { PullOptions: null } next
+            && ImageReference.TryParse(old.Image, out ImageReference? from) && ImageReference.TryParse(next.Image, out ImageReference? to)
+            && from.Repository == to.Repository)
+        {
+            next.PullOptions = old.PullOptions.Clone();
+        }
+    }
+
+    // The labels belong to it, because they decide who may open a shell.
+    private static ServiceSpec ProgramOf(ServiceSpec spec)
+    {
+        ServiceSpec program = spec.Clone();
+        program.ClearMode();
+        (program.Update, program.Rollback) = (null, null);
+        if (program.Task is { } task)
+        {
+            (task.Resources, task.Restart, task.ForceUpdate) = (null, null, 0);
+
+            // What a task reaches of its machine depends on which machine that is.
+            task.Placement = HostAccess(task) is null && !HasNamedVolume(task) ? null : task.Placement;
+        }
+        return program;
+    }
+
+    private static void CheckReach(Caller caller, ServiceSpec spec)
+    {
+        TaskSpec task = spec.Task ?? new();
+        ContainerSpec container = task.Container ?? new();
+        ProcessSpec process = ProcessOf(task) ?? new();
+        if (HostAccess(task) is { } access)
+        {
+            caller.RequireEverywhere(Permission.Administer, $"a service with {access}");
+        }
+        if (HasNamedVolume(task) || task.LogDriver is not null)
+        {
+            caller.RequireEverywhere(Permission.Operate, "a service with a named volume or a log driver");
+        }
+        foreach (string id in container.Secrets.Concat(process.Secrets).Select(static s => s.SecretId).Concat(Ids(ResourceType.Secret)))
+        {
+            caller.Require<Secret>(Permission.Secrets, id, $"using secret {id}");
+        }
+        foreach (string id in container.Configs.Concat(process.Configs).Select(static c => c.ConfigId).Concat(Ids(ResourceType.Config)))
+        {
+            caller.Require<Config>(Permission.View, id, $"using config {id}");
+        }
+#pragma warning disable CS0612 // old clients still write the service's own list
+        foreach (string id in task.Networks.Concat(spec.Networks).Select(static n => n.Target))
+#pragma warning restore CS0612
+        {
+            caller.Require<Network>(Permission.Operate, id, $"joining network {id}");
+            RequestChecks.RequireOverlay(caller, caller.View.Get<Network>(id)?.Spec);
+        }
+
+        IEnumerable<string> Ids(ResourceType type) =>
+            task.ResourceReferences.Where(r => r.ResourceType == type).Select(static r => r.ResourceId);
+    }
+
+    private static bool HasNamedVolume(TaskSpec task) =>
+        task.Container?.Mounts.Any(static m => m is { Type: Mount.Types.Type.Volume, Source.Length: > 0 }) == true;
+
+    private static bool IsOfHost(Mount mount) =>
+        mount.Type is not (Mount.Types.Type.Volume or Mount.Types.Type.Tmpfs) || mount.VolumeOptions?.DriverConfig is not null;
+
+    // These let a task starve its node of CPU time or memory. A limit of 0 grants nothing.
+    private static bool IsPrivileged(ContainerSpec.Types.Ulimit ulimit) =>
+        ulimit.Name.ToLowerInvariant() is "rtprio" or "rttime" or "nice" or "memlock" && ulimit is not { Soft: 0, Hard: 0 };
+
+    // These give a task control of its machine. On a manager it could reach the control socket, and so gain all permissions.
+    private static string? HostAccess(TaskSpec task) => (task.Container ?? (IMessage?)ProcessOf(task)) switch
+    {
+        ContainerSpec container when container.Mounts.Any(IsOfHost) => "a mount of the host",
+        ProcessSpec process when process.Mounts.Any(IsOfHost) => "a mount of the host",
+        ContainerSpec { CapabilityAdd.Count: > 0 } or ProcessSpec { CapabilityAdd.Count: > 0 } => "added capabilities",
+        ContainerSpec { OomScoreAdj: < 0 } or ProcessSpec { OomScoreAdj: < 0 } => "a negative OOM score",
+        ContainerSpec container when container.Ulimits.Any(IsPrivileged) => PrivilegedUlimit,
+        ProcessSpec process when process.Ulimits.Any(IsPrivileged) => PrivilegedUlimit,
+        ContainerSpec { Privileges: not (null or { CredentialSpec: null, SelinuxContext: null, Seccomp: null, Apparmor: null }) } =>
+            "security options",
+        ProcessSpec { User.Length: > 0 } or ProcessSpec { Groups.Count: > 0 } => "a user or group of the host",
+        null when task.RuntimeCase != TaskSpec.RuntimeOneofCase.None => "another runtime",
+        _ => null,
+    };
+
+    private static ProcessSpec? ProcessOf(TaskSpec task)
+    {
+        try
+        {
+            return task.Generic is { Kind: NodeTraits.ProcessRuntime, Payload: { } payload } && payload.TryUnpack(out ProcessSpec process)
+                ? process
+                : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+}

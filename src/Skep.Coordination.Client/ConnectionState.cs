@@ -9,11 +9,11 @@ public enum ConnectionState
     /// <summary>The client is connected.</summary>
     Connected,
 
-    /// <summary>The client is connected to a server without a quorum. Reads work but may return old data; writes are refused.</summary>
+    /// <summary>The client is connected to a server without a quorum. Reads work but may return stale data; writes are refused.</summary>
     ConnectedReadOnly,
 
     /// <summary>
-    /// The connection is lost, and the client is trying to reconnect. The session may have expired: stop using whatever you hold by it,
+    /// The connection is lost, and the client is trying to reconnect. The session may have expired: stop using anything that depends on it,
     /// such as a lock.
     /// </summary>
     Suspended,

@@ -88,7 +88,7 @@ public sealed partial class CoordinationClient
         var request = new Request<T>(op, path, frame, (error, body) =>
         {
             T result = read(error, body);
-            // The server files the watch of an existing znode under its data watches, whichever request has set it.
+            // The server stores the watch of an existing znode under its data watches, whichever request has set it.
             _watches.Activate(watch, kind == WatchKind.Exist && error == ErrorCode.Ok ? WatchKind.Data : kind);
             return result;
         })
@@ -106,7 +106,7 @@ public sealed partial class CoordinationClient
         }
         catch (CoordinationException)
         {
-            // Without an answer the server has set no watch, so there is none to remove.
+            // Without a response the server has set no watch, so there is none to remove.
             lock (_watches.Gate)
             {
                 _watches.Remove(watch);

@@ -7,12 +7,12 @@ namespace Skep.Coordination.Client;
 
 /// <summary>
 /// A session with servers that speak ZooKeeper's protocol. Many threads may use it at the same time: it sends requests in the order of the
-/// calls, without waiting for earlier answers. The session survives a lost connection. If the session expires, this client ends and you
+/// calls, without waiting for earlier responses. The session survives a lost connection. If the session expires, this client ends and you
 /// create a new one, unless <see cref="CoordinationClientOptions.RenewSession"/> is set.
 /// </summary>
 /// <remarks>
 /// Every operation throws <see cref="CoordinationException"/> if the server refuses it, <see cref="ConnectionLossException"/> if the
-/// connection is lost before the answer to a write, <see cref="SessionExpiredException"/> if the session has expired, and <see
+/// connection is lost before the response to a write, <see cref="SessionExpiredException"/> if the session has expired, and <see
 /// cref="ObjectDisposedException"/> after <see cref="CloseAsync"/>. Without a connection, operations wait for one.
 /// </remarks>
 public sealed partial class CoordinationClient : ICoordinationClient

@@ -30,7 +30,7 @@ public sealed record CoordinationClientOptions
     /// </summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>Whether the client may use a server that has lost its quorum and therefore only answers reads.</summary>
+    /// <summary>Whether the client may use a server that has lost its quorum and therefore is read-only.</summary>
     public bool ReadOnlyAllowed { get; init; }
 
     /// <summary>Credentials to authenticate with, sent first on every new connection.</summary>
@@ -47,14 +47,14 @@ public sealed record CoordinationClientOptions
     /// </summary>
     public Func<string, int, CancellationToken, Task<Stream>>? ConnectCallback { get; init; }
 
-    /// <summary>Whether to repeat unanswered reads after a reconnect, at most eight times. Writes are never repeated.</summary>
+    /// <summary>Whether to repeat pending reads after a reconnect, at most eight times. Writes are never repeated.</summary>
     public bool RetryReads { get; init; } = true;
 
     /// <summary>
     /// Whether the client begins a new session when its session has expired. In between, its state is <see
     /// cref="ConnectionState.Expired"/>, and afterwards <see cref="CoordinationClient.SessionId"/> is different. The client sets its
     /// watches again. Ephemeral znodes are gone, and so is everything held by them, such as locks: each <see
-    /// cref="Recipes.LockHandle.LostToken"/> is cancelled. Waiting writes fail with <see cref="SessionExpiredException"/>.
+    /// cref="Recipes.LockHandle.LostToken"/> is canceled. Waiting writes fail with <see cref="SessionExpiredException"/>.
     /// </summary>
     public bool RenewSession { get; init; }
 
@@ -62,8 +62,8 @@ public sealed record CoordinationClientOptions
     public int MaxOutstandingRequests { get; init; } = 4096;
 
     /// <summary>
-    /// The maximum size of an answer, in bytes. A list of children may be much longer than a server's limit for requests, so the default is
-    /// more than a server can send. The client allocates memory as the bytes arrive, not by the announced length.
+    /// The maximum size of a response, in bytes. A list of children may be much longer than a server's limit for requests, so the default
+    /// is more than a server can send. The client allocates memory as the bytes arrive, not by the announced length.
     /// </summary>
     public int MaxFrameBytes { get; init; } = Array.MaxLength;
 

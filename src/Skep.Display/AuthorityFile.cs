@@ -23,10 +23,9 @@ public static class AuthorityFile
     }
 
     /// <summary>
-    /// The cookie of a display. An entry for this host is preferred. Any other entry with the display's number is taken, too: after the
+    /// The cookie of a display. An entry for this host is preferred. Any other entry with the display's number is accepted, too: after the
     /// host was renamed, that is the right one.
     /// </summary>
-    /// <param name="file">The file's content.</param>
     /// <param name="host">This machine's name.</param>
     /// <param name="display">The display's number.</param>
     /// <returns>Null if the file has none; an incomplete entry ends the search.</returns>

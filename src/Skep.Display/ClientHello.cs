@@ -7,19 +7,19 @@ namespace Skep.Display;
 /// The first message of an X client: its byte order, the protocol's version and its cookie (source: X Window System Protocol, section 8).
 /// </summary>
 /// <param name="IsBigEndian">Whether the client sends the most significant byte first.</param>
-/// <param name="AuthName">The kind of proof; empty for none.</param>
-/// <param name="AuthData">The proof.</param>
+/// <param name="AuthName">The authorization protocol's name; empty for none.</param>
+/// <param name="AuthData">The authorization data.</param>
 public sealed record ClientHello(bool IsBigEndian, string AuthName, ReadOnlyMemory<byte> AuthData)
 {
     /// <summary>The number of bytes from which the length of the message is known.</summary>
     public const int HeaderBytes = 12;
 
-    /// <summary>The name of the only kind of proof that this project uses.</summary>
+    /// <summary>The only authorization protocol that Skep uses.</summary>
     public const string CookieName = "MIT-MAGIC-COOKIE-1";
 
     private const ushort MajorVersion = 11;
 
-    // No known proof is longer than some hundred bytes.
+    // No known authorization data is longer than a few hundred bytes.
     private const int MaxAuthBytes = 4096;
 
     /// <summary>The length of the whole message.</summary>
@@ -63,11 +63,11 @@ public sealed record ClientHello(bool IsBigEndian, string AuthName, ReadOnlyMemo
         return message;
     }
 
-    /// <summary>Whether the client shows this cookie. The comparison takes the same time wherever the two differ.</summary>
+    /// <summary>Whether the client presents this cookie. The comparison takes the same time wherever the two differ.</summary>
     public bool Shows(ReadOnlySpan<byte> cookie) =>
         AuthName == CookieName && CryptographicOperations.FixedTimeEquals(AuthData.Span, cookie);
 
-    /// <summary>The answer that refuses the connection, so that the program can show the reason.</summary>
+    /// <summary>The reply that refuses the connection, so that the program can show the reason.</summary>
     public byte[] Refusal(string reason)
     {
         byte[] text = Encoding.Latin1.GetBytes(reason.Length <= byte.MaxValue ? reason : reason[..byte.MaxValue]);

@@ -17,7 +17,6 @@ public sealed record DisplayAddress(string? Path, string? Host, int Number)
     /// Reads <c>:0</c>, <c>unix:0.0</c>, <c>host:10.0</c>, or XQuartz's <c>/private/tmp/com.apple.launchd.…/org.xquartz:0</c>, the whole of
     /// which is the path of a socket.
     /// </summary>
-    /// <param name="display">The value of the variable.</param>
     /// <param name="hasUnixSockets">Whether X servers of this machine listen on unix sockets; not on Windows.</param>
     /// <exception cref="DisplayException">The value names no display.</exception>
     public static DisplayAddress Parse(string display, bool hasUnixSockets = true)

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Skep.Display;
 
-/// <summary>An X server's answer to <see cref="ClientHello"/>: it refuses the client, or gives it a range of resource ids.</summary>
+/// <summary>An X server's reply to <see cref="ClientHello"/>: it refuses the client, or gives it a range of resource ids.</summary>
 /// <param name="Refusal">Why the server refuses; null if it does not.</param>
 /// <param name="IdBase">The ids of the client's resources begin with these bits.</param>
 /// <param name="IdMask">The bits of an id that the client chooses.</param>
@@ -62,7 +62,7 @@ public sealed record ServerHello(string? Refusal, uint IdBase, uint IdMask, IRea
         return new ServerHello(null, order.Read32(message[12..]), order.Read32(message[16..]), found);
     }
 
-    // A refusal says how long its text is; the request for another proof (2) fills the whole message with text.
+    // A failure states the length of its text; a request for further authentication (2) fills the whole message with text.
     private static string ReasonIn(ReadOnlySpan<byte> message)
     {
         ReadOnlySpan<byte> text = message[HeaderBytes..];

@@ -1,7 +1,7 @@
 namespace Skep.Jute;
 
 /// <summary>
-/// The error codes in answers, equal to ZooKeeper's KeeperException.Code. Codes below <see cref="ApiError"/> mean that the server refused
+/// The error codes in responses, equal to ZooKeeper's KeeperException.Code. Codes below <see cref="ApiError"/> mean that the server refused
 /// the request itself.
 /// </summary>
 public enum ErrorCode

@@ -3,7 +3,9 @@ namespace Skep.Jute;
 /// <summary>The types of requests, equal to ZooKeeper's ZooDefs.OpCode.</summary>
 public enum OpCode
 {
-    /// <summary>An event from the server. As the type of a result in a multi's answer, <see cref="Error"/> stands for a failure.</summary>
+    /// <summary>
+    /// An event from the server. As the type of a result in a multi's response, <see cref="Error"/> stands for a failure.
+    /// </summary>
     Notification = 0,
     Create = 1,
     Delete = 2,

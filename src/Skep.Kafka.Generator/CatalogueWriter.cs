@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Skep.Kafka.Generator;
 
-/// <summary>Writes the list of all calls.</summary>
+/// <summary>Writes the list of all APIs.</summary>
 internal static class CatalogueWriter
 {
     public static string Of(IEnumerable<Api> apis)

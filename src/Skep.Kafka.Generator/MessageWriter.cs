@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Skep.Kafka.Generator;
 
-/// <summary>Writes the classes of one call.</summary>
+/// <summary>Writes the classes of one API.</summary>
 internal sealed class MessageWriter
 {
     private readonly StringBuilder _code = new();

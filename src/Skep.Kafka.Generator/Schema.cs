@@ -46,7 +46,7 @@ internal sealed class Field
     public string? Default { get; set; }
 }
 
-/// <summary>Fields that stand together, and become a class.</summary>
+/// <summary>A group of fields that becomes a class.</summary>
 internal sealed class Structure
 {
     public Structure(string name) => Name = name;
@@ -56,7 +56,7 @@ internal sealed class Structure
     public List<Field> Fields { get; } = new();
 }
 
-/// <summary>One call of the protocol.</summary>
+/// <summary>One API of the protocol.</summary>
 internal sealed class Api
 {
     public int Key { get; set; }
@@ -67,7 +67,7 @@ internal sealed class Api
 
     public int To { get; set; }
 
-    /// <summary>The first version with tagged fields and short lengths.</summary>
+    /// <summary>The first flexible version, with tagged fields and compact lengths.</summary>
     public int Flexible { get; set; } = VersionRange.Last;
 
     public Structure Request { get; set; } = new("");

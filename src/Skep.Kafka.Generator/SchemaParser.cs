@@ -5,7 +5,7 @@ using System.Globalization;
 namespace Skep.Kafka.Generator;
 
 /// <summary>
-/// Reads the schema text. A line such as <c>18 ApiVersions 0-4 flexible 3</c> begins a call; the lines with <c>&gt;</c> and <c>&lt;</c>
+/// Reads the schema text. A line such as <c>18 ApiVersions 0-4 flexible 3</c> starts an API; the lines with <c>&gt;</c> and <c>&lt;</c>
 /// after it hold the fields of request and response. README.md of Skep.Kafka describes the notation.
 /// </summary>
 internal sealed class SchemaParser

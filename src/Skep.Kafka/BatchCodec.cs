@@ -120,7 +120,7 @@ public static class BatchCodec
         }
     }
 
-    // Java's client puts blocks with their lengths behind a header; others send one block.
+    // Java's client sends length-prefixed blocks after a header; others send one block.
     private static void DecompressSnappy(ReadOnlySpan<byte> compressed, RecordBuffer into)
     {
         if (compressed.Length < SnappyHeaderBytes || compressed[0] != 0x82 || !compressed[1..7].SequenceEqual("SNAPPY"u8))

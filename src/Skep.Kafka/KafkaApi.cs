@@ -1,13 +1,12 @@
 namespace Skep.Kafka;
 
-/// <summary>A call of the protocol.</summary>
-/// <param name="Key">Its number.</param>
+/// <summary>An API of the protocol.</summary>
 /// <param name="From">The lowest version that is known.</param>
 /// <param name="To">The highest version that is known.</param>
-/// <param name="FlexibleFrom">The first version with tagged fields and short lengths.</param>
+/// <param name="FlexibleFrom">The first flexible version, with tagged fields and compact lengths.</param>
 public sealed record KafkaApi(short Key, string Name, short From, short To, short FlexibleFrom)
 {
-    /// <summary>Whether a version has tagged fields and short lengths.</summary>
+    /// <summary>Whether a version has tagged fields and compact lengths.</summary>
     public bool IsFlexible(short version) => version >= FlexibleFrom;
 }
 
@@ -19,15 +18,14 @@ public interface IKafkaStructure
 }
 
 /// <summary>The body of a request or response.</summary>
-/// <typeparam name="TSelf">The message itself.</typeparam>
 public interface IKafkaMessage<TSelf>
     where TSelf : IKafkaMessage<TSelf>
 {
-    /// <summary>The call that it belongs to.</summary>
+    /// <summary>The API that it belongs to.</summary>
     static abstract KafkaApi Api { get; }
 
     /// <summary>Reads the fields that a version has.</summary>
-    /// <exception cref="KafkaFormatException">The bytes are no such message.</exception>
+    /// <exception cref="KafkaFormatException">The message is malformed.</exception>
     static abstract TSelf Read(ref KafkaReader reader, short version);
 }
 

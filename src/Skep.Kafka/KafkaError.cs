@@ -1,6 +1,6 @@
 namespace Skep.Kafka;
 
-/// <summary>The numbers of the protocol's errors.</summary>
+/// <summary>The protocol's error codes.</summary>
 #pragma warning disable CS1591 // their names say what they are
 public static class KafkaError
 {

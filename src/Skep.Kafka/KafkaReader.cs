@@ -4,8 +4,8 @@ using System.Text;
 namespace Skep.Kafka;
 
 /// <summary>
-/// Reads a message. Counts and lengths come from a stranger, so they are compared with the bytes that are left before anything is
-/// allocated. Byte fields are parts of the message, not copies.
+/// Reads a message. Counts and lengths are untrusted, so they are compared with the bytes that are left before anything is allocated. Byte
+/// fields are parts of the message, not copies.
 /// </summary>
 public ref struct KafkaReader(ReadOnlyMemory<byte> message)
 {
@@ -14,34 +14,27 @@ public ref struct KafkaReader(ReadOnlyMemory<byte> message)
     private int _at;
 
     /// <summary>Reads one element of an array.</summary>
-    /// <typeparam name="T">Its type.</typeparam>
     public delegate T ItemReader<out T>(ref KafkaReader reader, short version);
 
     /// <summary>The number of bytes that are left.</summary>
     public readonly int Left => _bytes.Length - _at;
 
-    /// <summary>Reads a signed byte.</summary>
     public sbyte Byte() => (sbyte)Take(1)[0];
 
-    /// <summary>Reads a truth value.</summary>
     public bool Boolean() => Take(1)[0] != 0;
 
-    /// <summary>Reads a number of 2 bytes.</summary>
     public short Int16() => BinaryPrimitives.ReadInt16BigEndian(Take(2));
 
-    /// <summary>Reads a number of 4 bytes.</summary>
     public int Int32() => BinaryPrimitives.ReadInt32BigEndian(Take(4));
 
-    /// <summary>Reads a number of 8 bytes.</summary>
     public long Int64() => BinaryPrimitives.ReadInt64BigEndian(Take(8));
 
-    /// <summary>Reads a floating-point number of 8 bytes.</summary>
     public double Double() => BinaryPrimitives.ReadDoubleBigEndian(Take(8));
 
     /// <summary>Reads an id of 16 bytes.</summary>
     public Guid Uuid() => new(Take(16), bigEndian: true);
 
-    /// <summary>Reads a number of 7 bits a byte, lowest first.</summary>
+    /// <summary>Reads an unsigned varint: 7 bits per byte, lowest first.</summary>
     public uint UnsignedVarint()
     {
         ulong value = 0;
@@ -58,17 +51,15 @@ public ref struct KafkaReader(ReadOnlyMemory<byte> message)
         throw Error("a varint has more than 5 bytes");
     }
 
-    /// <summary>Reads a text.</summary>
     public string Text(bool isFlexible) => NullableText(isFlexible) ?? throw Error("a non-nullable string is null");
 
-    /// <summary>Reads a text that may be null.</summary>
+    /// <summary>Reads a string that may be null.</summary>
     public string? NullableText(bool isFlexible)
     {
         int length = isFlexible ? ShortLength() : Int16();
         return length < 0 ? null : Encoding.UTF8.GetString(Take(length));
     }
 
-    /// <summary>Reads bytes.</summary>
     public ReadOnlyMemory<byte> Bytes(bool isFlexible) => NullableBytes(isFlexible) ?? throw Error("non-nullable bytes are null");
 
     /// <summary>Reads bytes that may be null.</summary>
@@ -85,13 +76,10 @@ public ref struct KafkaReader(ReadOnlyMemory<byte> message)
         return _message.Slice(start, length);
     }
 
-    /// <summary>Reads an array.</summary>
-    /// <typeparam name="T">The type of its elements.</typeparam>
     public T[] Array<T>(bool isFlexible, short version, ItemReader<T> read) =>
         NullableArray(isFlexible, version, read) ?? throw Error("a non-nullable array is null");
 
     /// <summary>Reads an array that may be null.</summary>
-    /// <typeparam name="T">The type of its elements.</typeparam>
     public T[]? NullableArray<T>(bool isFlexible, short version, ItemReader<T> read)
     {
         int count = isFlexible ? ShortLength() : Int32();
@@ -121,7 +109,7 @@ public ref struct KafkaReader(ReadOnlyMemory<byte> message)
 
     /// <summary>Begins a tagged field.</summary>
     /// <param name="tag">Its number.</param>
-    /// <returns>What <see cref="EndTag"/> takes.</returns>
+    /// <returns>The argument for <see cref="EndTag"/>.</returns>
     public int BeginTag(out int tag)
     {
         tag = (int)UnsignedVarint();
@@ -129,7 +117,7 @@ public ref struct KafkaReader(ReadOnlyMemory<byte> message)
         return length <= Left ? _at + (int)length : throw Error($"a tagged field has {length} bytes of {Left}");
     }
 
-    /// <summary>Ends a tagged field: skips what is not known of it.</summary>
+    /// <summary>Ends a tagged field, and skips its unread bytes.</summary>
     public void EndTag(int end) => _at = _at <= end ? end : throw Error("a tagged field is longer than its declared size");
 
     /// <summary>The error for a message that breaks a rule here.</summary>

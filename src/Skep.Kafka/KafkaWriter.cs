@@ -4,12 +4,12 @@ using System.Text;
 
 namespace Skep.Kafka;
 
-/// <summary>Writes messages into one buffer, which grows and is used again.</summary>
+/// <summary>Writes messages into one buffer, which grows and is reused.</summary>
 public sealed class KafkaWriter
 {
     private const int FirstBytes = 4 * 1024;
 
-    // Room for the length of a tagged field, which is known when the field is written.
+    // Space for the length of a tagged field, which is known when the field is written.
     private const int MaxVarintBytes = 5;
 
     private byte[] _buffer = new byte[FirstBytes];
@@ -21,34 +21,28 @@ public sealed class KafkaWriter
     /// <summary>What has been written, until the next call.</summary>
     public ReadOnlyMemory<byte> Written => _buffer.AsMemory(0, Length);
 
-    /// <summary>Begins anew.</summary>
+    /// <summary>Empties the buffer.</summary>
     public void Clear() => Length = 0;
 
-    /// <summary>Writes a signed byte.</summary>
     public void Byte(sbyte value) => Take(1)[0] = (byte)value;
 
-    /// <summary>Writes a truth value.</summary>
     public void Boolean(bool value) => Take(1)[0] = value ? (byte)1 : (byte)0;
 
-    /// <summary>Writes a number of 2 bytes.</summary>
     public void Int16(short value) => BinaryPrimitives.WriteInt16BigEndian(Take(2), value);
 
-    /// <summary>Writes a number of 4 bytes.</summary>
     public void Int32(int value) => BinaryPrimitives.WriteInt32BigEndian(Take(4), value);
 
-    /// <summary>Writes a number of 8 bytes.</summary>
     public void Int64(long value) => BinaryPrimitives.WriteInt64BigEndian(Take(8), value);
 
-    /// <summary>Writes a floating-point number of 8 bytes.</summary>
     public void Double(double value) => BinaryPrimitives.WriteDoubleBigEndian(Take(8), value);
 
     /// <summary>Writes an id of 16 bytes.</summary>
     public void Uuid(Guid value) => value.TryWriteBytes(Take(16), bigEndian: true, out _);
 
-    /// <summary>Writes a number of 7 bits a byte, lowest first.</summary>
+    /// <summary>Writes an unsigned varint: 7 bits per byte, lowest first.</summary>
     public void UnsignedVarint(uint value) => WriteVarint(Take(VarintBytes(value)), value);
 
-    /// <summary>Writes a text, or null.</summary>
+    /// <summary>Writes a string, or null.</summary>
     public void Text(string? value, bool isFlexible)
     {
         int length = value is null ? -1 : Encoding.UTF8.GetByteCount(value);
@@ -90,13 +84,13 @@ public sealed class KafkaWriter
         }
     }
 
-    /// <summary>Makes room for bytes that the caller writes there.</summary>
+    /// <summary>Reserves bytes for the caller to fill.</summary>
     public Span<byte> Room(int count) => Take(count);
 
-    /// <summary>Gives back the end of <see cref="Room"/>.</summary>
+    /// <summary>Returns the unused end of <see cref="Room"/>.</summary>
     public void GiveBack(int count) => Length -= count;
 
-    /// <summary>Leaves room for the length of a frame.</summary>
+    /// <summary>Reserves space for the length of a frame.</summary>
     /// <returns>For <see cref="EndFrame"/>.</returns>
     public int BeginFrame()
     {

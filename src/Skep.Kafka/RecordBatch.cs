@@ -9,10 +9,8 @@ public enum KafkaCompression
     /// <summary>Not at all.</summary>
     None,
 
-    /// <summary>With gzip.</summary>
     Gzip,
 
-    /// <summary>With Snappy.</summary>
     Snappy,
 
     /// <summary>With LZ4's frame format.</summary>
@@ -22,14 +20,14 @@ public enum KafkaCompression
     Zstd,
 }
 
-/// <summary>What is needed of a batch to go on to the next one.</summary>
+/// <summary>The fields of a batch that are needed to find the next one.</summary>
 /// <param name="BaseOffset">The offset of its first record.</param>
 /// <param name="Length">Its bytes.</param>
 /// <param name="MaxTimestamp">The latest time of a record.</param>
 public readonly record struct BatchHeader(long BaseOffset, int Length, long MaxTimestamp);
 
 /// <summary>
-/// A batch of records in format 2, as it travels and is stored. Offset and leader epoch lie outside its checksum, so that a broker can set
+/// A batch of records in format 2, as it is sent and stored. Offset and leader epoch are outside its checksum, so that a broker can set
 /// them in the bytes that a client has sent.
 /// </summary>
 public readonly ref struct RecordBatch
@@ -37,7 +35,7 @@ public readonly ref struct RecordBatch
     /// <summary>The length of everything before the records.</summary>
     public const int HeaderBytes = 61;
 
-    /// <summary>The format's number.</summary>
+    /// <summary>The magic byte.</summary>
     public const sbyte Format = 2;
 
     // Offset and length, which the length does not count.
@@ -52,13 +50,13 @@ public readonly ref struct RecordBatch
     /// <summary>The offset of its first record.</summary>
     public long BaseOffset => BinaryPrimitives.ReadInt64BigEndian(Bytes);
 
-    /// <summary>The epoch of the leader that took it.</summary>
+    /// <summary>The epoch of the leader that appended it.</summary>
     public int LeaderEpoch => Int32(12);
 
     /// <summary>The codec and the flags.</summary>
     public short Attributes => BinaryPrimitives.ReadInt16BigEndian(Bytes[21..]);
 
-    /// <summary>The codec's number; above 4 it is none that is known.</summary>
+    /// <summary>The codec's number; above 4 it is unknown.</summary>
     public KafkaCompression Compression => (KafkaCompression)(Attributes & 7);
 
     /// <summary>Whether the times are the broker's.</summary>
@@ -67,7 +65,7 @@ public readonly ref struct RecordBatch
     /// <summary>Whether it belongs to a transaction.</summary>
     public bool IsTransactional => (Attributes & 16) != 0;
 
-    /// <summary>Whether it says how a transaction ended.</summary>
+    /// <summary>Whether it is a control batch, which marks the end of a transaction.</summary>
     public bool IsControl => (Attributes & 32) != 0;
 
     /// <summary>The last record's offset, less the first one's.</summary>
@@ -82,13 +80,13 @@ public readonly ref struct RecordBatch
     /// <summary>The latest time of a record.</summary>
     public long MaxTimestamp => BinaryPrimitives.ReadInt64BigEndian(Bytes[35..]);
 
-    /// <summary>The producer; -1 if it does not number its batches.</summary>
+    /// <summary>The producer id; -1 if the producer is not idempotent.</summary>
     public long ProducerId => BinaryPrimitives.ReadInt64BigEndian(Bytes[43..]);
 
-    /// <summary>Which life of the producer it is from.</summary>
+    /// <summary>The producer's epoch.</summary>
     public short ProducerEpoch => BinaryPrimitives.ReadInt16BigEndian(Bytes[51..]);
 
-    /// <summary>The producer's number for the first record.</summary>
+    /// <summary>The sequence number of the first record.</summary>
     public int BaseSequence => Int32(53);
 
     /// <summary>The number of records.</summary>
@@ -97,13 +95,13 @@ public readonly ref struct RecordBatch
     /// <summary>The records, compressed or not.</summary>
     public ReadOnlySpan<byte> Payload => Bytes[HeaderBytes..];
 
-    /// <summary>Whether the checksum is right.</summary>
+    /// <summary>Whether the checksum is valid.</summary>
     public bool IsIntact => Crc32C.Compute(Bytes[ChecksumStart..]) == (uint)Int32(17);
 
     /// <summary>Reads the batch at the beginning of some bytes.</summary>
     /// <param name="bytes">The bytes; what follows the batch is ignored.</param>
     /// <returns>False if it is incomplete.</returns>
-    /// <exception cref="KafkaFormatException">It is of another format, or its length is impossible.</exception>
+    /// <exception cref="KafkaFormatException">It is of another format, or its length is invalid.</exception>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out RecordBatch batch)
     {
         batch = default;
@@ -144,7 +142,7 @@ public readonly ref struct RecordBatch
         return (sbyte)bytes[16] == Format && length >= HeaderBytes;
     }
 
-    /// <summary>Sets what the leader decides, in the bytes of a batch.</summary>
+    /// <summary>Sets the base offset and the leader epoch in the bytes of a batch.</summary>
     public static void SetPlace(Span<byte> batch, long baseOffset, int leaderEpoch)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch, baseOffset);

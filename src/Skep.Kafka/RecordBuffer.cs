@@ -3,7 +3,6 @@ using System.Buffers;
 namespace Skep.Kafka;
 
 /// <summary>Pooled memory for decompressed records. It grows up to a limit, because a small batch can expand to any size.</summary>
-/// <param name="maxBytes">The limit.</param>
 public sealed class RecordBuffer(int maxBytes) : IBufferWriter<byte>, IDisposable
 {
     private byte[] _bytes = [];

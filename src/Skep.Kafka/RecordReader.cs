@@ -9,16 +9,13 @@ public readonly ref struct KafkaRecord
     /// <summary>Its time, less the batch's.</summary>
     public required long TimestampDelta { get; init; }
 
-    /// <summary>Whether it has a key.</summary>
     public required bool HasKey { get; init; }
 
-    /// <summary>Its key.</summary>
     public required ReadOnlySpan<byte> Key { get; init; }
 
-    /// <summary>Whether it has a value; without one it stands for a deletion.</summary>
+    /// <summary>Whether it has a value; without one it is a tombstone.</summary>
     public required bool HasValue { get; init; }
 
-    /// <summary>Its value.</summary>
     public required ReadOnlySpan<byte> Value { get; init; }
 
     /// <summary>The number of its headers.</summary>
@@ -35,7 +32,7 @@ public ref struct RecordReader(ReadOnlySpan<byte> records)
 
     /// <summary>Reads the next record.</summary>
     /// <returns>False at the end.</returns>
-    /// <exception cref="KafkaFormatException">The bytes are no record.</exception>
+    /// <exception cref="KafkaFormatException">The record is malformed.</exception>
     public bool MoveNext()
     {
         if (_left.IsEmpty)

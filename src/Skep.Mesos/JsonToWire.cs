@@ -14,7 +14,7 @@ internal sealed class JsonToWire
 
     private readonly List<byte> _wire = [];
 
-    /// <exception cref="FormatException">The text is no JSON, or a field has a value of another type.</exception>
+    /// <exception cref="FormatException">The text is not JSON, or a field has a value of another type.</exception>
     public static byte[] Convert(MessageDescriptor type, ReadOnlyMemory<byte> text)
     {
         try

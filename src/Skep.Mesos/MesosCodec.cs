@@ -17,12 +17,11 @@ public sealed class MesosCodec
     /// <summary>Its name in <c>Content-Type</c> and <c>Accept</c>.</summary>
     public string MediaType { get; }
 
-    /// <summary>Writes a message.</summary>
     public byte[] Write(IMessage message) =>
         this == Json ? WireToJson.Convert(message.Descriptor, message.ToByteArray()) : message.ToByteArray();
 
     /// <summary>Reads a message. Unknown fields are dropped.</summary>
-    /// <exception cref="FormatException">The bytes are no such message, or a required field is missing.</exception>
+    /// <exception cref="FormatException">The message is malformed, or a required field is missing.</exception>
     public T Read<T>(byte[] bytes)
         where T : IMessage<T>, new()
     {

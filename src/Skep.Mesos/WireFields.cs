@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace Skep.Mesos;
 
-/// <summary>Walks the fields of a message that this process has serialised, so the bytes need no checks.</summary>
+/// <summary>Walks the fields of a message that this process has serialized, so the bytes need no checks.</summary>
 internal ref struct WireFields(ReadOnlySpan<byte> wire)
 {
     private ReadOnlySpan<byte> _rest = wire;

@@ -8,7 +8,7 @@ using Google.Protobuf.Reflection;
 namespace Skep.Mesos;
 
 /// <summary>
-/// Writes a serialised message as Mesos's JSON. The result is one line of ASCII, because clients split at newlines and count characters.
+/// Writes a serialized message as Mesos's JSON. The result is one line of ASCII, because clients split at newlines and count characters.
 /// </summary>
 internal static class WireToJson
 {
@@ -24,7 +24,7 @@ internal static class WireToJson
         return buffer.WrittenSpan.ToArray();
     }
 
-    // A serialiser writes the elements of a list one after another.
+    // A serializer writes the elements of a list one after another.
     private static void WriteMessage(Utf8JsonWriter json, MessageDescriptor type, ReadOnlySpan<byte> wire)
     {
         json.WriteStartObject();
@@ -89,7 +89,7 @@ internal static class WireToJson
         }
     }
 
-    // All maps have messages by strings.
+    // All maps have string keys and message values.
     private static void WriteEntry(Utf8JsonWriter json, MessageDescriptor entry, ReadOnlySpan<byte> wire)
     {
         string key = "";

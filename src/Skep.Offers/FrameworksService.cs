@@ -8,7 +8,7 @@ using State = Skep.V1.FrameworkRow.Types.State;
 
 namespace Skep.Offers;
 
-/// <summary>Shows frameworks to people, and tears them down.</summary>
+/// <summary>Shows frameworks to users, and tears them down.</summary>
 public sealed class FrameworksService : Frameworks.FrameworksBase
 {
     private const int MaxTaskRows = 1_000;

@@ -9,7 +9,8 @@ namespace Skep.Offers;
 
 /// <summary>
 /// Runs the <see cref="Master"/> while this manager leads. A step takes the commits and the calls that wait, stores what was decided, and
-/// then answers the calls; so calls that come together share a sync. If the store refuses, the loop starts again as a new leader would.
+/// then responds to the calls; so calls that arrive together share a sync. If the store refuses, the loop starts again as a new leader
+/// would.
 /// </summary>
 internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<MasterOptions> options, TimeProvider time, ILogger logger)
     : ManagerLoop(time, logger)
@@ -17,7 +18,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
     private const int MaxWaitingCalls = 10_000;
     private const int MaxCallsInStep = 512;
 
-    // After a round, or a snapshot, the next one waits so many times as long as it took. That bounds their part of a core.
+    // After a round, or a snapshot, the next one waits this many times as long as it took. That bounds their share of a core.
     private const int RoundRest = 4;
     private const int SnapshotRest = 20;
 

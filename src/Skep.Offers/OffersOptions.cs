@@ -8,7 +8,6 @@ namespace Skep.Offers;
 /// <summary>How a manager serves frameworks.</summary>
 public sealed record OffersOptions
 {
-    /// <summary>The cluster's id.</summary>
     public required string ClusterId { get; init; }
 
     /// <summary>Where it listens; null if nowhere.</summary>
@@ -23,13 +22,13 @@ public sealed record OffersOptions
     /// <summary>Whether containers of frameworks may run as root.</summary>
     public bool AllowsRoot { get; init; }
 
-    /// <summary>Tells who leads.</summary>
+    /// <summary>Returns the current leader.</summary>
     public required Func<OffersLeader> Leader { get; init; }
 
     /// <summary>Checks a name and a password from an address, and throws an <c>RpcException</c> if they are wrong.</summary>
     public required Func<string, string, string, Task<Person>> LogIn { get; init; }
 
-    /// <summary>Tells whether a user of the cluster has a role below that of its administrator.</summary>
+    /// <summary>Returns whether a user of the cluster has a role below that of its administrator.</summary>
     public required Func<bool> HasRestrictedUsers { get; init; }
 
     /// <summary>How it reaches its own coordination service, to publish the leader's address; null if it has none.</summary>
@@ -39,7 +38,7 @@ public sealed record OffersOptions
 
     /// <summary>
     /// Whether every request needs a login. The loopback is trusted only while all tasks are administrators' tasks. The peer's user id
-    /// would not tell a task from the operator: agents run as root, and relay published ports to any port of the loopback.
+    /// would not distinguish a task from the operator: agents run as root, and relay published ports to any port of the loopback.
     /// </summary>
     internal bool RequiresLogin() => !IsLoopback || HasRestrictedUsers();
 }

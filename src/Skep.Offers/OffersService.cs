@@ -15,7 +15,7 @@ namespace Skep.Offers;
 /// <summary>Offers on one manager: the loops that run while it leads, and its port for frameworks.</summary>
 public sealed class OffersService : IAsyncDisposable
 {
-    /// <summary>So many characters of the cluster's id begin the id of each of its masters, and so of its frameworks.</summary>
+    /// <summary>This many characters of the cluster's id prefix the id of each of its masters, and so of its frameworks.</summary>
     internal const int ClusterPrefixLength = 8;
 
     private readonly OffersLoop _loop;
@@ -57,7 +57,7 @@ public sealed class OffersService : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // In this order, the master never takes the closing of the port for frameworks that have left.
+        // In this order, the master never mistakes the closing of the port for frameworks that have left.
         await Task.WhenAll(Loops.Select(static loop => loop.StopAsync()));
         if (_server is not null)
         {

@@ -1,7 +1,7 @@
 namespace Skep.Sketches;
 
 /// <summary>
-/// The bytes are not a complete sketch of the expected kind: they have another format, are damaged, or contain impossible values.
+/// The bytes are not a complete sketch of the expected kind: they have another format, are corrupt, or contain impossible values.
 /// </summary>
 public sealed class SketchFormatException : FormatException
 {

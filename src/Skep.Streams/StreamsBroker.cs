@@ -36,8 +36,8 @@ public sealed class StreamsBroker : IAsyncDisposable
     private readonly Task _clientsClosed;
     private readonly ConcurrentDictionary<ClientConnection, LoginCalls> _connected = [];
 
-    /// <exception cref="IOException">The data folder cannot be used.</exception>
-    /// <exception cref="InvalidDataException">The data folder is damaged, or from a later version.</exception>
+    /// <exception cref="IOException">The data directory cannot be used.</exception>
+    /// <exception cref="InvalidDataException">The data directory is corrupt, or from a later version.</exception>
     /// <exception cref="SocketException">An address cannot be listened on.</exception>
     public StreamsBroker(StreamsBrokerOptions options, TimeProvider time, ILoggerFactory logs)
     {

@@ -34,7 +34,7 @@ public class CoordinationException : Exception
 }
 
 /// <summary>
-/// The connection was lost before the answer arrived. The server may or may not have executed a write: check before you repeat it.
+/// The connection was lost before the response arrived. The server may or may not have executed a write: check before you repeat it.
 /// </summary>
 public sealed class ConnectionLossException : CoordinationException
 {

@@ -7,7 +7,7 @@ namespace Skep.Coordination.Client.Recipes;
 /// round cannot be distinguished from those that enter the next one.
 /// </summary>
 /// <param name="client">The client whose session represents the member.</param>
-/// <param name="path">The path of the barrier: a folder that is created when needed.</param>
+/// <param name="path">The path of the barrier: a parent znode that is created when needed.</param>
 /// <param name="members">How many members must have entered before any of them continues.</param>
 public sealed class DistributedDoubleBarrier(CoordinationClient client, string path, int members)
 {
@@ -61,7 +61,7 @@ public sealed class DistributedDoubleBarrier(CoordinationClient client, string p
                 return;
             }
             // The first member stays until the end and waits for the last one; all others leave and wait for the first. So no member
-            // watches the whole folder.
+            // watches all children.
             if (still[0] != own)
             {
                 await OwnNode.DeleteAsync(client, _own).ConfigureAwait(false);

@@ -1,19 +1,19 @@
 namespace Skep.Coordination.Client.Recipes;
 
 /// <summary>
-/// A lock with one holder at a time. Clients get it in the order in which they asked. It is not reentrant: a client that acquires it twice
-/// waits for itself.
+/// A lock with one holder at a time. Clients get it in the order in which they requested it. It is not reentrant: a client that acquires it
+/// twice waits for itself.
 /// </summary>
 /// <param name="client">The client whose session holds the lock.</param>
-/// <param name="path">The path of the lock: a folder, created when needed, with a znode for each client that waits.</param>
+/// <param name="path">The path of the lock: a znode, created when needed, with a child for each client that waits.</param>
 /// <param name="grace">
-/// How long the connection may be lost before <see cref="LockHandle.LostToken"/> is cancelled; null for a third of the session timeout.
+/// How long the connection may be lost before <see cref="LockHandle.LostToken"/> is canceled; null for a third of the session timeout.
 /// </param>
 public sealed class DistributedLock(CoordinationClient client, string path, TimeSpan? grace = null)
 {
     private readonly WaitingLine _line = new(client, path, grace);
 
-    /// <summary>Waits for the lock. Cancelling gives up the place in the queue.</summary>
+    /// <summary>Waits for the lock. Canceling leaves the queue.</summary>
     public async Task<LockHandle> AcquireAsync(CancellationToken ct = default) =>
         (await _line.EnterAsync("lock-", default, WaitingLine.Predecessor, null, ct).ConfigureAwait(false))!;
 

@@ -5,10 +5,10 @@ namespace Skep.Coordination.Client.Recipes;
 
 /// <summary>
 /// A queue from which items come out in the order in which they were put in. Each item goes to exactly one client, even if connections are
-/// lost. A server returns all items in one answer, so the queue suits thousands of items, not millions.
+/// lost. A server returns all items in one response, so the queue suits thousands of items, not millions.
 /// </summary>
 /// <param name="client">The client that puts items in and takes them out.</param>
-/// <param name="path">The path of the queue: a folder that is created when needed.</param>
+/// <param name="path">The path of the queue: a parent znode that is created when needed.</param>
 public sealed class DistributedQueue(CoordinationClient client, string path)
 {
     private readonly string _items = OwnNode.Join(path, "items");
@@ -16,7 +16,7 @@ public sealed class DistributedQueue(CoordinationClient client, string path)
     private readonly DistributedLock _waiting = new(client, OwnNode.Join(path, "waiting"));
     private volatile bool _isMade;
 
-    /// <summary>Puts an item in. Cancelling has no effect once the request has been sent.</summary>
+    /// <summary>Puts an item in. Canceling has no effect once the request has been sent.</summary>
     public async Task EnqueueAsync(ReadOnlyMemory<byte> item, CancellationToken ct = default)
     {
         await MakeAsync(ct).ConfigureAwait(false);
@@ -77,7 +77,7 @@ public sealed class DistributedQueue(CoordinationClient client, string path)
         return null;
     }
 
-    // The folder is not a container znode, so an empty queue is not deleted.
+    // The parent is not a container znode, so an empty queue is not deleted.
     private async Task MakeAsync(CancellationToken ct)
     {
         if (!_isMade)

@@ -1,8 +1,8 @@
 namespace Skep.Coordination.Client.Recipes;
 
 /// <summary>
-/// A lock that either many clients hold to read or one client holds to write. Clients get it in the order in which they asked: a reader
-/// does not overtake a waiting writer.
+/// A lock that either many clients hold to read or one client holds to write. Clients get it in the order in which they requested it: a
+/// reader does not overtake a waiting writer.
 /// </summary>
 /// <inheritdoc cref="DistributedLock"/>
 public sealed class DistributedReadWriteLock(CoordinationClient client, string path, TimeSpan? grace = null)

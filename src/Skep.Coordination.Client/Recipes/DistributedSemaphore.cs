@@ -6,8 +6,8 @@ namespace Skep.Coordination.Client.Recipes;
 /// A lock that a limited number of clients can hold at the same time. The others wait in a queue, and only the first of them watches the
 /// holders.
 /// </summary>
-/// <param name="client">The client whose session holds a place.</param>
-/// <param name="path">The path of the semaphore: a folder that is created when needed.</param>
+/// <param name="client">The client whose session holds a lease.</param>
+/// <param name="path">The path of the semaphore: a parent znode that is created when needed.</param>
 /// <param name="leases">How many clients may hold it at the same time. All clients must use the same number.</param>
 /// <param name="grace">The same as for <see cref="DistributedLock"/>.</param>
 public sealed class DistributedSemaphore(CoordinationClient client, string path, int leases, TimeSpan? grace = null)
@@ -15,11 +15,11 @@ public sealed class DistributedSemaphore(CoordinationClient client, string path,
     private readonly DistributedLock _first = new(client, OwnNode.Join(path, "line"));
     private readonly string _directory = OwnNode.Join(path, "leases");
 
-    /// <summary>Waits for a free place.</summary>
+    /// <summary>Waits for a free lease.</summary>
     public async Task<LockHandle> AcquireAsync(CancellationToken ct = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(leases, 1);
-        // Only the first client in the queue may take a place, so the number of holders cannot rise while it waits.
+        // Only the first client in the queue may take a lease, so the number of holders cannot rise while it waits.
         LockHandle first = await _first.AcquireAsync(ct).ConfigureAwait(false);
         await using ConfiguredAsyncDisposable leaving = first.ConfigureAwait(false);
         CreatedNode own = await OwnNode.CreateAsync(client, _directory, "lease-", default, ct).ConfigureAwait(false);

@@ -8,12 +8,12 @@ public readonly record struct GroupMember(string Name, ReadOnlyMemory<byte> Data
 
 /// <summary>Keeps track of who is in a group: each member has an ephemeral znode below the group's path.</summary>
 /// <param name="client">The client whose session represents a member that joins.</param>
-/// <param name="path">The path of the group: a folder that is created when needed.</param>
+/// <param name="path">The path of the group: a parent znode that is created when needed.</param>
 public sealed class GroupMembership(CoordinationClient client, string path)
 {
     /// <summary>
     /// Joins the group under a name. If an earlier session has a member of the same name, waits until that session has ended. Disposing the
-    /// result leaves the group; its <see cref="LockHandle.LostToken"/> is cancelled when the other members may no longer see this one.
+    /// result leaves the group; its <see cref="LockHandle.LostToken"/> is canceled when the other members may no longer see this one.
     /// </summary>
     public async Task<LockHandle> JoinAsync(string name, ReadOnlyMemory<byte> data = default, CancellationToken ct = default)
     {

@@ -6,10 +6,10 @@ namespace Skep.Coordination.Client.Recipes;
 
 /// <summary>Elects one leader among several candidates. The candidate that has waited longest leads next.</summary>
 /// <param name="client">The client whose session represents the candidate.</param>
-/// <param name="path">The path of the election: a folder that is created when needed.</param>
+/// <param name="path">The path of the election: a parent znode that is created when needed.</param>
 /// <param name="id">The name that the others see for this candidate.</param>
 /// <param name="grace">
-/// How long the connection may be lost before <see cref="LockHandle.LostToken"/> is cancelled, because another candidate may lead then.
+/// How long the connection may be lost before <see cref="LockHandle.LostToken"/> is canceled, because another candidate may lead then.
 /// </param>
 public sealed class LeaderElection(CoordinationClient client, string path, string id, TimeSpan? grace = null)
 {

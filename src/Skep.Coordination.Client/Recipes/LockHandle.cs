@@ -3,7 +3,7 @@ using Skep.Jute;
 namespace Skep.Coordination.Client.Recipes;
 
 /// <summary>
-/// Something that a client holds: a lock, a place in a semaphore, or the leadership. Disposing it releases it. Over a network, a holder can
+/// Something that a client holds: a lock, a semaphore lease, or the leadership. Disposing it releases it. Over a network, a holder can
 /// never be sure that it still holds a lock. So send <see cref="FencingToken"/> with every operation that the lock protects, and let the
 /// receiver refuse a token that is lower than the highest one it has seen.
 /// </summary>
@@ -22,7 +22,7 @@ public sealed class LockHandle : IAsyncDisposable
         Path = node.Path;
         FencingToken = node.Stat.Czxid;
         _sessionId = node.Stat.EphemeralOwner;
-        // The client gives up a connection after two thirds of the timeout without an answer; a third later the session may have expired.
+        // The client drops a connection after two thirds of the timeout without a response; a third later the session may have expired.
         _grace = grace ?? TimeSpan.FromMilliseconds(client.SessionTimeoutMs) / 3;
         _ = FollowStateAsync();
         _ = FollowNodeAsync();
@@ -35,8 +35,8 @@ public sealed class LockHandle : IAsyncDisposable
     public long FencingToken { get; }
 
     /// <summary>
-    /// Cancelled as soon as another client may hold the lock: the connection has been lost for longer than the grace period, the session
-    /// has expired, or someone has deleted the znode. It stays cancelled even if the session turns out to be alive: release the lock and
+    /// Canceled as soon as another client may hold the lock: the connection has been lost for longer than the grace period, the session
+    /// has expired, or someone has deleted the znode. It stays canceled even if the session turns out to be alive: release the lock and
     /// acquire it again.
     /// </summary>
     public CancellationToken LostToken => _lost.Token;

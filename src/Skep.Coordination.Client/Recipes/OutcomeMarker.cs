@@ -6,9 +6,8 @@ namespace Skep.Coordination.Client.Recipes;
 
 /// <summary>
 /// Executes transactions exactly once, even if connections are lost. Each transaction also writes a unique number into an ephemeral znode
-/// of this session. If the answer is lost, that znode shows whether the transaction was executed.
+/// of this session. If the response is lost, that znode shows whether the transaction was executed.
 /// </summary>
-/// <param name="client">The client.</param>
 /// <param name="directory">The path below which the ephemeral znode is created.</param>
 [SuppressMessage("Reliability", "CA1001", Justification = "A semaphore without a wait handle needs no disposal.")]
 internal sealed class OutcomeMarker(CoordinationClient client, string directory)
@@ -28,7 +27,7 @@ internal sealed class OutcomeMarker(CoordinationClient client, string directory)
             {
                 try
                 {
-                    // Cannot be cancelled: the caller would not know whether the transaction was executed.
+                    // Cannot be canceled: the caller would not know whether the transaction was executed.
                     await client.DoAllAsync(make().SetData(_path, mark), isForAnySession: true, CancellationToken.None)
                         .ConfigureAwait(false);
                     return;

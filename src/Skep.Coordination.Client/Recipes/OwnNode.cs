@@ -7,11 +7,11 @@ namespace Skep.Coordination.Client.Recipes;
 /// </summary>
 internal static class OwnNode
 {
-    // The server may delete an unused folder before the znode in it is created, but hardly this many times in a row.
+    // The server may delete an unused parent before the znode in it is created, but hardly this many times in a row.
     private const int Attempts = 8;
 
     /// <summary>
-    /// Creates an ephemeral sequential znode. Its name begins with a random id: if the answer is lost, the client first looks for a znode
+    /// Creates an ephemeral sequential znode. Its name begins with a random id: if the response is lost, the client first looks for a znode
     /// with that id before it creates another one.
     /// </summary>
     public static async Task<CreatedNode> CreateAsync(
@@ -77,10 +77,10 @@ internal static class OwnNode
     }
 
     /// <summary>
-    /// Creates a folder and its missing ancestors as containers, which the server deletes some time after their last child.
+    /// Creates a parent znode and its missing ancestors as containers, which the server deletes some time after their last child.
     /// </summary>
     /// <exception cref="CoordinationException">
-    /// The folder cannot be created; <see cref="ErrorCode.NoNode"/> if the client's chroot is missing.
+    /// The znode cannot be created; <see cref="ErrorCode.NoNode"/> if the client's chroot is missing.
     /// </exception>
     public static async Task EnsureAsync(CoordinationClient client, string directory, CancellationToken ct)
     {

@@ -3,8 +3,8 @@ using Skep.Jute;
 namespace Skep.Coordination.Client.Recipes;
 
 /// <summary>
-/// A queue of clients: a folder of ephemeral sequential znodes. Each client watches only the znode that it waits for, so a deletion wakes
-/// one client and not all of them.
+/// A queue of clients: the ephemeral sequential children of a znode. Each client watches only the znode that it waits for, so a deletion
+/// wakes one client and not all of them.
 /// </summary>
 internal sealed class WaitingLine(CoordinationClient client, string directory, TimeSpan? grace)
 {
@@ -23,7 +23,7 @@ internal sealed class WaitingLine(CoordinationClient client, string directory, T
     /// <param name="blocker">Decides which znode to wait for.</param>
     /// <param name="timeout">How long to wait at most; null for no limit.</param>
     /// <param name="ct">Cancels the wait and leaves the queue.</param>
-    /// <returns>Null if the time was not enough.</returns>
+    /// <returns>Null if the timeout expired.</returns>
     public async Task<LockHandle?> EnterAsync(
         string kind, ReadOnlyMemory<byte> data, Blocker blocker, TimeSpan? timeout, CancellationToken ct)
     {

@@ -1,6 +1,6 @@
 namespace Skep.Coordination.Client.Requests;
 
-/// <summary>Adds the client's chroot in front of paths, and removes it from answers.</summary>
+/// <summary>Adds the client's chroot in front of paths, and removes it from responses.</summary>
 internal readonly record struct Chroot(string Prefix)
 {
     /// <summary>What is wrong with a chroot; null if it is valid.</summary>

@@ -35,13 +35,13 @@ internal abstract class Request(OpCode op, string path, RequestFrame frame)
     /// <summary>Whether it may be sent again without harm.</summary>
     public bool IsRepeatable { get; init; }
 
-    /// <summary>Whether the caller has cancelled it.</summary>
+    /// <summary>Whether the caller has canceled it.</summary>
     public abstract bool IsAbandoned { get; }
 
-    /// <summary>Completes the request with the server's answer. The reader calls this in the order of answers and events.</summary>
+    /// <summary>Completes the request with the server's response. The reader calls this in the order of responses and events.</summary>
     public abstract void Answer(ErrorCode error, ReadOnlyMemory<byte> body);
 
-    /// <summary>Completes the request without an answer.</summary>
+    /// <summary>Completes the request without a response.</summary>
     public abstract void Fail(Exception reason);
 }
 
@@ -71,7 +71,7 @@ internal sealed class Request<T>(
         }
         catch (JuteFormatException e)
         {
-            // If an answer cannot be read, the stream is out of step, so the connection ends, too.
+            // If a response cannot be read, the stream is out of step, so the connection ends, too.
             _done.TrySetException(
                 new CoordinationException(ErrorCode.MarshallingError, Path, $"{Op} {Path}: cannot parse the response: {e.Message}", e));
             throw;

@@ -34,7 +34,7 @@ internal sealed class RequestFrame : IBufferWriter<byte>
 
     public void SetXid(int xid) => BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(4), xid);
 
-    /// <summary>Clears the last byte, which asks a read to set a watch.</summary>
+    /// <summary>Clears the last byte, which is a read's watch flag.</summary>
     public void ClearWatchFlag() => _bytes[_length - 1] = 0;
 
     public void Advance(int count) => _length += count;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Skep.Coordination.Client;
 
 /// <summary>
-/// Reports healthy if a server with a quorum answers, and degraded if only a server without one does, which serves reads only. Register it
+/// Reports healthy if a server with a quorum responds, and degraded if only a server without one does, which serves reads only. Register it
 /// with <c>AddHealthChecks().AddCheck&lt;CoordinationHealthCheck&gt;("coordination")</c>.
 /// </summary>
 /// <param name="client">The client to check.</param>

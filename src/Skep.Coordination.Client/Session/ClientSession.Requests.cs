@@ -17,8 +17,7 @@ internal sealed partial class ClientSession
     private Func<Exception>? _over;
     private volatile bool _closing;
 
-    /// <summary>Queues a request in the order of the calls, and waits for its answer.</summary>
-    /// <param name="request">The request.</param>
+    /// <summary>Queues a request in the order of the calls, and waits for its response.</summary>
     /// <param name="ct">Cancels the wait; the server may still execute a request that was sent.</param>
     /// <param name="atQueue">
     /// Runs when the request is queued, while the lock of the watches is held, so that the server sees both in the same order.
@@ -52,7 +51,9 @@ internal sealed partial class ClientSession
         }
     }
 
-    /// <summary>Queues a request without waiting for its answer, if there is room. The caller must hold the lock of the watches.</summary>
+    /// <summary>
+    /// Queues a request without waiting for its response, unless the queue is full. The caller must hold the lock of the watches.
+    /// </summary>
     public void TryPost(Request request)
     {
         if (!_slots.Wait(0))

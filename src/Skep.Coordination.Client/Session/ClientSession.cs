@@ -15,7 +15,7 @@ internal sealed partial class ClientSession : IAsyncDisposable
 {
     // A shorter connection counts as a failed attempt, because a server may accept sessions and drop them immediately.
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(1);
-    // A request that breaks every connection must not be repeated for ever.
+    // A request that breaks every connection must not be repeated forever.
     private const int MaxRepeats = 8;
     private readonly CoordinationClientOptions _options;
     private readonly WatchBook _watches;

@@ -7,8 +7,8 @@ using Skep.Jute;
 namespace Skep.Coordination.Client.Session;
 
 /// <summary>
-/// One connection of a session. It sends queued requests without waiting for answers, and matches each answer to its request. The server
-/// answers in order, so the sent requests form a queue, too.
+/// One connection of a session. It sends queued requests without waiting for responses, and matches each response to its request. The
+/// server answers in order, so the sent requests form a queue, too.
 /// </summary>
 internal sealed class Connection(
     Stream stream, FrameReader frames, SessionProof proof, TimeProvider time, Action<WatcherEvent, long> onEvent, Action<Request> onEnded)
@@ -36,7 +36,7 @@ internal sealed class Connection(
         await ended.ConfigureAwait(false);
     }
 
-    /// <summary>The requests without an answer, sent or not. Call this after the connection has ended.</summary>
+    /// <summary>The requests without a response, sent or not. Call this after the connection has ended.</summary>
     public IEnumerable<Request> Unanswered() => _auth.Concat(_underWay);
 
     private async Task SendAsync(IReadOnlyList<Request> first, ChannelReader<Request> queue, CancellationToken ct)
@@ -119,7 +119,7 @@ internal sealed class Connection(
         }
     }
 
-    // The answer would be too long again, so the request must not be repeated on every new connection.
+    // The response would be too long again, so the request must not be repeated on every new connection.
     private void RefuseAnswer(JuteFormatException reason)
     {
         Request? next;
@@ -162,7 +162,7 @@ internal sealed class Connection(
             request = queue.Dequeue();
         }
         proof.Saw(header.Zxid);
-        // The request has left the queue, so it must be completed here, whatever the answer contains.
+        // The request has left the queue, so it must be completed here, whatever the response contains.
         try
         {
             request.Answer((ErrorCode)header.Err, frame.AsMemory(frame.Length - reader.Remaining));

@@ -13,13 +13,13 @@ internal sealed class FrameReader(Stream stream, int maxBytes)
     // If a frame claims to be longer than this, memory is allocated only as the bytes arrive.
     private const int TrustedBytes = 1024 * 1024;
 
-    // The answers to connect requests and credentials have about 50 bytes.
+    // The responses to connect requests and credentials have about 50 bytes.
     private const int MaxGreetingBytes = 16 * 1024;
     private readonly byte[] _ahead = new byte[16 * 1024];
     private int _start;
     private int _end;
 
-    /// <summary>Called when a part of a long frame arrives: the whole frame may take longer than the server may be silent.</summary>
+    /// <summary>Called when a part of a long frame arrives: the whole frame may take longer than the read timeout.</summary>
     public Action? PartCame { get; set; }
 
     /// <exception cref="EndOfStreamException">The server has closed the connection.</exception>
@@ -34,7 +34,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes)
     }
 
     /// <summary>
-    /// Reads one of a connection's first answers. These are short, which reveals a server with another protocol immediately.
+    /// Reads one of a connection's first responses. These are short, which reveals a server with another protocol immediately.
     /// </summary>
     /// <inheritdoc cref="ReadAsync"/>
     public async ValueTask<byte[]> ReadGreetingAsync(CancellationToken ct)

@@ -1,8 +1,8 @@
 namespace Skep.Coordination.Client.Session;
 
 /// <summary>
-/// Decides when to send a ping and when to give up a connection. Only answers prove that the server hears this client: events may still
-/// arrive when it does not, and then the session expires.
+/// Decides when to send a ping and when to drop a connection. Only responses prove that the server receives from this client: events may
+/// still arrive when it does not, and then the session expires.
 /// </summary>
 internal static class KeepAlive
 {

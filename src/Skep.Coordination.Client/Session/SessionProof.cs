@@ -33,14 +33,14 @@ internal sealed class SessionProof(int askedTimeoutMs)
         }
     }
 
-    // If only a server without a quorum knows the session, the other servers do not, and the client asks them for a new one.
+    // If only a server without a quorum knows the session, the other servers do not, and the client requests a new one from them.
     public ConnectRequest Ask(bool readOnlyAllowed) =>
         new(0, _lastZxid, askedTimeoutMs, _wasWritable
             ? Id
             : 0, _wasWritable ? Password : new byte[16], readOnlyAllowed && !HasSeenNothingSince);
 
     /// <summary>
-    /// The session has ended; the next connect request asks for a new one and names no zxid. Otherwise all servers would refuse it after a
+    /// The session has ended; the next connect request opens a new one, without a zxid. Otherwise all servers would refuse it after a
     /// restore from a backup, which makes them older. A session that a majority accepts is up to date in any case. One from a server
     /// without a quorum may not be, so the client does not accept such a session then.
     /// </summary>

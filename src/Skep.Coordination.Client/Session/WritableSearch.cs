@@ -5,7 +5,7 @@ using System.Text;
 namespace Skep.Coordination.Client.Session;
 
 /// <summary>
-/// Looks for a server with a quorum while the client uses one without it. It asks the servers in turn with the four-letter word
+/// Looks for a server with a quorum while the client uses one without it. It queries the servers in turn with the four-letter word
 /// <c>isro</c>.
 /// </summary>
 internal static class WritableSearch

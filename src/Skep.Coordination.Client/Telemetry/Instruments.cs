@@ -24,12 +24,11 @@ internal static class Instruments
     public static readonly Counter<long> Expired = Meter.CreateCounter<long>(
         "skep.coordination.client.sessions.expired", "{session}", "Sessions that have expired, with their ephemeral nodes.");
 
-    /// <summary>Whether anybody listens; if not, nothing is measured.</summary>
+    /// <summary>Whether there are listeners; if not, nothing is measured.</summary>
     public static bool AreRead => Duration.Enabled || Source.HasListeners();
 
-    /// <param name="request">The request.</param>
     /// <param name="send">Sends the request.</param>
-    /// <param name="server">Returns the server that has answered.</param>
+    /// <param name="server">Returns the server that has responded.</param>
     public static async Task<T> MeasureAsync<T>(Request request, Func<Task<T>> send, Func<ServerAddress> server)
     {
         string operation = NameOf(request.Op);

@@ -3,7 +3,7 @@ namespace Skep.Coordination.Client.Watches;
 /// <summary>The list in which the server keeps a watch.</summary>
 internal enum WatchKind { Data, Exist, Child }
 
-/// <summary>A watch that fires once. It is registered when its read is queued, but fires only after the read's answer.</summary>
+/// <summary>A watch that fires once. It is registered when its read is queued, but fires only after the read's response.</summary>
 internal sealed class OneShot(string path, WatchKind kind)
 {
     private readonly TaskCompletionSource<WatchedEvent> _fired = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -18,7 +18,7 @@ internal sealed partial class WatchBook
         List<(int List, string Path)> all = [];
         lock (Gate)
         {
-            // A read that has no answer yet will set its own watch. Where there is a persistent watch, a one-shot watch needs none of its
+            // A read that has no response yet will set its own watch. Where there is a persistent watch, a one-shot watch needs none of its
             // own.
             foreach (OneShot watch in _oneShots.Values.SelectMany(w => w).Where(w => w.IsActive))
             {

@@ -24,7 +24,7 @@ internal sealed partial class WatchBook(Chroot chroot)
         return !_streams.ContainsKey(watch.Path);
     }
 
-    /// <summary>The read has been answered: from then on the watch can fire.</summary>
+    /// <summary>The read has its response: from then on the watch can fire.</summary>
     public void Activate(OneShot watch, WatchKind kind)
     {
         lock (Gate)

@@ -59,7 +59,7 @@ public sealed class Watched<T> : IDisposable
 
     /// <summary>
     /// Completes with the first change after the read, even after reconnects. Fails with <see cref="SessionExpiredException"/> if the
-    /// session expires. Is cancelled if the client is closed or this object is disposed.
+    /// session expires. Is canceled if the client is closed or this object is disposed.
     /// </summary>
     public Task<WatchedEvent> Changed { get; }
 

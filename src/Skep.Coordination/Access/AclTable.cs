@@ -52,6 +52,6 @@ internal sealed class AclTable
         }
     }
 
-    /// <summary>All ACLs by their number; null where a number is free.</summary>
+    /// <summary>All ACLs by their number; null if a number is free.</summary>
     public Acl[]?[] ToArray() => [.. _entries.Select(e => e.Acl)];
 }

@@ -30,7 +30,7 @@ internal interface IConsensus
     /// <summary>All other members, including non-voters.</summary>
     IReadOnlyList<ulong> Others { get; }
 
-    /// <summary>This member's address in <see cref="Members"/>; "" where it has none.</summary>
+    /// <summary>This member's address in <see cref="Members"/>; "" if it has none.</summary>
     string OwnAddress { get; }
 
     /// <summary>

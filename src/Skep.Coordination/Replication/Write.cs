@@ -47,7 +47,7 @@ internal static class Write
         BinaryPrimitives.WriteInt64BigEndian(head[1..], timeMs);
     }
 
-    /// <summary>The time of a command; null where it is of a format that this build does not read.</summary>
+    /// <summary>The time of a command; null if it is of a format that this build does not read.</summary>
     public static long? ReadHead(ReadOnlySpan<byte> command) =>
         command.Length >= HeadSizeBytes && command[0] is (Version or EnforcingVersion)
             ? BinaryPrimitives.ReadInt64BigEndian(command[1..])

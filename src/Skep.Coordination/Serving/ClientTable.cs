@@ -27,7 +27,7 @@ internal sealed class ClientTable(Replica replica)
 
     public void Remove(Connection connection) => _all.Remove(connection);
 
-    /// <summary>The connection that has a session here; null where none has.</summary>
+    /// <summary>The connection that has a session here; null if none has.</summary>
     public Connection? OfSession(long sessionId) => _bySession.GetValueOrDefault(sessionId);
 
     /// <summary>A connection has requested a session under its token.</summary>

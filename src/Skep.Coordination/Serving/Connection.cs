@@ -93,7 +93,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
     /// <summary>When its pending writes were last sent to the leader.</summary>
     public long SentMs { get; set; }
 
-    /// <summary>How long after <see cref="SentMs"/> they are sent again; 0 where none wait.</summary>
+    /// <summary>How long after <see cref="SentMs"/> they are sent again; 0 if none wait.</summary>
     public int ResendAfterMs { get; set; }
 
     /// <summary>The requests without a response yet, in order of arrival.</summary>
@@ -214,7 +214,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
     }
 }
 
-/// <summary>Writes an answer's body.</summary>
+/// <summary>Writes a response's body.</summary>
 internal delegate void ReplyBody<in TState>(TState state, ref JuteWriter writer) where TState : allows ref struct;
 
 /// <summary>A connection's identity before authentication.</summary>

@@ -10,7 +10,7 @@ internal static class Ensemble
     /// <param name="members">The members' lines; parts about clients are ignored.</param>
     /// <param name="told">The current list. The other members' client addresses are taken from it.</param>
     /// <param name="own">This member's address in the group.</param>
-    /// <param name="client">Where this member serves clients; null where it does not.</param>
+    /// <param name="client">Where this member serves clients; null if it does not.</param>
     public static string Tell(string members, string told, string own, string? client)
     {
         var served = new Dictionary<string, string>(StringComparer.Ordinal);

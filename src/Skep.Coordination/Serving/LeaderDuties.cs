@@ -12,7 +12,7 @@ internal sealed class LeaderDuties(
     private const int MaxRemovedAtOnce = 1_000;
     private long _removalMs;
 
-    /// <summary>Since when this member leads; null where it does not.</summary>
+    /// <summary>Since when this member leads; null if it does not.</summary>
     public long? SinceMs { get; private set; }
 
     /// <summary>

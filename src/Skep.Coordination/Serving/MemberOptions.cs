@@ -28,7 +28,7 @@ internal sealed record MemberOptions
     /// <summary>Queues a line for the audit log without blocking; null if auditing is off.</summary>
     public Action<string>? Audit { get; init; }
 
-    /// <summary>Where clients reach this member, host:port; null where it serves none.</summary>
+    /// <summary>Where clients reach this member, host:port; null if it serves none.</summary>
     public Func<string?> ClientAddress { get; init; } = static () => null;
 
     public ILogger Log { get; init; } = NullLogger.Instance;

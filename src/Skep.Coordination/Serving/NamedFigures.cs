@@ -6,7 +6,7 @@ namespace Skep.Coordination.Serving;
 internal static class NamedFigures
 {
     /// <summary>
-    /// Each statistic with its getter, which returns null where ZooKeeper omits it: only the leader reports most of those about other
+    /// Each statistic with its getter, which returns null if ZooKeeper omits it: only the leader reports most of those about other
     /// members.
     /// </summary>
     public static readonly IReadOnlyList<(string Name, string Description, Func<MemberView, double?> Read)> All =

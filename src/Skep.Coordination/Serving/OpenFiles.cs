@@ -31,7 +31,7 @@ internal sealed class OpenFiles
     {
         try
         {
-            // The folder itself is open while it is read.
+            // The directory itself is open while it is read.
             Count = new FileSystemEnumerable<byte>(Directory, static (ref FileSystemEntry _) => 0).Count() - 1;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -20,7 +20,7 @@ internal sealed partial class Refusals(ILogger log, Func<long> nowMs)
     /// <param name="address">Its IP address.</param>
     /// <param name="endpoint">Its address and port.</param>
     /// <param name="wrong">What was wrong, and what was expected.</param>
-    /// <param name="remedy">How to mend it; the same text for the same fault.</param>
+    /// <param name="remedy">How to fix it; the same text for the same fault.</param>
     public void Tell(string address, string endpoint, string wrong, string remedy)
     {
         (long ToldMs, long Untold) last;

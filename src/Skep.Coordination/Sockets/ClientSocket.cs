@@ -6,7 +6,7 @@ using Skep.Raft;
 
 namespace Skep.Coordination.Sockets;
 
-/// <summary>Carries the bytes of one client's connection. Nothing more is read from a client that does not read its answers.</summary>
+/// <summary>Carries the bytes of one client's connection. Nothing more is read from a client that does not read its responses.</summary>
 internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
 {
     private const int LargeResponseBytes = 1024 * 1024;
@@ -70,7 +70,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
         {
             _closing.TrySetResult();
         }
-        // The thread that handles this client's requests sends the answers itself.
+        // The thread that handles this client's requests sends the responses itself.
         if (!Volatile.Read(ref _isReceiving) && Interlocked.Exchange(ref _sending, Again) == AtRest)
         {
             if (here)

@@ -46,7 +46,7 @@ internal struct Node
     /// <summary>The name's part of the blob.</summary>
     public readonly ReadOnlyMemory<byte> NameIn(ReadOnlyMemory<byte> blob) => blob[..NameSizeBytes];
 
-    /// <summary>The data's part of the blob; null where there is none.</summary>
+    /// <summary>The data's part of the blob; null if there is none.</summary>
     public readonly ReadOnlyMemory<byte>? DataIn(ReadOnlyMemory<byte> blob) =>
         NameLength < 0 ? default(ReadOnlyMemory<byte>?) : blob[NameLength..];
 

@@ -36,7 +36,7 @@ internal static class ZnodePath
     /// <summary>The built-in nodes, which cannot be removed.</summary>
     public static bool IsKept(string path) => Array.IndexOf(Kept, path) >= 0;
 
-    /// <summary>The parent's path; the root's as the empty string, which names the root as well. Null where there is no slash.</summary>
+    /// <summary>The parent's path; the root's as the empty string, which names the root as well. Null if there is no slash.</summary>
     public static string? Parent(string path) => path.LastIndexOf('/') is >= 0 and int slash && !path.Contains('\0') ? path[..slash] : null;
 
     // Control characters, surrogates and the private area, and the specials at the end of the plane.

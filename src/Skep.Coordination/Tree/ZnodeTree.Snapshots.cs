@@ -38,7 +38,7 @@ internal sealed partial class ZnodeTree
 
         public void Add(int id, Node node, ReadOnlySpan<byte> name, ReadOnlyMemory<byte>? data)
         {
-            // Memory is allocated as nodes come, so that a damaged node count does not take all of it.
+            // Memory is allocated as nodes come, so that a corrupt node count does not take all of it.
             if (id <= 0 || id >= _end)
             {
                 throw new ArgumentException($"node {id} is outside 1 to {_end - 1}");

@@ -54,7 +54,7 @@ internal sealed partial class ZnodeTree
         return tree;
     }
 
-    /// <summary>The number of a path's node; 0 where there is none. The empty path names the root too.</summary>
+    /// <summary>The number of a path's node; 0 if there is none. The empty path names the root too.</summary>
     private int Find(string path)
     {
         if (path.Length <= 1)

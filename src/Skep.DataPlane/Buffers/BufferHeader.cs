@@ -11,7 +11,7 @@ internal unsafe struct BufferHeader
 {
     public const int SizeBytes = 64;
 
-    /// <summary>buf_addr: the beginning of the room for the frame.</summary>
+    /// <summary>buf_addr: the start of the data room.</summary>
     [FieldOffset(0)] public byte* Room;
 
     /// <summary>buf_iova: in a pool that is not DPDK's, the beginning of the pool's memory.</summary>
@@ -20,7 +20,7 @@ internal unsafe struct BufferHeader
     /// <summary>data_off, refcnt, nb_segs and port, which drivers write together.</summary>
     [FieldOffset(16)] public ulong Rearm;
 
-    /// <summary>data_off: the offset of the frame in the room.</summary>
+    /// <summary>data_off: the offset of the frame in the data room.</summary>
     [FieldOffset(16)] public ushort Offset;
 
     /// <summary>refcnt.</summary>
@@ -41,7 +41,7 @@ internal unsafe struct BufferHeader
     /// <summary>hash: in a pool that is not DPDK's, the index of the buffer.</summary>
     [FieldOffset(44)] public int Number;
 
-    /// <summary>buf_len: the size of the room.</summary>
+    /// <summary>buf_len: the size of the data room.</summary>
     [FieldOffset(54)] public ushort RoomBytes;
 
     /// <summary>pool: DPDK's pool; null in other pools.</summary>

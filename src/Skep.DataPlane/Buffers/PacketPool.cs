@@ -10,7 +10,7 @@ namespace Skep.DataPlane.Buffers;
 /// </summary>
 public unsafe class PacketPool : IDisposable
 {
-    /// <summary>The minimum buffer size: the balancer writes its own short answers into received buffers.</summary>
+    /// <summary>The minimum buffer size: the balancer writes its own short replies into received buffers.</summary>
     public const int MinBufferBytes = 128;
     private const int LineBytes = 64;
     private const int PageBytes = 4096;

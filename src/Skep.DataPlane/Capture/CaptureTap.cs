@@ -20,7 +20,7 @@ internal sealed class CaptureTap : IDisposable
     private long _lost;
 
     /// <param name="filter">Selects the frames.</param>
-    /// <param name="maxFrameBytes">Longer frames are cut to this length.</param>
+    /// <param name="maxFrameBytes">Longer frames are truncated to this length.</param>
     /// <param name="time">Provides the time for each frame.</param>
     /// <param name="ringFrames">The maximum number of waiting frames.</param>
     public CaptureTap(CaptureFilter filter, int maxFrameBytes, TimeProvider time, int ringFrames = RingFrames)

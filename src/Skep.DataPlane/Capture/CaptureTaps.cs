@@ -8,7 +8,7 @@ internal sealed class CaptureTaps : IDisposable
 
     /// <param name="workers">The number of workers; the limit for waiting frames applies to all of them together.</param>
     /// <param name="filter">Selects the frames.</param>
-    /// <param name="maxFrameBytes">Longer frames are cut to this length.</param>
+    /// <param name="maxFrameBytes">Longer frames are truncated to this length.</param>
     /// <param name="time">Provides the time for each frame.</param>
     public CaptureTaps(int workers, CaptureFilter filter, int maxFrameBytes, TimeProvider time)
     {

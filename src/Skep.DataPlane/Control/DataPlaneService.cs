@@ -10,7 +10,7 @@ namespace Skep.DataPlane.Control;
 /// <summary>The gRPC service that controls the data plane.</summary>
 /// <param name="engine">The running data plane.</param>
 /// <param name="time">The clock of captures.</param>
-/// <param name="applied">Called after a table was applied, before the caller gets the answer.</param>
+/// <param name="applied">Called after a table was applied, before the caller gets the response.</param>
 public sealed class DataPlaneService(
     DataPlaneEngine engine, TimeProvider time, Action? applied = null) : V1.DataPlane.DataPlaneBase, IDisposable
 {

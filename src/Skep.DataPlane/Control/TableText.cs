@@ -9,7 +9,7 @@ using Skep.V1;
 namespace Skep.DataPlane.Control;
 
 /// <summary>
-/// Parses a table in the form that people write: JSON with comments and trailing commas, words such as <c>nat</c> and <c>tcp</c> in upper
+/// Parses a table in the form that users write: JSON with comments and trailing commas, words such as <c>nat</c> and <c>tcp</c> in upper
 /// or lower case, and times such as <c>500ms</c>.
 /// </summary>
 public static class TableText

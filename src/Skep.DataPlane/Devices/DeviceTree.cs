@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Skep.DataPlane.Devices;
 
 /// <summary>The machine's PCI devices, read from sysfs(5).</summary>
-/// <param name="root">The folder to use as <c>/</c>.</param>
+/// <param name="root">The directory to use as <c>/</c>.</param>
 public sealed class DeviceTree(string root = "/")
 {
     private const int MaxInterfaceDepth = 2;

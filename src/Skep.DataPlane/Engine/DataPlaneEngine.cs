@@ -23,7 +23,7 @@ public sealed class DataPlaneEngine : IAsyncDisposable
 
     /// <summary>Opens the ports and starts the workers.</summary>
     /// <param name="options">The settings.</param>
-    /// <exception cref="IOException">A port cannot be opened; the message says which, why, and how to mend it.</exception>
+    /// <exception cref="IOException">A port cannot be opened; the message says which, why, and how to fix it.</exception>
     /// <exception cref="BalancerConfigException">The addresses of the ports are invalid.</exception>
     /// <exception cref="ArgumentException">The number of workers, or their cores, are invalid.</exception>
     public DataPlaneEngine(DataPlaneOptions options, TimeProvider time, ILogger logger)

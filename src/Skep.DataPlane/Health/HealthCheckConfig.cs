@@ -6,7 +6,7 @@ internal enum HealthCheckKind
     /// <summary>The backend accepts a TCP connection.</summary>
     Tcp,
 
-    /// <summary>The backend answers an HTTP GET request with a status of 2xx or 3xx.</summary>
+    /// <summary>The backend responds to an HTTP GET request with a status of 2xx or 3xx.</summary>
     Http,
 }
 

@@ -66,7 +66,7 @@ public static class Checksum
     /// <summary>Computes the checksum of bytes; 0 if they contain a correct checksum.</summary>
     public static ushort Of(ReadOnlySpan<byte> data) => Finish(Add(0, data));
 
-    /// <summary>Whether the checksum of an IPv4 header without options is right.</summary>
+    /// <summary>Whether the checksum of an IPv4 header without options is valid.</summary>
     /// <param name="header">Its 20 bytes.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool IsRight(ReadOnlySpan<byte> header)

@@ -4,7 +4,7 @@ namespace Skep.DataPlane.Packets;
 
 /// <summary>
 /// Updates a checksum after some 16-bit words of a packet have changed: HC' = ~(~HC + ~m + m') (RFC 1624, equation 3). A wrong checksum
-/// stays wrong, so a damaged packet is still recognized.
+/// stays wrong, so a corrupt packet is still recognized.
 /// </summary>
 public struct ChecksumDelta
 {

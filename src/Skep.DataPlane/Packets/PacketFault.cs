@@ -30,15 +30,15 @@ public enum PacketFault : byte
     /// <summary>A fragment that would exceed 65,535 bytes.</summary>
     FragmentReach,
 
-    /// <summary>An IPv6 extension header is cut short or in the wrong place, or there are too many.</summary>
+    /// <summary>An IPv6 extension header is truncated or in the wrong place, or there are too many.</summary>
     ExtensionHeaders,
 
-    /// <summary>The TCP header is cut short, or its length is below 20 bytes or exceeds the packet.</summary>
+    /// <summary>The TCP header is truncated, or its length is below 20 bytes or exceeds the packet.</summary>
     Tcp,
 
-    /// <summary>The UDP header is cut short, or its length is below 8 bytes or exceeds the packet.</summary>
+    /// <summary>The UDP header is truncated, or its length is below 8 bytes or exceeds the packet.</summary>
     Udp,
 
-    /// <summary>The ICMP message is cut short.</summary>
+    /// <summary>The ICMP message is truncated.</summary>
     Icmp,
 }

@@ -30,7 +30,7 @@ public interface IPort : IDisposable
     PortCounters Counters { get; }
 
     /// <summary>
-    /// Asks the kernel how many received frames were lost because previous ones had not been read, or because they were too long. Any
+    /// Reads from the kernel how many received frames were lost because previous ones had not been read, or because they were too long. Any
     /// thread may call this while the port is open.
     /// </summary>
     long ReadMissed() => 0;

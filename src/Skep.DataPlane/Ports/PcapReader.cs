@@ -44,7 +44,7 @@ public sealed class PcapReader : IDisposable
         }
     }
 
-    /// <summary>Reads the next frame into a buffer; a frame longer than the buffer is cut.</summary>
+    /// <summary>Reads the next frame into a buffer; a frame longer than the buffer is truncated.</summary>
     /// <param name="buffer">Receives the frame.</param>
     /// <param name="length">The number of captured bytes in the buffer.</param>
     /// <param name="time">When it was captured.</param>

@@ -30,7 +30,7 @@ internal sealed class WorkerTelemetry(SketchSeed seed) : IDisposable
 
     /// <summary>Returns what was counted since the last time.</summary>
     /// <param name="timeout">
-    /// How long to wait for the worker, which exchanges its sketch at least ten times a second while it is running.
+    /// How long to wait for the worker, which swaps its sketch at least ten times per second while it is running.
     /// </param>
     /// <returns>Null if the worker did not exchange its sketch in time.</returns>
     public TrafficSketch? Take(TimeSpan timeout)

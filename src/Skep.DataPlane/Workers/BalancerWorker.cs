@@ -104,7 +104,7 @@ public sealed class BalancerWorker<TWait> : IBalancerWorker where TWait : struct
 
     void IBalancerWorker.CaptureBy(CaptureTap? tap) => Interlocked.Exchange(ref _capture, tap);
 
-    /// <summary>Works until it is cancelled. Call this on a separate thread.</summary>
+    /// <summary>Works until it is canceled. Call this on a separate thread.</summary>
     public void Run(CancellationToken stop)
     {
         TWait wait = default;

@@ -10,7 +10,7 @@ internal interface IBalancerWorker : IDisposable
     /// <inheritdoc cref="BalancerWorker{TWait}.Counters"/>
     BalancerCounters Counters { get; }
 
-    /// <summary>Its flows. Other threads may read the counts, and ask whether a flow seems to exist.</summary>
+    /// <summary>Its flows. Other threads may read the counts, and check whether a flow seems to exist.</summary>
     FlowTable FlowTable { get; }
 
     /// <summary>The number of rounds so far. After another round, the worker no longer uses an earlier capture tap.</summary>

@@ -30,7 +30,7 @@ internal sealed class WorkerPeers : IDisposable
     /// <summary>The number of this worker.</summary>
     public int Number { get; }
 
-    /// <summary>The common time origin of all workers, so that they can compare times that they have stored for neighbours.</summary>
+    /// <summary>The common time origin of all workers, so that they can compare times that they have stored for neighbors.</summary>
     public long StartTimestamp { get; }
 
     /// <summary>The number of other workers. They are identified by an index from 0.</summary>

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Skep.Display.Filter;
 
 /// <summary>
-/// Reads what the server sends to a program, and changes only events of the clipboard: it notes where the program is asked to put data, and
-/// gives substitutes of the clipboard their right names. The server's first message does not pass here.
+/// Filters what the server sends to a client, and changes only clipboard events: it records where the client is asked to put data, and maps
+/// substitute selections back to their real names. The connection setup reply does not pass through here.
 /// </summary>
 /// <param name="isBigEndian">The program's byte order.</param>
 /// <param name="facts">The user's X server.</param>
@@ -24,8 +24,7 @@ public sealed class AnswerFilter(bool isBigEndian, ServerFacts facts, SelectionT
     private int _headLength;
     private long _rest;
 
-    /// <summary>Filters a piece of what the server sends; a message may lie in several pieces.</summary>
-    /// <param name="input">The piece.</param>
+    /// <summary>Filters a chunk of the server's stream; a message may span several chunks.</summary>
     /// <param name="output">Receives what the program gets.</param>
     public void Filter(ReadOnlySpan<byte> input, IBufferWriter<byte> output)
     {

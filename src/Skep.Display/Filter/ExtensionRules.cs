@@ -5,7 +5,7 @@ namespace Skep.Display.Filter;
 
 /// <summary>
 /// The extensions that programs may use, with a rule for each request (source: the protocol texts in X.Org's xorgproto). All others are
-/// hidden: some give away keys and pictures, others need memory or file descriptors that are shared with the server.
+/// hidden: some leak keystrokes and images, others need memory or file descriptors that are shared with the server.
 /// </summary>
 public static class ExtensionRules
 {
@@ -32,7 +32,7 @@ public static class ExtensionRules
             new RequestRule(Verdict.Pass, new IdField(4, Owner.TaskOrRoot), new IdField(8)), Own(4), Own(4), Own(4), Own(4), Pass,
         ],
         [Randr] = Questions(46, 0, 4, 5, 6, 8, 9, 10, 11, 15, 20, 22, 23, 25, 27, 28, 31, 32, 33, 36, 37, 42),
-        // Questions, the program's own settings, and which events it gets. Without them, some programs misread keys when the user changes
+        // Queries, the program's own settings, and which events it gets. Without them, some programs misread keys when the user changes
         // keyboards.
         [Keyboard] =
         [
@@ -58,14 +58,13 @@ public static class ExtensionRules
         ],
     }.ToFrozenDictionary();
 
-    /// <summary>The names of the extensions.</summary>
     public static IReadOnlyCollection<string> Names => ByName.Keys;
 
     /// <summary>The rule for a request; a request that a later version may have added is refused.</summary>
     internal static RequestRule For(string extension, byte minor) =>
         ByName[extension] is var rules && minor < rules.Length && rules[minor] is { } rule ? rule : Refuse;
 
-    // Version 2, and of version 1 what toolkits ask first.
+    // Version 2, and of version 1 what toolkits query first.
     private static RequestRule?[] InputRules()
     {
         RequestRule?[] rules = Questions(62, 1, 2, 40, 41, 45, 46, 47, 48, 49, 50, 51, 52, 53, 56, 59, 60);

@@ -1,8 +1,8 @@
 namespace Skep.Display.Filter;
 
 /// <summary>
-/// The names that programs need beside others on a screen (sources: ICCCM, EWMH, XDND, XEMBED, XIM and XSETTINGS). What has another name
-/// stays between the windows of others.
+/// The atoms that clients need to share a screen with others (sources: ICCCM, EWMH, XDND, XEMBED, XIM and XSETTINGS). Properties and
+/// messages with other names stay private to the windows of other clients.
 /// </summary>
 public static class KnownAtoms
 {

@@ -8,12 +8,12 @@ namespace Skep.Display.Filter;
 /// <param name="idMask">The bits of an id that a client chooses; the other bits say whose it is.</param>
 public sealed class OwnResources(uint idMask)
 {
-    /// <summary>The maximum number of windows, and of pictures of windows, that a task has at once.</summary>
+    /// <summary>The maximum number of windows, and of pictures of windows, that a task has at a time.</summary>
     public const int MaxWindows = 65_536;
 
     private readonly ConcurrentDictionary<uint, byte> _clients = new();
 
-    // Each window with the one that it lies in; 0 for a window on the desktop.
+    // Each window's parent; 0 for a top-level window.
     private readonly ConcurrentDictionary<uint, uint> _windows = new();
     private readonly ConcurrentDictionary<uint, byte> _windowPictures = new();
     private int _count;
@@ -80,7 +80,7 @@ public sealed class OwnResources(uint idMask)
         }
     }
 
-    // The server destroys what lies in a window with it, without a request for each.
+    // The server destroys a window's children with it, without a request for each.
     private int Sweep()
     {
         bool isChanged = true;

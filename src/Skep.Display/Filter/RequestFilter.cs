@@ -3,12 +3,12 @@ using System.Buffers;
 namespace Skep.Display.Filter;
 
 /// <summary>
-/// Keeps a task's program from looking at, or acting on, anything on the user's screen that is not the task's. Each request becomes one
-/// request, so that the numbers in the server's answers stay right. It keeps no more than the beginning of one request.
+/// Keeps a task's X client from reading or changing anything on the user's screen that is not the task's. Each request maps to exactly one
+/// request, so that the sequence numbers in the server's replies stay correct. It buffers at most the head of one request.
 /// </summary>
 /// <remarks>
-/// Instead of dropping a request, it sends one that the server answers in the same way: with id 0, the server refuses it with the right
-/// error; NoOperation takes the place of a request without an answer; an incomplete GetGeometry takes the place of one with an answer.
+/// Instead of dropping a request, it sends one with the same kind of response: an id of 0 makes the server return the right error;
+/// NoOperation replaces a request without a reply; an incomplete GetGeometry replaces one with a reply.
 /// </remarks>
 public sealed class RequestFilter
 {
@@ -44,8 +44,7 @@ public sealed class RequestFilter
         }
     }
 
-    /// <summary>Filters a piece of what the program sends; a request may lie in several pieces.</summary>
-    /// <param name="input">The piece.</param>
+    /// <summary>Filters a chunk of the client's stream; a request may span several chunks.</summary>
     /// <param name="output">Receives what the server gets.</param>
     /// <exception cref="DisplayException">This is not a sequence of X requests.</exception>
     public void Filter(ReadOnlySpan<byte> input, IBufferWriter<byte> output)
@@ -70,12 +69,12 @@ public sealed class RequestFilter
                 continue;
             }
 
-            // Most requests begin well before the end of the piece, and are read where they are.
+            // Most requests begin well before the end of the chunk, and are read where they are.
             bool isHere = _headLength == 0 && input.Length >= HeadBytes;
             ReadOnlySpan<byte> head = isHere ? input : Gather(ref input);
             if (LengthOf(head) is not { } length || head.Length < Math.Min(length, HeadBytes))
             {
-                return; // the rest of the head comes with the next piece
+                return; // the rest of the head comes with the next chunk
             }
             int headBytes = (int)Math.Min(length, HeadBytes);
             _rest = length - headBytes;
@@ -91,7 +90,7 @@ public sealed class RequestFilter
         }
     }
 
-    // The length of the whole requests at the beginning of a piece that pass unchanged. They are most, and are copied at once.
+    // The length of the complete requests at the start of a chunk that pass unchanged. Most do, and they are copied together.
     private int HarmlessIn(ReadOnlySpan<byte> input)
     {
         int at = 0;
@@ -127,7 +126,7 @@ public sealed class RequestFilter
 
     private bool IsAllowed(uint id, Owner owner) => id == 0 || _own.Has(id) || (owner == Owner.TaskOrRoot && _facts.Roots.Contains(id));
 
-    // Takes from the piece what belongs to the next request, as far as that is known: first its length, then its head.
+    // Consumes the next request's bytes from the chunk: first its length, then its head.
     private ReadOnlySpan<byte> Gather(ref ReadOnlySpan<byte> input)
     {
         while (!input.IsEmpty)
@@ -146,7 +145,7 @@ public sealed class RequestFilter
         return _head.AsSpan(0, _headLength);
     }
 
-    // Null if more bytes are needed. A length of 0 means that the next four bytes hold it, once the program has asked for that.
+    // Null if more bytes are needed. A length of 0 means that the next four bytes hold it, once the program has enabled BIG-REQUESTS.
     private long? LengthOf(ReadOnlySpan<byte> head)
     {
         if (head.Length < UnitBytes)
@@ -174,7 +173,7 @@ public sealed class RequestFilter
 
     private void Decide(ReadOnlySpan<byte> head, long length, IBufferWriter<byte> output)
     {
-        // Room for the value that a new window may get.
+        // Space for the value that a new window may get.
         Span<byte> copy = output.GetSpan(HeadBytes + UnitBytes);
         head.CopyTo(copy);
         var request = new RequestHead(copy, head.Length, length, _order);

@@ -2,7 +2,7 @@ namespace Skep.Display.Filter;
 
 /// <summary>
 /// The beginning of a request, with its fields at the offsets that the protocol gives them. A long request has four more bytes for its
-/// length behind the first four.
+/// length after the first four.
 /// </summary>
 internal ref struct RequestHead
 {
@@ -10,7 +10,7 @@ internal ref struct RequestHead
     private readonly ByteOrder _order;
     private readonly int _shift;
 
-    /// <param name="bytes">The head, with room for one more value.</param>
+    /// <param name="bytes">The head, with space for one more value.</param>
     /// <param name="headLength">The length of the head.</param>
     /// <param name="length">The length of the whole request.</param>
     /// <param name="order">The program's byte order.</param>

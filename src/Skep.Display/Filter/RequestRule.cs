@@ -6,10 +6,10 @@ internal enum Verdict
     /// <summary>The server gets it.</summary>
     Pass,
 
-    /// <summary>The server gets a request that does nothing. For requests without an answer.</summary>
+    /// <summary>The server gets a request that does nothing. For requests without a reply.</summary>
     DoNothing,
 
-    /// <summary>The server gets a request that it answers with an error. For requests with an answer.</summary>
+    /// <summary>The server gets a request that causes an error. For requests with a reply.</summary>
     Refuse,
 }
 

@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 
 namespace Skep.Display.Filter;
 
-/// <summary>What the filter needs to know about the user's X server. It is asked once, on a connection of its own.</summary>
+/// <summary>What the filter needs to know about the user's X server. It is queried once, on a connection of its own.</summary>
 public sealed record ServerFacts
 {
     /// <summary>The root windows.</summary>
@@ -16,7 +16,7 @@ public sealed record ServerFacts
     /// </summary>
     public bool HasCompositor { get; init; }
 
-    /// <summary>A window that is never shown. The server answers a program that grabs the keyboard for it that it cannot.</summary>
+    /// <summary>A window that is never mapped. A keyboard grab for it fails.</summary>
     public uint HiddenWindow { get; init; }
 
     /// <summary>The atom <c>WM_PROTOCOLS</c>, by which windows are told to close.</summary>

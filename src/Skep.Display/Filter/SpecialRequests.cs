@@ -15,7 +15,7 @@ internal sealed class SpecialRequests(OwnResources own, ServerFacts facts, Selec
     private const byte UnmapNotify = 18;
     private const byte SentEvent = 0x80;
 
-    // What old programs copy lies in these properties of the root window.
+    // The cut buffers of old clients are these properties of the root window.
     private const uint FirstCutBuffer = 9;
     private const uint LastCutBuffer = 16;
 
@@ -36,7 +36,7 @@ internal sealed class SpecialRequests(OwnResources own, ServerFacts facts, Selec
 
     private static readonly bool[] Concerned = Make();
 
-    /// <summary>Whether requests with this opcode of the core protocol need a look here.</summary>
+    /// <summary>Whether requests with this opcode of the core protocol are checked here.</summary>
     public static bool Concerns(byte opcode) => Concerned[opcode];
 
     private static bool[] Make()
@@ -49,7 +49,7 @@ internal sealed class SpecialRequests(OwnResources own, ServerFacts facts, Selec
         return concerned;
     }
 
-    /// <summary>Decides on a request whose ids have been checked, and changes what it must not say.</summary>
+    /// <summary>Decides on a request whose ids have been checked, and rewrites forbidden values.</summary>
     /// <param name="extension">Its extension; null for the core protocol.</param>
     public Verdict Check(ref RequestHead r, string? extension) => extension switch
     {
@@ -63,7 +63,7 @@ internal sealed class SpecialRequests(OwnResources own, ServerFacts facts, Selec
         _ => Verdict.Pass,
     };
 
-    // Some kinds of events tell of keys that are pressed in any window.
+    // Some kinds of events reveal keys that are pressed in any window.
     private static Verdict SelectKeyboardEvents(ref RequestHead r)
     {
         const int Actions = 0x200 | 0x400;
@@ -100,7 +100,7 @@ internal sealed class SpecialRequests(OwnResources own, ServerFacts facts, Selec
         }
     }
 
-    // Of the root window, programs learn which devices there are. Its other events tell of every key and movement.
+    // Of the root window, programs learn which devices there are. Its other events reveal every key and movement.
     private Verdict SelectRootInput(ref RequestHead r)
     {
         const uint Devices = (1 << 1) | (1 << 11) | (1 << 12);
@@ -151,11 +151,11 @@ internal sealed class SpecialRequests(OwnResources own, ServerFacts facts, Selec
             case 25 when r.Has(40):
                 return SendEvent(ref r);
             case 31 when r.Has(4):
-                // The server says that it cannot, which programs expect, instead of an error, which ends many of them.
+                // The server reports that the grab failed, which clients expect, instead of an error, which crashes many of them.
                 r[4] = own.Has(r[4]) && facts.HasKeyboard() ? r[4] : facts.HiddenWindow;
                 return Verdict.Pass;
             case 44:
-                // Which keys are pressed is a program's business while it has the keyboard.
+                // A client may read the key state only while it has the keyboard.
                 return facts.HasKeyboard() ? Verdict.Pass : Verdict.Refuse;
             case 41 when r.Has(8):
                 return own.Has(r[8]) ? Verdict.Pass : Verdict.DoNothing;
@@ -251,7 +251,7 @@ internal sealed class SpecialRequests(OwnResources own, ServerFacts facts, Selec
         }
     }
 
-    // Without a compositor, the picture of a window shows what covers it. Programs get a black one of the same size, since many end at an
+    // Without a compositor, the picture of a window shows what covers it. Programs get a black one of the same size, since many crash on an
     // error.
     private Verdict GetImage(ref RequestHead r)
     {
@@ -287,7 +287,7 @@ internal sealed class SpecialRequests(OwnResources own, ServerFacts facts, Selec
         return Verdict.Pass;
     }
 
-    // Windows 0 and 1 are those under the pointer and with the focus, whosever they are. A window manager acts on the window that a message
+    // Windows 0 and 1 are those under the pointer and with the focus, whoever owns them. A window manager acts on the window that a message
     // names, wherever the message went.
     private Verdict SendEvent(ref RequestHead r)
     {

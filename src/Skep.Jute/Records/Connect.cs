@@ -1,7 +1,7 @@
 namespace Skep.Jute;
 
 /// <summary>
-/// The first frame on a connection. Clients older than 3.4 omit the last field: <see cref="ReadOnly"/> is null then, and the answer omits
+/// The first frame on a connection. Clients older than 3.4 omit the last field: <see cref="ReadOnly"/> is null then, and the response omits
 /// it, too.
 /// </summary>
 public readonly record struct ConnectRequest(
@@ -28,7 +28,7 @@ public readonly record struct ConnectRequest(
     }
 }
 
-/// <summary>The answer to <see cref="ConnectRequest"/>; a timeout of 0 means that the session has expired.</summary>
+/// <summary>The response to <see cref="ConnectRequest"/>; a timeout of 0 means that the session has expired.</summary>
 public readonly record struct ConnectResponse(
     int ProtocolVersion, int TimeoutMs, long SessionId, ReadOnlyMemory<byte>? Password, bool? ReadOnly) : IJuteRecord<ConnectResponse>
 {

@@ -14,7 +14,7 @@ public readonly record struct RequestHeader(int Xid, int Type) : IJuteRecord<Req
     }
 }
 
-/// <summary>The header of every answer. An <c>Xid</c> of -1 marks an event, -2 a ping, -4 an auth, -8 a setWatches.</summary>
+/// <summary>The header of every response. An <c>Xid</c> of -1 marks an event, -2 a ping, -4 an auth, -8 a setWatches.</summary>
 public readonly record struct ReplyHeader(int Xid, long Zxid, int Err) : IJuteRecord<ReplyHeader>
 {
     /// <inheritdoc/>
@@ -29,7 +29,7 @@ public readonly record struct ReplyHeader(int Xid, long Zxid, int Err) : IJuteRe
     }
 }
 
-/// <summary>The header of every part of a multi and of its answer; <c>Done</c> ends the list.</summary>
+/// <summary>The header of every part of a multi and of its response; <c>Done</c> ends the list.</summary>
 public readonly record struct MultiHeader(int Type, bool Done, int Err) : IJuteRecord<MultiHeader>
 {
     /// <inheritdoc/>
@@ -44,7 +44,7 @@ public readonly record struct MultiHeader(int Type, bool Done, int Err) : IJuteR
     }
 }
 
-/// <summary>The answer to a part of a multi that was not executed.</summary>
+/// <summary>The response to a part of a multi that was not executed.</summary>
 public readonly record struct ErrorResponse(int Err) : IJuteRecord<ErrorResponse>
 {
     /// <inheritdoc/>

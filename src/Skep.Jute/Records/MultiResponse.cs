@@ -1,17 +1,17 @@
 namespace Skep.Jute;
 
 /// <summary>
-/// The answer to one part of a multi. If the part was not executed, <see cref="Type"/> is <see cref="OpCode.Error"/> and <see cref="Err"/>
-/// says why. An <see cref="Err"/> of 0 means that only another part failed.
+/// The response to one part of a multi. If the part was not executed, <see cref="Type"/> is <see cref="OpCode.Error"/> and
+/// <see cref="Err"/> says why. An <see cref="Err"/> of 0 means that only another part failed.
 /// </summary>
 public readonly record struct MultiResult(
     OpCode Type, ErrorCode Err, string Path, Stat Stat, ReadOnlyMemory<byte>? Data, IReadOnlyList<string> Children)
 {
-    /// <summary>Makes the answer to a part that was not executed.</summary>
+    /// <summary>Makes the response to a part that was not executed.</summary>
     public static MultiResult Failed(ErrorCode err) => new(OpCode.Error, err, "", default, null, []);
 }
 
-/// <summary>The answers to the parts of a multi or multiRead, in the same order.</summary>
+/// <summary>The responses to the parts of a multi or multiRead, in the same order.</summary>
 public readonly record struct MultiResponse(IReadOnlyList<MultiResult> Results) : IJuteRecord<MultiResponse>
 {
     private static readonly MultiHeader End = new(-1, true, -1);

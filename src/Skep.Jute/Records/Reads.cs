@@ -15,7 +15,7 @@ public readonly record struct PathWatchRequest(string Path, bool Watch) : IJuteR
 }
 
 /// <summary>
-/// getACL, sync, getEphemerals (the path is a prefix), getAllChildrenNumber and deleteContainer. The answer to sync has the same form.
+/// getACL, sync, getEphemerals (the path is a prefix), getAllChildrenNumber and deleteContainer. The response to sync has the same form.
 /// </summary>
 public readonly record struct PathRequest(string Path) : IJuteRecord<PathRequest>
 {
@@ -29,7 +29,7 @@ public readonly record struct PathRequest(string Path) : IJuteRecord<PathRequest
     }
 }
 
-/// <summary>Answer to getData and getConfig.</summary>
+/// <summary>The response to getData and getConfig.</summary>
 public readonly record struct GetDataResponse(ReadOnlyMemory<byte>? Data, Stat Stat) : IJuteRecord<GetDataResponse>
 {
     /// <inheritdoc/>
@@ -43,7 +43,7 @@ public readonly record struct GetDataResponse(ReadOnlyMemory<byte>? Data, Stat S
     }
 }
 
-/// <summary>Answer to getChildren and getEphemerals.</summary>
+/// <summary>The response to getChildren and getEphemerals.</summary>
 public readonly record struct GetChildrenResponse(IReadOnlyList<string> Children) : IJuteRecord<GetChildrenResponse>
 {
     /// <inheritdoc/>
@@ -56,7 +56,7 @@ public readonly record struct GetChildrenResponse(IReadOnlyList<string> Children
     }
 }
 
-/// <summary>Answer to getChildren2.</summary>
+/// <summary>The response to getChildren2.</summary>
 public readonly record struct GetChildren2Response(IReadOnlyList<string> Children, Stat Stat) : IJuteRecord<GetChildren2Response>
 {
     /// <inheritdoc/>
@@ -70,7 +70,7 @@ public readonly record struct GetChildren2Response(IReadOnlyList<string> Childre
     }
 }
 
-/// <summary>Answer to getACL.</summary>
+/// <summary>The response to getACL.</summary>
 public readonly record struct GetAclResponse(IReadOnlyList<Acl> Acl, Stat Stat) : IJuteRecord<GetAclResponse>
 {
     /// <inheritdoc/>
@@ -84,7 +84,7 @@ public readonly record struct GetAclResponse(IReadOnlyList<Acl> Acl, Stat Stat) 
     }
 }
 
-/// <summary>Answer to getAllChildrenNumber: the number of descendants.</summary>
+/// <summary>The response to getAllChildrenNumber: the number of descendants.</summary>
 public readonly record struct GetAllChildrenNumberResponse(int TotalNumber) : IJuteRecord<GetAllChildrenNumberResponse>
 {
     /// <inheritdoc/>
@@ -111,7 +111,7 @@ public readonly record struct ClientInfo(string AuthScheme, string User) : IJute
     }
 }
 
-/// <summary>Answer to whoAmI.</summary>
+/// <summary>The response to whoAmI.</summary>
 public readonly record struct WhoAmIResponse(IReadOnlyList<ClientInfo> ClientInfos) : IJuteRecord<WhoAmIResponse>
 {
     /// <inheritdoc/>

@@ -37,7 +37,7 @@ public readonly record struct CreateTtlRequest(
     }
 }
 
-/// <summary>Answer to create.</summary>
+/// <summary>The response to create.</summary>
 public readonly record struct CreateResponse(string Path) : IJuteRecord<CreateResponse>
 {
     /// <inheritdoc/>
@@ -50,7 +50,7 @@ public readonly record struct CreateResponse(string Path) : IJuteRecord<CreateRe
     }
 }
 
-/// <summary>Answer to create2, createContainer, createTTL.</summary>
+/// <summary>The response to create2, createContainer, createTTL.</summary>
 public readonly record struct Create2Response(string Path, Stat Stat) : IJuteRecord<Create2Response>
 {
     /// <inheritdoc/>
@@ -109,7 +109,7 @@ public readonly record struct SetAclRequest(string Path, IReadOnlyList<Acl> Acl,
     }
 }
 
-/// <summary>Answer to setData, setACL and exists.</summary>
+/// <summary>The response to setData, setACL and exists.</summary>
 public readonly record struct StatResponse(Stat Stat) : IJuteRecord<StatResponse>
 {
     /// <inheritdoc/>

@@ -1,8 +1,8 @@
 namespace Skep.Jute;
 
 /// <summary>
-/// The bytes are not a valid jute record: they are cut short, too long, or contain an impossible length. Close the connection that they
-/// came from.
+/// The bytes are not a valid jute record: they are truncated, too long, or contain an invalid length. Close the connection that they came
+/// from.
 /// </summary>
 public sealed class JuteFormatException : Exception
 {

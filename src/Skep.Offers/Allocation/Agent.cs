@@ -10,10 +10,10 @@ internal sealed class Agent(string id)
 
     public string Id => id;
 
-    /// <summary>All that the node has; nothing while it takes no tasks.</summary>
+    /// <summary>All that the node has; nothing while it accepts no tasks.</summary>
     public Quantities Total { get; set; }
 
-    /// <summary>What no task holds, whether it is offered or not; nothing while the node takes no tasks.</summary>
+    /// <summary>What no task holds, whether it is offered or not; nothing while the node accepts no tasks.</summary>
     public Bundle Free
     {
         get;
@@ -41,7 +41,7 @@ internal sealed class Agent(string id)
         }
     }
 
-    /// <summary>The offers that are out, the oldest first.</summary>
+    /// <summary>The outstanding offers, the oldest first.</summary>
     public List<OpenOffer> Offers { get; } = [];
 
     public Bundle Unoffered => _unoffered ??= Offers switch

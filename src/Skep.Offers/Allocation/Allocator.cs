@@ -3,15 +3,17 @@ using Skep.Scheduling;
 
 namespace Skep.Offers.Allocation;
 
-/// <summary>Keeps the agents, the clients, and the offers between them. Pure: it is told the time, and its randomness is seeded.</summary>
-/// <param name="idPrefix">Begins the ids of offers, so that those of another leader differ.</param>
+/// <summary>
+/// Keeps the agents, the clients, and the offers between them. Pure: the time is passed in, and its randomness is seeded.
+/// </summary>
+/// <param name="idPrefix">The prefix of offer ids, so that those of another leader differ.</param>
 /// <param name="random">Chooses the agent with which a round begins.</param>
 internal sealed class Allocator(string idPrefix, Random random)
 {
-    /// <summary>An offer without an answer ends after this time, and counts as declined for as long.</summary>
+    /// <summary>An offer without a response is rescinded after this time, and counts as declined for as long.</summary>
     public const long OfferLifeMs = 60_000;
 
-    /// <summary>The shortest filter of a client that launched nothing. Without it, offers and refusals would chase each other.</summary>
+    /// <summary>The shortest filter of a client that launched nothing. Without it, offers and declines would loop without pause.</summary>
     public const long IntervalMs = 1_000;
 
     private readonly List<Agent> _agents = [];
@@ -31,7 +33,7 @@ internal sealed class Allocator(string idPrefix, Random random)
 
     public void Add(Agent agent) => _agents.Add(agent);
 
-    /// <summary>Removes an agent that has no offers out.</summary>
+    /// <summary>Removes an agent that has no outstanding offers.</summary>
     public void Remove(Agent agent) => _agents.Remove(agent);
 
     public Client AddClient(string frameworkId, string role)
@@ -46,7 +48,7 @@ internal sealed class Allocator(string idPrefix, Random random)
         return _clients[slot] = new Client(frameworkId, role, slot, ++_lastEpoch);
     }
 
-    /// <summary>Removes a client that has no offers out.</summary>
+    /// <summary>Removes a client that has no outstanding offers.</summary>
     public void Remove(Client client)
     {
         _clients[client.Slot] = null;
@@ -65,9 +67,9 @@ internal sealed class Allocator(string idPrefix, Random random)
         offer.Agent.Touch();
     }
 
-    /// <summary>Notes how a client has answered offers of an agent.</summary>
+    /// <summary>Records a client's response to offers of an agent.</summary>
     /// <param name="left">What it did not use.</param>
-    /// <param name="refuseMs">For how long it does not want that.</param>
+    /// <param name="refuseMs">How long it declines those resources.</param>
     /// <param name="hasLaunched">Whether it launched a task.</param>
     public static void NoteAnswer(Client client, Agent agent, Bundle left, long refuseMs, bool hasLaunched, long nowMs)
     {
@@ -79,7 +81,7 @@ internal sealed class Allocator(string idPrefix, Random random)
         agent.Refusals.Add(client, left, nowMs + filterMs, hasPassed: !hasLaunched);
     }
 
-    /// <summary>Takes back the offers that cannot stand, and then offers what is free.</summary>
+    /// <summary>Rescinds the offers that are no longer valid, and then offers what is free.</summary>
     /// <param name="roles">What the roles hold and may hold, without offers. The round changes it.</param>
     public (List<OpenOffer> Rescinded, List<OpenOffer> Made) Allocate(RoleLedger roles, long nowMs)
     {
@@ -117,7 +119,7 @@ internal sealed class Allocator(string idPrefix, Random random)
         return offer;
     }
 
-    // Counts the offers that stand in the ledger.
+    // Adds the outstanding offers to the ledger.
     private List<OpenOffer> TakeBack(RoleLedger roles, long nowMs)
     {
         var ended = new List<OpenOffer>();

@@ -4,7 +4,6 @@ using Skep.Scheduling;
 namespace Skep.Offers.Allocation;
 
 /// <summary>A framework in one of its roles.</summary>
-/// <param name="frameworkId">The framework.</param>
 /// <param name="slot">A small number that no other client has at the same time.</param>
 /// <param name="epoch">A number above all that earlier clients had.</param>
 internal sealed class Client(string frameworkId, string role, int slot, long epoch)

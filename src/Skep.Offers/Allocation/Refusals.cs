@@ -3,9 +3,9 @@ using Skep.Offers.Holdings;
 namespace Skep.Offers.Allocation;
 
 /// <summary>
-/// What clients have declined on one agent. Beside Mesos's filters it keeps a cycle: a client that has declined is asked again only after
-/// all others were asked, or after somebody has launched a task. Without that, a client that declines everything would always be the
-/// poorest, and always be asked.
+/// What clients have declined on one agent. In addition to Mesos's filters it keeps a cycle: a client that has declined gets another offer
+/// only after all others have had one, or after a task was launched. Otherwise a client that declines everything would always have the
+/// lowest share, and get every offer.
 /// </summary>
 internal sealed class Refusals
 {
@@ -27,7 +27,7 @@ internal sealed class Refusals
         _bySlot[client.Slot] = new(refused, untilMs, client.Epoch, hasPassed ? _cycle : 0);
     }
 
-    /// <summary>Until when the client's filter keeps back such an offer; 0 if it has none that does.</summary>
+    /// <summary>Until when the client's filter blocks such an offer; 0 if none does.</summary>
     public long KeepsBackUntilMs(Client client, Bundle offer, long nowMs) =>
         client.Slot < _bySlot.Length && _bySlot[client.Slot] is var refusal
         && refusal.UntilMs > nowMs && refusal.Epoch == client.Epoch && refusal.Refused.Contains(offer)

@@ -84,7 +84,7 @@ internal sealed class Round
 
     private bool Wants(Client client)
     {
-        // This is the usual answer and the cheapest: a filter that keeps back all of the agent also keeps back any part.
+        // The usual and cheapest case: a filter that blocks the whole agent also blocks any part of it.
         if (IsKeptBack(client, _agent.Unoffered))
         {
             return false;
@@ -92,7 +92,7 @@ internal sealed class Round
         Quantities room = RoomOn(_agent, client.Role, _roles);
         if (!room.Contains(_agent.Unoffered.Unreserved.Quantities))
         {
-            // Its room may grow by what happens on other agents.
+            // Its headroom may grow through changes on other agents.
             _agent.QuietUntilMs = Math.Min(_agent.QuietUntilMs, _nowMs + Allocator.IntervalMs);
             if (!room.Contains(MinOffer) && _agent.Unoffered.Reserved.Count == 0)
             {

@@ -10,10 +10,10 @@ using Skep.V1;
 namespace Skep.Offers.Core;
 
 /// <summary>How a leader serves frameworks.</summary>
-/// <param name="Info">What frameworks are told about the master. Its id differs for each leadership.</param>
-/// <param name="IsServed">Whether this leader has a port for frameworks. Without one, nobody's time to subscribe again runs.</param>
+/// <param name="Info">The master's info for frameworks. Its id differs for each leadership.</param>
+/// <param name="IsServed">Whether this leader has a port for frameworks. Without one, failover timeouts do not run.</param>
 /// <param name="AllowsRoot">Whether containers may run as root.</param>
-/// <param name="RequiresLogin">Tells whether its port currently refuses frameworks that do not log in.</param>
+/// <param name="RequiresLogin">Returns whether its port currently refuses frameworks that do not log in.</param>
 internal sealed record MasterOptions(MasterInfo Info, bool IsServed, bool AllowsRoot, Func<bool> RequiresLogin);
 
 /// <summary>The state that the parts of the master share.</summary>
@@ -30,7 +30,7 @@ internal sealed class Books(MasterOptions options, SharedFleet fleet, Random ran
     /// <summary>The time for deadlines, which never goes back.</summary>
     public long NowMs { get; set; }
 
-    /// <summary>The time for people.</summary>
+    /// <summary>The wall-clock time, for display.</summary>
     public DateTimeOffset Now { get; set; }
 
     /// <summary>Whether a framework has subscribed without a login, and cannot do so again.</summary>
@@ -63,7 +63,7 @@ internal sealed class Books(MasterOptions options, SharedFleet fleet, Random ran
 
     public long LaunchedTasks { get; set; }
 
-    /// <summary>Takes offers back, and tells their frameworks.</summary>
+    /// <summary>Rescinds offers, and notifies their frameworks.</summary>
     public void Rescind(IEnumerable<OpenOffer> offers)
     {
         foreach (OpenOffer offer in offers.ToList())

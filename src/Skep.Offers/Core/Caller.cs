@@ -5,7 +5,7 @@ using Skep.V1;
 namespace Skep.Offers.Core;
 
 /// <summary>Who makes a request, and what that allows.</summary>
-/// <param name="Person">The user who has logged in; null where the loopback requires no login.</param>
+/// <param name="Person">The user who has logged in; null if the loopback requires no login.</param>
 internal sealed record Caller(Person? Person)
 {
     public static readonly Caller Local = new((Person?)null);
@@ -18,7 +18,7 @@ internal sealed record Caller(Person? Person)
 
     public bool SeesSome => Has(Grant.Types.Role.Viewer, CoversSome);
 
-    /// <summary>The console asks the same of a service with a user of the host, its folders, or capabilities.</summary>
+    /// <summary>The console requires the same for a service with a user of the host, its directories, or capabilities.</summary>
     public bool MayReachHost => Has(Grant.Types.Role.Administrator, static label => label.Length == 0);
 
     public bool MayUse(string role) => Has(Grant.Types.Role.Operator, label => ShareGrants.Covers(label, role));
@@ -45,7 +45,7 @@ internal sealed record Caller(Person? Person)
         Person?.Grants.Any(g => g.Role >= min && isFor(g.Label)) != false;
 }
 
-/// <summary>A request is answered with an HTTP status and one line of text.</summary>
+/// <summary>A request fails with an HTTP status and one line of text.</summary>
 internal sealed class CallRefusedException(int status, string message) : Exception(message)
 {
     public int Status => status;

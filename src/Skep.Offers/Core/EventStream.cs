@@ -5,13 +5,13 @@ namespace Skep.Offers.Core;
 
 /// <summary>The events that wait for one subscriber. The master writes them, and the subscriber's request reads them.</summary>
 /// <param name="id">The value of the header <c>Mesos-Stream-Id</c>.</param>
-/// <param name="wake">Called when the stream has room again, or its reader has left.</param>
+/// <param name="wake">Called when the stream has capacity again, or its reader has left.</param>
 internal sealed class EventStream(string id, Action wake)
 {
     /// <summary>From this size on, the master holds back offers and updates, which can wait.</summary>
     public const int CrowdedBytes = 256 * 1024;
 
-    /// <summary>Beyond this size, the subscriber is cut off.</summary>
+    /// <summary>Beyond this size, the subscriber is disconnected.</summary>
     public const int MaxBytes = 8 * 1024 * 1024;
 
     private readonly Channel<(IMessage Event, int Bytes)> _events = Channel.CreateUnbounded<(IMessage, int)>(new() { SingleReader = true });
@@ -21,7 +21,7 @@ internal sealed class EventStream(string id, Action wake)
 
     public string Id => id;
 
-    /// <summary>Whether it takes no more events.</summary>
+    /// <summary>Whether it accepts no more events.</summary>
     public bool IsEnded => _isEnded;
 
     public bool HasRoom => !_isEnded && Volatile.Read(ref _bytes) < CrowdedBytes;

@@ -48,10 +48,10 @@ internal sealed class Framework(StoredFramework stored, FrameworkInfo info)
     /// <summary>Tasks that may have an update to send.</summary>
     public Queue<LiveTask> Due { get; } = new();
 
-    /// <summary>Offers of the last round for which its stream has had no room yet.</summary>
+    /// <summary>Offers of the last round for which its stream has had no capacity yet.</summary>
     public Queue<OpenOffer> Unsent { get; set; } = new();
 
-    /// <summary>Tasks that it has asked about.</summary>
+    /// <summary>Tasks that it has requested reconciliation for.</summary>
     public Queue<TaskOnAgent> Asked { get; } = new();
 
     /// <summary>The number of its newest task, which is that task's slot.</summary>
@@ -67,7 +67,7 @@ internal sealed class Framework(StoredFramework stored, FrameworkInfo info)
     public void Send(StatusUpdate status) => Send(new Event { Type = Event.Types.Type.Update, Update = new() { Status = status } });
 }
 
-/// <summary>A task, and how far its framework has heard of it.</summary>
+/// <summary>A task, and which of its updates the framework has received.</summary>
 internal sealed class LiveTask(Framework framework, TaskRecord record)
 {
     public Framework Framework => framework;
@@ -77,7 +77,7 @@ internal sealed class LiveTask(Framework framework, TaskRecord record)
     /// <summary>What is counted for it on its node and for its framework.</summary>
     public (Bundle OnNode, Quantities ForShare) Counted { get; set; } = (Bundle.Empty, default);
 
-    /// <summary>The last state that the framework has acknowledged, or was told by the master.</summary>
+    /// <summary>The last state that the framework has acknowledged, or that the master has sent.</summary>
     public RunState Told { get; set; } = RunState.TaskStaging;
 
     /// <summary>Whether an earlier leader launched it. Which of its updates were acknowledged is then unknown.</summary>

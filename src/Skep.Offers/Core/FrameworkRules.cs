@@ -7,7 +7,7 @@ using Skep.Specs;
 
 namespace Skep.Offers.Core;
 
-/// <summary>Checks what a framework says about itself.</summary>
+/// <summary>Validates a FrameworkInfo.</summary>
 internal static class FrameworkRules
 {
     public const int MaxRoles = 64;

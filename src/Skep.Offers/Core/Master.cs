@@ -12,8 +12,8 @@ using Kind = Skep.Mesos.Scheduler.Call.Types.Type;
 namespace Skep.Offers.Core;
 
 /// <summary>
-/// What Mesos calls the master: it answers the calls of frameworks and operators, and follows the store. It has no thread, clock or I/O of
-/// its own. Its owner sets the time in <see cref="Books"/>, and calls <see cref="WriteAsync"/> before it answers a call.
+/// What Mesos calls the master: it handles the calls of frameworks and operators, and follows the store. It has no thread, clock or I/O of
+/// its own. Its owner sets the time in <see cref="Books"/>, and calls <see cref="WriteAsync"/> before it responds to a call.
 /// </summary>
 internal sealed class Master
 {
@@ -56,7 +56,7 @@ internal sealed class Master
     /// <inheritdoc cref="Subscriptions.Subscribe"/>
     public Framework? Subscribe(Subscribe call, Caller caller, EventStream stream) => _subscriptions.Subscribe(call, caller, stream);
 
-    /// <summary>Carries out a call other than SUBSCRIBE, which has the part that its type names.</summary>
+    /// <summary>Handles a call other than SUBSCRIBE, which has the field for its type.</summary>
     /// <returns>The HTTP status.</returns>
     /// <exception cref="CallRefusedException">The caller is not the subscribed framework, or the call is wrong.</exception>
     public int Handle(Call call, Caller caller, string? streamId)
@@ -91,8 +91,8 @@ internal sealed class Master
             case Kind.Unknown:
                 throw new CallRefusedException(501, "UNKNOWN is not a valid call type");
             default:
-                // The others concern executors, inverse offers and the feedback of operations, of which Skep has none. Mesos too
-                // answers 202 to a call about what it does not know.
+                // The others concern executors, inverse offers and the feedback of operations, of which Skep has none. Mesos too returns
+                // 202 to a call about what it does not know.
                 break;
         }
         return 202;

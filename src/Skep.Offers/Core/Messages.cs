@@ -10,7 +10,7 @@ namespace Skep.Offers.Core;
 /// <summary>Makes the messages that both events and answers have.</summary>
 internal static class Messages
 {
-    /// <summary>The release of Mesos whose API this is. Clients split it into three whole numbers.</summary>
+    /// <summary>The release of Mesos whose API this is. Clients split it into three integers.</summary>
     public const string MesosVersion = "1.11.0";
 
     /// <summary>Mesos has 15 s, but npm's mesos-framework gives up after 10 s of silence.</summary>

@@ -59,7 +59,7 @@ internal sealed class NodeFacts
     private static AgentAttribute Attribute(string name, string text) =>
         new() { Name = name, Type = ValueKind.Text, Text = new() { Value = text } };
 
-    // A label that is no range offers no ports, rather than some that its author did not mean.
+    // A label that is not a range offers no ports, rather than some that its author did not mean.
     private static PortSet PortsOf(string? label) => label is null ? UsualPorts
         : label.Split('-') is [var from, var to]
             && ushort.TryParse(from, CultureInfo.InvariantCulture, out ushort first)

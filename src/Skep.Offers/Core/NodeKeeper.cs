@@ -56,7 +56,7 @@ internal sealed class NodeKeeper(Books books, TaskKeeper tasks, Reservations res
         book.ReservationKeys.Values.ToList().ForEach(reservations.Remove);
     }
 
-    /// <summary>Notes the ports of a service; it has no endpoint once it is removed.</summary>
+    /// <summary>Records the ports of a service; it has no endpoint once it is removed.</summary>
     public void PutPorts(string serviceId, Endpoint? endpoint)
     {
         var ports = PortSet.Of(

@@ -11,10 +11,10 @@ using Skep.Scheduling;
 
 namespace Skep.Offers.Core;
 
-/// <summary>Carries out ACCEPT and DECLINE.</summary>
+/// <summary>Handles ACCEPT and DECLINE.</summary>
 internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations reservations)
 {
-    /// <summary>The most tasks of a framework that run, or whose end it has not acknowledged.</summary>
+    /// <summary>The limit on a framework's running or unacknowledged tasks.</summary>
     public const int MaxTasks = 100_000;
 
     private const double UsualRefuseSeconds = 5;
@@ -62,7 +62,7 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
         _ => [],
     };
 
-    // An id may come again once its end is sent: the acknowledgement of that may be on another connection.
+    // An id may be reused once its terminal update is sent: the acknowledgement may arrive on another connection.
     private static bool IsUnderWay(Framework framework, TaskInfo task) =>
         framework.Tasks.TryGetValue(task.TaskId.Value, out LiveTask? known) && known.Unacknowledged?.State.IsEnd() != true;
 
@@ -87,7 +87,7 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
         {
             if (framework.Tasks.ContainsKey(task.TaskId.Value))
             {
-                // The framework repeats a call whose answer it lost. Were the task called lost, it would launch a second one.
+                // The framework repeats a call whose response it lost. If the task were reported as lost, it would launch a second one.
                 Updates.Reconcile(framework, [new() { TaskId = task.TaskId }]);
             }
             else

@@ -41,7 +41,7 @@ internal sealed class Offering(Books books)
         }
     }
 
-    /// <summary>Sends the offers that wait for a framework, as far as its stream has room.</summary>
+    /// <summary>Sends the offers that wait for a framework, as far as its stream has capacity.</summary>
     public void Deliver(Framework framework)
     {
         while (framework.Unsent.Count > 0 && framework.Stream is { HasRoom: true })
@@ -73,7 +73,7 @@ internal sealed class Offering(Books books)
         return roles;
     });
 
-    /// <summary>Says why a framework gets the offers that it gets.</summary>
+    /// <summary>Explains which offers a framework gets, and why.</summary>
     public IEnumerable<string> Explain(Framework framework)
     {
         if (framework.Stream is not { HasRoom: true })
@@ -91,8 +91,8 @@ internal sealed class Offering(Books books)
         && task.HostPorts.All(p => !state.IsUsed(p) || node.Used.Unreserved.Ports.Contains(Holdings.PortSet.Of([p.Port])))
         && Feasibility.Fits(task, state, FeasibilityFilters.MaxReplicas);
 
-    // Tasks of frameworks end one by one, and each would be replaced before a larger task of a service has room. So the nodes where that
-    // task would fit without them are not offered until it is placed.
+    // Tasks of frameworks end one by one, and each would be replaced before a larger task of a service fits. So the nodes where that task
+    // would fit without them are not offered until it is placed.
     private void LetServicesGoFirst(Fleet fleet, RoleLedger roles)
     {
         foreach ((TaskRequirements task, int count, _, _) in fleet.Unplaced.Where(static u => u.LacksClusterCapacity))

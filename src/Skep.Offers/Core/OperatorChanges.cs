@@ -13,7 +13,7 @@ using Kind = Skep.Mesos.Operators.OperatorCall.Types.Type;
 
 namespace Skep.Offers.Core;
 
-/// <summary>Carries out the calls of the operator API that change something.</summary>
+/// <summary>Handles the operator API calls that change state.</summary>
 internal sealed class OperatorChanges(Books books, Subscriptions subscriptions, TaskKeeper tasks, Reservations reservations)
 {
     public static bool Has(Kind call) => call is Kind.UpdateWeights or Kind.UpdateQuota or Kind.ReserveResources or Kind.UnreserveResources

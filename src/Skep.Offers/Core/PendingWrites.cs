@@ -25,7 +25,7 @@ internal sealed class PendingWrites
     }
 
     /// <summary>Writes all changes in their order.</summary>
-    /// <exception cref="StoreException">A transaction was refused; earlier ones stand.</exception>
+    /// <exception cref="StoreException">A transaction was rejected; earlier ones are committed.</exception>
     public async Task WriteAsync(ClusterStore store, CancellationToken ct)
     {
         EndGroup();

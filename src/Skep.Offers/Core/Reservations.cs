@@ -6,15 +6,15 @@ using Skep.V1;
 
 namespace Skep.Offers.Core;
 
-/// <summary>Reserves resources of a node for a role, and gives them back.</summary>
+/// <summary>Reserves resources of a node for a role, and unreserves them.</summary>
 internal sealed class Reservations(Books books)
 {
     public const int MaxPerNode = 64;
 
     private const int StoredBytes = 8 * 1024;
 
-    /// <summary>Reads what an operation is to reserve or give back.</summary>
-    /// <exception cref="FormatException">It is wrong.</exception>
+    /// <summary>Reads what an operation is to reserve or unreserve.</summary>
+    /// <exception cref="FormatException">The operation is invalid.</exception>
     public static Bundle Read(IReadOnlyCollection<Mesos.AgentResource> resources) => ResourceMessages.Read(resources) switch
     {
         { Unreserved.IsEmpty: false } or { IsEmpty: true } => throw new FormatException("each resource must name its reservation"),
@@ -22,7 +22,7 @@ internal sealed class Reservations(Books books)
         var reserved => reserved,
     };
 
-    /// <summary>Takes up a reservation that an earlier leader stored.</summary>
+    /// <summary>Loads a reservation that an earlier leader stored.</summary>
     public void Load(string key, StoredReservation stored)
     {
         if (!books.Nodes.TryGetValue(stored.NodeId, out NodeBook? node))
@@ -53,7 +53,7 @@ internal sealed class Reservations(Books books)
         return fault;
     });
 
-    /// <summary>Gives back what is reserved and not in use.</summary>
+    /// <summary>Unreserves resources that are not in use.</summary>
     /// <returns>Why it cannot; null if it is done.</returns>
     public string? Unreserve(NodeBook node, Bundle unwanted) => books.Fleet.Use(_ =>
     {
@@ -67,8 +67,8 @@ internal sealed class Reservations(Books books)
 
     public void Remove(string key) => books.Writes.Add(key.Length, tx => StoredShares.Reservations.Remove(tx, key));
 
-    // The caller holds the fleet, so the scheduler never sees the node between a release and a claim. A changed reservation gets a new
-    // key: the scheduler may hear of earlier commits only after this change, and must not take an earlier size for the current one.
+    // The caller holds the fleet, so the scheduler never sees the node between a release and a claim. A changed reservation gets a new key:
+    // the scheduler may see earlier commits only after this change, and must not mistake an earlier size for the current one.
     private void Change(NodeBook node, Bundle after, Bundle changed)
     {
         (Bundle before, node.Reserved) = (node.Reserved, after);

@@ -10,16 +10,16 @@ using Skep.V1;
 
 namespace Skep.Offers.Core;
 
-/// <summary>The life of frameworks: they subscribe, change, lose their stream, and are removed.</summary>
+/// <summary>The lifecycle of frameworks: they subscribe, change, lose their stream, and are removed.</summary>
 internal sealed class Subscriptions(Books books, TaskKeeper tasks)
 {
     /// <summary>The most roles of all frameworks together, and so the most frameworks.</summary>
     public const int MaxClients = 4_096;
 
-    /// <summary>So many removed frameworks are remembered: their ids are refused, and their tasks' logs can be read.</summary>
+    /// <summary>This many removed frameworks are remembered: their ids are refused, and their tasks' logs can be read.</summary>
     public const int KeptRemoved = 50;
 
-    /// <summary>A framework is not to blame for a change of the leader, so it has at least this long to find the new one.</summary>
+    /// <summary>A leader change is not the framework's fault, so it has at least this long to find the new leader.</summary>
     public const long RecoveryMs = 60_000;
 
     public static readonly StoredKind<StoredFramework> Stored = new("skep.framework.v1", StoredFramework.Parser);
@@ -27,7 +27,7 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
     private readonly Queue<Framework> _removed = new();
     private int _lastNumber;
 
-    /// <summary>Takes up the frameworks that an earlier leader stored.</summary>
+    /// <summary>Loads the frameworks that an earlier leader stored.</summary>
     public void Load(IEnumerable<StoredFramework> all)
     {
         foreach (StoredFramework stored in all.OrderBy(static f => f.RemovedAt))
@@ -45,7 +45,7 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
         }
     }
 
-    /// <summary>Carries out SUBSCRIBE. What is wrong with the framework is told on the stream, which then ends.</summary>
+    /// <summary>Handles SUBSCRIBE. If the framework is invalid, an error event is sent, and the stream ends.</summary>
     /// <returns>The framework; null if it is refused.</returns>
     /// <exception cref="CallRefusedException">The caller was not given its roles.</exception>
     public Framework? Subscribe(Subscribe call, Caller caller, EventStream stream)
@@ -88,7 +88,7 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
         return framework;
     }
 
-    /// <summary>Carries out UPDATE_FRAMEWORK.</summary>
+    /// <summary>Handles UPDATE_FRAMEWORK.</summary>
     /// <exception cref="CallRefusedException">The change is wrong, or not allowed.</exception>
     public void Update(Framework framework, Subscribe call, Caller caller)
     {
@@ -100,7 +100,7 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
         Apply(framework, fault is null ? call : throw new CallRefusedException(400, fault), isNew: false);
     }
 
-    /// <summary>Notices a stream that has ended, and removes a framework whose time to subscribe again is over.</summary>
+    /// <summary>Notices a stream that has ended, and removes a framework whose failover timeout has expired.</summary>
     public void Tick(Framework framework)
     {
         if (framework.Stream is { IsEnded: true })
@@ -131,8 +131,8 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
 
     /// <summary>Removes a framework and kills its tasks.</summary>
     /// <param name="framework">A framework that is not removed yet.</param>
-    /// <param name="why">For people, and for the framework if it did not ask for it.</param>
-    /// <param name="isOwnWish">Whether it did.</param>
+    /// <param name="why">The reason, for users, and for the framework unless it requested the removal.</param>
+    /// <param name="isOwnWish">Whether it requested the removal.</param>
     public void Remove(Framework framework, string why, bool isOwnWish = false)
     {
         Disconnect(framework, isOwnWish ? null : $"Framework has been removed: {why}");

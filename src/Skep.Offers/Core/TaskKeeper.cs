@@ -11,12 +11,12 @@ namespace Skep.Offers.Core;
 /// <summary>Follows the tasks of frameworks through the store: counts what they hold, stops them, and removes old ones.</summary>
 internal sealed class TaskKeeper(Books books)
 {
-    /// <summary>So many retired tasks of a framework stay, so that their logs can be read.</summary>
+    /// <summary>This many retired tasks of a framework stay, so that their logs can be read.</summary>
     public const int KeptRetired = 100;
 
     private readonly PriorityQueue<string, DateTimeOffset> _deadlines = new();
 
-    /// <summary>Takes up a task that was just launched, or that an earlier leader stored.</summary>
+    /// <summary>Tracks a task that was just launched, or that an earlier leader stored.</summary>
     public void Add(LiveTask task)
     {
         (TaskRecord record, Framework framework) = (task.Record, task.Framework);
@@ -68,10 +68,10 @@ internal sealed class TaskKeeper(Books books)
         Change(task, task.Record with { Stored = TaskRecord.Ended(stored, Ending.GoneByOperator) ?? stored });
     }
 
-    /// <summary>Looks at a task again after its node has changed.</summary>
+    /// <summary>Reviews a task after its node has changed.</summary>
     public void NoteNode(LiveTask task, bool isDown) => Change(task, task.Record with { IsOnDownNode = isDown });
 
-    /// <summary>Has a task stopped, unless it has ended.</summary>
+    /// <summary>Stops a task, unless it has ended.</summary>
     public void End(LiveTask task, Ending why)
     {
         if (TaskRecord.Ended(task.Record.Stored, why) is not null)
@@ -80,7 +80,7 @@ internal sealed class TaskKeeper(Books books)
         }
     }
 
-    /// <summary>Notes that the framework knows of a task's end, or never will.</summary>
+    /// <summary>Records that the framework knows of a task's end, or never will.</summary>
     public void Retire(LiveTask task)
     {
         task.Framework.Tasks.Remove(task.Record.MesosId);
@@ -128,7 +128,7 @@ internal sealed class TaskKeeper(Books books)
 
     public string AddressOf(TaskRecord task) => books.Nodes.GetValueOrDefault(task.Stored.NodeId)?.Facts.Address ?? "";
 
-    /// <summary>Has the framework told of the task's state, if that is news.</summary>
+    /// <summary>Schedules an update if the task's state has changed.</summary>
     public static void MarkDue(LiveTask task)
     {
         if (!task.IsDue && !task.IsRetired)
@@ -159,14 +159,14 @@ internal sealed class TaskKeeper(Books books)
         Review(task);
     }
 
-    /// <summary>Stops a task that its node or its framework leaves no place for, and has its framework told.</summary>
+    /// <summary>Stops a task whose node or framework no longer allows it, and schedules an update.</summary>
     public void Review(LiveTask task)
     {
         NodeFacts? node = books.Nodes.GetValueOrDefault(task.Record.Stored.NodeId)?.Facts;
         Ending why = node is null ? Ending.Gone
             : task.Framework.IsRemoved ? Ending.FrameworkRemoved
 
-            // Such a framework launches a replacement, so the task must not go on when its node returns.
+            // Such a framework launches a replacement, so the task must not continue when its node returns.
             : node.IsDown && !task.Framework.Info.Has(Capability.PartitionAware) ? Ending.Lost
             : node.IsDrained ? Ending.Drained
             : Ending.None;

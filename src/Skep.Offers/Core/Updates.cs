@@ -7,22 +7,22 @@ using static Skep.Mesos.RunState;
 namespace Skep.Offers.Core;
 
 /// <summary>
-/// Tells frameworks of their tasks. A task has one update out at a time, which is sent again until it is acknowledged. Updates are made
-/// from the stored task when the stream has room, so they need no queue, and a new leader needs nothing but the store.
+/// Sends status updates to frameworks. A task has one outstanding update at a time, which is resent until it is acknowledged. Updates are
+/// built from the stored task when the stream has capacity, so they need no queue, and a new leader needs only the store.
 /// </summary>
 internal sealed class Updates(Books books, TaskKeeper tasks)
 {
     public const int UuidBytes = 16;
     public const long FirstPauseMs = 10_000;
 
-    /// <summary>A framework that has asked about so many tasks, and has not read the answers, is cut off.</summary>
+    /// <summary>A framework with this many unread reconciliation results is disconnected.</summary>
     public const int MaxRequested = 250_000;
 
     private const long MaxPauseMs = 600_000;
 
     private readonly PriorityQueue<LiveTask, long> _resends = new();
 
-    /// <summary>Sends what waits for a framework, as far as its stream has room.</summary>
+    /// <summary>Sends what waits for a framework, as far as its stream has capacity.</summary>
     public void Deliver(Framework framework)
     {
         while (framework.Stream is { HasRoom: true } && framework.Due.TryDequeue(out LiveTask? task))
@@ -39,7 +39,7 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
         }
     }
 
-    /// <summary>Has all that was not acknowledged sent again, on a new stream.</summary>
+    /// <summary>Resends all unacknowledged updates on a new stream.</summary>
     public static void Repeat(Framework framework)
     {
         foreach (LiveTask task in framework.Tasks.Values)
@@ -84,7 +84,7 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
         }
     }
 
-    // A framework hears each step of a task that has run, also where the node has reported only the last one.
+    // A framework gets each state of a task that has run, also where the node has reported only the last one.
     private static RunState NextState(LiveTask task, RunState state) =>
         task.IsRecovered || !TaskStatuses.HasRun(task.Record.Stored) ? state
         : task.Told == TaskStaging ? TaskStarting
@@ -96,7 +96,7 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
         RunState found = TaskStatuses.StateOf(task.Record), state = found.As(task.Framework.Info);
         if (state.IsFromMaster())
         {
-            // A task counts as lost only once the store says so; else the next leader might let it go on.
+            // A task counts as lost only once the store says so; else the next leader might let it continue.
             if (state != task.Told && state.IsEnd() == found.IsEnd())
             {
                 task.Framework.Send(Describe(task, state));
@@ -139,7 +139,7 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
 
     private StatusUpdate Describe(LiveTask task, RunState state) => TaskStatuses.Describe(task.Record, state, tasks.AddressOf(task.Record));
 
-    // The store has every task that was launched, so a new leader can answer at once.
+    // The store has every task that was launched, so a new leader can respond immediately.
     private StatusUpdate Reconciled(Framework framework, TaskOnAgent asked)
     {
         if (framework.Tasks.TryGetValue(asked.TaskId.Value, out LiveTask? task))

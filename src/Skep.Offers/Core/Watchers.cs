@@ -5,12 +5,12 @@ namespace Skep.Offers.Core;
 /// <summary>The subscribers of the operator API.</summary>
 internal sealed class Watchers
 {
-    /// <summary>A further one takes the place of the oldest.</summary>
+    /// <summary>A further subscriber replaces the oldest.</summary>
     public const int Max = 1_000;
 
     private readonly List<EventStream> _streams = [];
 
-    /// <summary>Whether it is worth making an event.</summary>
+    /// <summary>Whether there is a subscriber, so that building an event is worthwhile.</summary>
     public bool Listen => _streams.Count > 0;
 
     public void Add(EventStream stream)

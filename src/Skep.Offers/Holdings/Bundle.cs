@@ -3,10 +3,10 @@ using Skep.Api;
 
 namespace Skep.Offers.Holdings;
 
-/// <summary>Tells reservations on one node apart.</summary>
+/// <summary>Identifies a reservation on one node.</summary>
 /// <param name="Role">It and the roles below it may use the reservation.</param>
 /// <param name="Principal">Who made it; may be empty.</param>
-/// <param name="Labels">Mesos's labels, serialised.</param>
+/// <param name="Labels">Mesos's labels, serialized.</param>
 internal sealed record ReservedFor(string Role, string Principal, ByteString Labels)
 {
     public override string ToString() =>

@@ -5,7 +5,7 @@ internal static class MesosUnits
 {
     public const long NanoCpusPerStep = 1_000_000;
 
-    // Frameworks add and subtract thousandths of a MiB, and these are no whole numbers of bytes. So a thousandth counts as 1,048 bytes,
+    // Frameworks add and subtract thousandths of a MiB, and these are not whole numbers of bytes. So a thousandth counts as 1,048 bytes,
     // and the 576 bytes that are left of a MiB come with the whole MiB.
     private const long BytesPerStep = 1_048;
     private const long BytesPerMebibyte = 1 << 20;
@@ -18,10 +18,10 @@ internal static class MesosUnits
         return (whole * BytesPerMebibyte) + (steps * BytesPerStep);
     }
 
-    /// <summary>Rounds down, so that a task can ask for all that it was offered.</summary>
+    /// <summary>Rounds down, so that a task can request all that it was offered.</summary>
     public static double Cpus(long nanoCpus) => nanoCpus / NanoCpusPerStep / 1000.0;
 
-    /// <summary>Rounds down, so that a task can ask for all that it was offered.</summary>
+    /// <summary>Rounds down, so that a task can request all that it was offered.</summary>
     public static double Mebibytes(long bytes)
     {
         (long whole, long rest) = Math.DivRem(bytes, BytesPerMebibyte);

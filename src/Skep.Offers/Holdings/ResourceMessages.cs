@@ -23,8 +23,6 @@ internal static class ResourceMessages
     private const double MaxMebibytes = 1e9;
     private const int LargestKeyBytes = 2_048;
 
-    /// <summary>Writes a bundle.</summary>
-    /// <param name="bundle">The resources.</param>
     /// <param name="refined">Whether the reader has the capability RESERVATION_REFINEMENT.</param>
     /// <param name="allocatedTo">The role for <c>allocation_info</c>; null to leave that out.</param>
     public static List<AgentResource> Write(Bundle bundle, bool refined = true, string? allocatedTo = null)
@@ -80,7 +78,7 @@ internal static class ResourceMessages
     }
 
     /// <summary>Reads a number of CPUs, or of MiB for other names.</summary>
-    /// <exception cref="FormatException">It is negative, too large, or no number.</exception>
+    /// <exception cref="FormatException">It is negative, too large, or not a number.</exception>
     public static long Amount(string name, double value)
     {
         double max = name is Cpus or Gpus ? MaxCpus : MaxMebibytes;

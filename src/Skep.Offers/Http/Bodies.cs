@@ -11,7 +11,7 @@ internal static class Bodies
 {
     public const int LargestRequestBytes = 4 * 1024 * 1024;
 
-    /// <summary>A subscriber that takes no event for this long is cut off.</summary>
+    /// <summary>A subscriber that reads no event for this long is disconnected.</summary>
     public static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly MesosCodec[] Codecs = [MesosCodec.Json, MesosCodec.Protobuf];
@@ -43,7 +43,7 @@ internal static class Bodies
         }
     }
 
-    /// <exception cref="CallRefusedException">The body is too large, or breaks off.</exception>
+    /// <exception cref="CallRefusedException">The body is too large, or is truncated.</exception>
     public static async Task<byte[]> ReadBytesAsync(HttpContext http)
     {
         try
@@ -58,7 +58,7 @@ internal static class Bodies
         }
     }
 
-    /// <summary>The form of the answer. JSON wins where the request allows both.</summary>
+    /// <summary>The form of the response. JSON wins where the request allows both.</summary>
     /// <exception cref="CallRefusedException">The request allows neither.</exception>
     public static MesosCodec Accepted(HttpContext http) =>
         !MediaTypeHeaderValue.TryParseList(http.Request.Headers.Accept, out IList<MediaTypeHeaderValue>? allowed) ? MesosCodec.Json
@@ -74,9 +74,7 @@ internal static class Bodies
     }
 
     /// <summary>Writes the events of a stream, each in one chunk, until the stream or the connection ends.</summary>
-    /// <param name="http">The request.</param>
     /// <param name="codec">The form of the events.</param>
-    /// <param name="stream">The events.</param>
     /// <param name="first">An event before those, if any.</param>
     /// <param name="heartbeat">Makes a heartbeat. It throws a <see cref="CallRefusedException"/> to end the stream.</param>
     public static async Task StreamAsync(

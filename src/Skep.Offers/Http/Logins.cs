@@ -7,7 +7,7 @@ using Skep.Offers.Core;
 
 namespace Skep.Offers.Http;
 
-/// <summary>Finds who makes a request, by HTTP Basic.</summary>
+/// <summary>Authenticates requests with HTTP Basic.</summary>
 internal sealed class Logins(OffersOptions options, TimeProvider time, ILogger logger)
 {
     private const string Scheme = "Basic ";
@@ -34,7 +34,7 @@ internal sealed class Logins(OffersOptions options, TimeProvider time, ILogger l
         : new(LogInAsync(http));
 
     /// <summary>The caller of a call that changes something, who must log in on any port.</summary>
-    /// <exception cref="CallRefusedException">The login is missing or wrong, or is no operator's.</exception>
+    /// <exception cref="CallRefusedException">The login is missing or wrong, or is not an operator's.</exception>
     public async Task<Caller> OperatorAsync(HttpContext http) =>
         await LogInAsync(http) is var caller && caller.IsOperator
             ? caller

@@ -34,11 +34,11 @@ internal sealed class MasterSite
         }
         catch (Exception e) when (e is CallRefusedException or OperationCanceledException or IOException)
         {
-            // The client has left, or may not go on with its stream.
+            // The client has left, or may not continue with its stream.
         }
     }
 
-    // A web page must not use a port without login, also not under a name of its own that it lets point to the loopback.
+    // A web page must not use a port without login, not even through a name of its own that resolves to the loopback (DNS rebinding).
     private void RefuseBrowsers(HttpRequest request)
     {
         string host = request.Host.Host;
@@ -64,7 +64,7 @@ internal sealed class MasterSite
         OffersLeader leader = _options.Leader();
         if (!leader.IsSelf || path is ["redirect", ..])
         {
-            // Clients read this form in four different ways, and all of them take it.
+            // Clients read this form in four different ways, and all of them accept it.
             string address = leader.IsSelf
                 ? http.Request.Host.ToUriComponent()
                 : leader.Address ?? throw new CallRefusedException(503, leader.WhyNone);

@@ -12,12 +12,12 @@ using Kind = Skep.Mesos.Operators.OperatorCall.Types.Type;
 
 namespace Skep.Offers.Http;
 
-/// <summary><c>POST /api/v1</c>, and the older endpoints. Answers are made from a snapshot, so they never hold up the master.</summary>
+/// <summary><c>POST /api/v1</c>, and the older endpoints. Responses are built from a snapshot, so they never hold up the master.</summary>
 internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProvider time)
 {
     private static readonly OperatorEvent Heartbeat = new() { Type = OperatorEvent.Types.Type.Heartbeat };
 
-    // An answer about a large cluster takes a core for a while, so they are made one at a time.
+    // A response about a large cluster takes a core for a while, so they are made one at a time.
     private static readonly TaskFactory OneAtATime = new(new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler);
 
     public static Task VersionAsync(HttpContext http) =>
@@ -66,7 +66,7 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
             ?? throw new CallRefusedException(404, "there is no such endpoint: frameworks post to /api/v1/scheduler, operators to /api/v1");
         Caller caller = await ReaderAsync(http);
 
-        // In Mesos these also take changes. A caller must not get 200 for one that was not made.
+        // In Mesos these also accept changes. A caller must not get 200 for one that was not made.
         if (name is "quota" or "weights" or "roles" ? !HttpMethods.IsGet(http.Request.Method)
             : !HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsPost(http.Request.Method))
         {

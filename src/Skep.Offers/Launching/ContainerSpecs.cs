@@ -86,7 +86,7 @@ internal static class ContainerSpecs
         }
     }
 
-    // Only a number tells that a user is not root: an image can give any name the id 0.
+    // Only a number proves that a user is not root: an image can give any name the id 0.
     private static void CheckRights(ContainerSpec container, Launcher launcher)
     {
         if (!int.TryParse(container.User.Split(':')[0], NumberStyles.None, CultureInfo.InvariantCulture, out int id) || id == 0)

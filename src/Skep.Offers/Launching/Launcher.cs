@@ -5,7 +5,7 @@ namespace Skep.Offers.Launching;
 
 /// <summary>Who launches a task, and what the task may do.</summary>
 /// <param name="User">The framework's <c>user</c>.</param>
-/// <param name="MayReachHost">Whether the task may run as a user of the host, mount its folders, or have capabilities.</param>
+/// <param name="MayReachHost">Whether the task may run as a user of the host, mount its directories, or have capabilities.</param>
 /// <param name="AllowsRoot">Whether the leader runs with <c>--allow-root-tasks</c>.</param>
 /// <param name="HostNetwork">The predefined network <c>host</c>; null if the cluster has none yet.</param>
 internal sealed record Launcher(string User, bool MayReachHost, bool AllowsRoot, Network? HostNetwork)

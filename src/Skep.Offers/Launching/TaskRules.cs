@@ -4,7 +4,7 @@ using Skep.Offers.Holdings;
 
 namespace Skep.Offers.Launching;
 
-/// <summary>Checks a task by itself. What Skep cannot do for a task it refuses, and never ignores.</summary>
+/// <summary>Validates a task by itself. Whatever Skep cannot do for a task is rejected, never ignored.</summary>
 internal static class TaskRules
 {
     public const int LargestTaskBytes = 128 * 1024;

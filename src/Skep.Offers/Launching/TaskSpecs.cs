@@ -20,7 +20,7 @@ internal static class TaskSpecs
 
     /// <summary>Makes the spec, the ports and the networks of a task that has passed <see cref="TaskRules"/>.</summary>
     /// <exception cref="LaunchRefusedException">Skep cannot run the task, or must not.</exception>
-    /// <exception cref="FormatException">A limit is no number.</exception>
+    /// <exception cref="FormatException">A limit is not a number.</exception>
     public static SwarmTask Translate(TaskInfo info, Bundle resources, Launcher launcher)
     {
         bool isContainer = info.Container is { Type: ContainerInfo.Types.Type.Docker } or { Mesos.Image: not null };
@@ -64,7 +64,7 @@ internal static class TaskSpecs
         }
     }
 
-    /// <summary>Agents expand Go's templates in some fields. This makes a text come out as it is.</summary>
+    /// <summary>Agents expand Go's templates in some fields. This escapes a string, so that it stays literal.</summary>
     public static string Literal(string text) => text.Replace("{{", "{{\"{{\"}}", StringComparison.Ordinal);
 
     public static IEnumerable<string> EnvironmentOf(CommandInfo command) => (command.Environment?.Variables_ ?? []).Select(static v =>
@@ -104,7 +104,7 @@ internal static class TaskSpecs
         };
     }
 
-    // As with Mesos's defaults, a container cannot use more memory than it asks for, and a process can.
+    // As with Mesos's defaults, a container cannot use more memory than it requests, and a process can.
     private static Resources LimitsOf(TaskInfo info, Quantities asked, bool isContainer)
     {
         var limits = new Resources { MemoryBytes = isContainer ? asked.MemoryBytes : 0 };

@@ -10,8 +10,7 @@ using Skep.Scheduling;
 
 namespace Skep.Offers.Reading;
 
-/// <summary>Writes the answers of Mesos's older endpoints. There agents are slaves, ids are strings, and resources one object.</summary>
-/// <param name="json">Takes the answer.</param>
+/// <summary>Writes the responses of Mesos's older endpoints. There agents are slaves, ids are strings, and resources one object.</summary>
 /// <param name="query">A parameter of the request, or null.</param>
 internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func<string, string?> query)
 {
@@ -19,7 +18,7 @@ internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func
 
     private Dictionary<string, string> Addresses => field ??= state.Addresses();
 
-    /// <summary>The answer of an endpoint, by the first part of its path; null if there is no such endpoint.</summary>
+    /// <summary>The response of an endpoint, by the first part of its path; null if there is no such endpoint.</summary>
     public static Action<OldAnswers>? Find(string name) => name switch
     {
         "state" or "state.json" => static a => a.Object(a.State),

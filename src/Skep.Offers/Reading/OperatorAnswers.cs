@@ -11,7 +11,7 @@ using Kind = Skep.Mesos.Operators.OperatorCall.Types.Type;
 
 namespace Skep.Offers.Reading;
 
-/// <summary>Answers the calls of the operator API that read. Pure.</summary>
+/// <summary>Handles the read-only calls of the operator API. Pure.</summary>
 internal static class OperatorAnswers
 {
     /// <exception cref="CallRefusedException">Skep does not have the call.</exception>

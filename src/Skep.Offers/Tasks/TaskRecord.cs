@@ -52,7 +52,7 @@ internal sealed record TaskRecord(SwarmTask Stored, TaskInfo Info, Bundle Resour
     /// <summary>Labels a new task.</summary>
     public static TaskRecord New(SwarmTask task, TaskInfo launched, Bundle resources, FrameworkInfo framework, string role)
     {
-        // Whoever may see the task sees this, so it leaves out the places for passwords.
+        // Anyone who may see the task sees this, so it omits the fields that may contain passwords.
         ContainerInfo? container = launched.Container?.Clone();
         container?.Docker?.Parameters.Clear();
         var info = new TaskInfo

@@ -6,7 +6,7 @@ using static Skep.Mesos.StatusReason;
 
 namespace Skep.Offers.Tasks;
 
-/// <summary>Tells the state of a task in Mesos's terms. Pure.</summary>
+/// <summary>Translates the state of a task to Mesos's terms. Pure.</summary>
 internal static class TaskStatuses
 {
     private static readonly EnumDescriptor Names = CommonReflection.Descriptor.FindTypeByName<EnumDescriptor>(nameof(RunState));

@@ -9,6 +9,6 @@ namespace Skep.Pipelines.Counting;
 /// <param name="Create">Makes the measure of a window.</param>
 /// <param name="Window">The length of a window.</param>
 /// <param name="Grace">How long a window waits for its last records, and how far a record's time may be ahead of the clock.</param>
-/// <param name="LeavesOutLate">Whether records from before the window are only noted as late, and not counted.</param>
+/// <param name="LeavesOutLate">Whether records from before the window are only reported as late, and not counted.</param>
 public sealed record CountingRules(
     RecordFilter? Filter, JsonPath? Field, Func<Measure> Create, TimeSpan Window, TimeSpan Grace, bool LeavesOutLate = false);

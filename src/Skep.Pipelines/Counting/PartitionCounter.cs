@@ -4,8 +4,8 @@ using Skep.Kafka;
 namespace Skep.Pipelines.Counting;
 
 /// <summary>
-/// Counts the records of one partition, window after window. The first record whose time is behind the open window ends it, and begins the
-/// next. A record that is late counts in the window that is open. Each record so counts once.
+/// Counts the records of one partition, window by window. The first record with a time after the open window closes it, and opens the next.
+/// A late record counts in the open window, so each record counts once.
 /// </summary>
 public sealed class PartitionCounter
 {
@@ -20,10 +20,9 @@ public sealed class PartitionCounter
     private long _end;
     private long _openedMs;
 
-    /// <summary>Goes on where the partition was left.</summary>
-    /// <param name="rules">What to count.</param>
-    /// <param name="place">Where it was left.</param>
-    /// <param name="unpack">Unpacks compressed batches.</param>
+    /// <summary>Resumes from a committed position.</summary>
+    /// <param name="place">The committed position.</param>
+    /// <param name="unpack">Decompresses batches.</param>
     public PartitionCounter(CountingRules rules, int partition, Place place, BatchUnpacker unpack)
     {
         (_rules, _unpack, Partition) = (rules, unpack, partition);
@@ -31,13 +30,12 @@ public sealed class PartitionCounter
         Begin(place);
     }
 
-    /// <summary>The partition.</summary>
     public int Partition { get; }
 
     /// <summary>The offset of the next record to read.</summary>
     public long Next { get; private set; }
 
-    /// <summary>Whether the window has ended. No more records are taken until <see cref="Begin()"/>.</summary>
+    /// <summary>Whether the window has ended. No more records are accepted until <see cref="Begin()"/>.</summary>
     public bool HasEnded { get; private set; }
 
     /// <summary>Whether a window is open, that is, has records.</summary>
@@ -51,7 +49,7 @@ public sealed class PartitionCounter
         : HasEnded ? new Place(_first, _after, _start, Next)
         : new Place(_first, _after);
 
-    /// <summary>What became of the window's records.</summary>
+    /// <summary>The outcomes of the window's records.</summary>
     public RecordTally Tally => _counter.Tally;
 
     /// <summary>What the ended window adds to the result.</summary>
@@ -79,13 +77,14 @@ public sealed class PartitionCounter
             }
             catch (KafkaFormatException) when (TrySkipOther(ref batches, nowMs))
             {
-                // It is counted as damaged.
+                // It is counted as corrupt.
             }
         }
     }
 
     /// <summary>
-    /// Ends the window by the clock, since no new record comes to end it. Without an open window, goes as far as the other partitions.
+    /// Closes the window by the clock, because no new record arrives to close it. Without an open window, advances as far as the other
+    /// partitions.
     /// </summary>
     /// <param name="nowMs">The time, in milliseconds since 1970.</param>
     /// <param name="othersAfter">How far the other partitions are.</param>
@@ -113,8 +112,9 @@ public sealed class PartitionCounter
     }
 
     /// <summary>
-    /// Ends the window by the clock although records come, since none of them ends it: their times stand still, or are far ahead. It has
-    /// been open for its length and the grace by then, so that old records that come as slowly as they once did have their own windows.
+    /// Closes the window by the clock although records arrive, because none of them closes it: their times do not advance, or are far
+    /// ahead. By then it has been open for its length plus the grace period, so that old records replayed at their original rate get their
+    /// own windows.
     /// </summary>
     /// <param name="nowMs">The time, in milliseconds since 1970.</param>
     public void EndOverdue(long nowMs)
@@ -126,9 +126,9 @@ public sealed class PartitionCounter
     }
 
     /// <summary>
-    /// Goes on at a later offset, since the topic has deleted the records before it. They count in the window of the next record.
+    /// Skips to a later offset, because the topic has deleted the records before it. They count in the window of the next record.
     /// </summary>
-    /// <param name="offset">The first offset that there is.</param>
+    /// <param name="offset">The first available offset.</param>
     public void SkipTo(long offset) => Skip(offset, RecordFate.Deleted);
 
     /// <summary>Begins the next window.</summary>
@@ -163,7 +163,7 @@ public sealed class PartitionCounter
         }
         catch (Exception e) when (e is KafkaFormatException or InvalidDataException)
         {
-            // The rest of the batch cannot be read. It is counted as that.
+            // The rest of the batch cannot be read, and is counted as corrupt.
         }
 
         if (!EndsBefore(Math.Max(Next, batch.BaseOffset), batch.BaseTimestamp, nowMs))

@@ -5,20 +5,18 @@ using Skep.Pipelines.Records;
 
 namespace Skep.Pipelines.Counting;
 
-/// <summary>Unpacks the records of a compressed batch.</summary>
-/// <exception cref="InvalidDataException">The batch is damaged.</exception>
+/// <summary>Decompresses the records of a batch.</summary>
+/// <exception cref="InvalidDataException">The batch is corrupt.</exception>
 public delegate ReadOnlyMemory<byte> BatchUnpacker(in RecordBatch batch);
 
-/// <summary>Counts records: leaves out what the filter does not want, and takes the field of the others.</summary>
+/// <summary>Counts records: skips those that the filter rejects, and extracts the field from the others.</summary>
 /// <param name="filter">Which records are counted; null for all.</param>
 /// <param name="field">Whose values are counted; null for the whole record.</param>
-/// <param name="measure">What is counted.</param>
 public sealed class RecordCounter(RecordFilter? filter, JsonPath? field, Measure measure)
 {
-    /// <summary>What is counted.</summary>
     public Measure Measure => measure;
 
-    /// <summary>What became of the records.</summary>
+    /// <summary>The outcomes of the records.</summary>
     public RecordTally Tally { get; } = new();
 
     /// <summary>Counts a record.</summary>

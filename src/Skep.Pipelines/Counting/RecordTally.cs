@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Skep.Pipelines.Counting;
 
-/// <summary>What became of a record.</summary>
+/// <summary>The outcome of a record.</summary>
 public enum RecordFate
 {
     /// <summary>It is counted.</summary>
@@ -11,26 +11,26 @@ public enum RecordFate
     /// <summary>The filter leaves it out.</summary>
     Filtered,
 
-    /// <summary>It is no JSON object, though the filter or the field needs one.</summary>
+    /// <summary>It is not a JSON object, though the filter or the field needs one.</summary>
     NotJson,
 
     /// <summary>It lacks the field that is counted, or one that the filter needs.</summary>
     NoField,
 
-    /// <summary>Its key is longer than the sketch takes.</summary>
+    /// <summary>Its key is longer than the sketch's limit.</summary>
     KeyTooLong,
 
     /// <summary>It is compressed by a codec that is not known.</summary>
     UnknownCodec,
 
-    /// <summary>Its batch is damaged.</summary>
+    /// <summary>Its batch is corrupt.</summary>
     Damaged,
 
     /// <summary>The topic had deleted it before it was counted.</summary>
     Deleted,
 }
 
-/// <summary>How many records were read, and what became of them.</summary>
+/// <summary>The number of records read, by outcome.</summary>
 public sealed class RecordTally
 {
     // The last two are those that were counted in another window than that of their time.
@@ -64,7 +64,7 @@ public sealed class RecordTally
     /// <summary>The counts themselves, to save them.</summary>
     internal Span<long> Counts => _counts;
 
-    /// <summary>The number of records of a fate.</summary>
+    /// <summary>The number of records with an outcome.</summary>
     public long this[RecordFate fate] { get => _counts[(int)fate]; set => _counts[(int)fate] = value; }
 
     /// <summary>Adds the counts of another one.</summary>
@@ -91,7 +91,7 @@ public sealed class RecordTally
         writer.WriteEndObject();
     }
 
-    /// <summary>Says in words which records were skipped, each reason with its number.</summary>
+    /// <summary>Describes the skipped records: each reason with its count.</summary>
     public IEnumerable<string> Explain() =>
         Reasons.Where(r => this[r.Fate] > 0).Select(r => FormattableString.Invariant($"{this[r.Fate]:N0} {r.Text}"));
 

@@ -6,8 +6,8 @@ namespace Skep.Pipelines.Counting;
 /// <summary>What one partition adds to a window.</summary>
 /// <param name="Start">The window's start, in milliseconds since 1970.</param>
 /// <param name="First">The offset of the first record.</param>
-/// <param name="End">The offset behind the last one.</param>
-/// <param name="Tally">What became of the records.</param>
+/// <param name="End">The offset after the last one.</param>
+/// <param name="Tally">The outcomes of the records.</param>
 /// <param name="Measure">What was counted, as it is saved.</param>
 public sealed record WindowPart(int Partition, long Start, long First, long End, RecordTally Tally, ReadOnlyMemory<byte> Measure)
 {
@@ -17,7 +17,7 @@ public sealed record WindowPart(int Partition, long Start, long First, long End,
     public byte[] Key => Encoding.ASCII.GetBytes(FormattableString.Invariant($"{Partition}/{Start}"));
 
     /// <summary>Reads a part.</summary>
-    /// <exception cref="InvalidDataException">It is none.</exception>
+    /// <exception cref="InvalidDataException">The bytes are not a part.</exception>
     public static WindowPart Read(ReadOnlySpan<byte> value)
     {
         var tally = new RecordTally();

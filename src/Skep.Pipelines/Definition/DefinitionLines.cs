@@ -6,13 +6,13 @@ namespace Skep.Pipelines.Definition;
 /// <summary>A setting of a definition: <c>key = value</c>.</summary>
 internal readonly record struct DefinitionLine(int Number, string Key, string Value);
 
-/// <summary>Reads the lines of a definition as people save and type them.</summary>
+/// <summary>Parses the lines of a definition, tolerating common encodings and typing styles.</summary>
 internal static class DefinitionLines
 {
     private const int MaxBytes = 64 * 1024;
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <exception cref="DefinitionException">A line is no setting.</exception>
+    /// <exception cref="DefinitionException">A line is not a setting.</exception>
     public static IEnumerable<DefinitionLine> Read(ReadOnlyMemory<byte> file)
     {
         if (file.Length > MaxBytes)
@@ -49,7 +49,7 @@ internal static class DefinitionLines
         }
     }
 
-    // Editors of Windows save UTF-16, with or without its mark.
+    // Windows editors save UTF-16, with or without a byte order mark.
     private static string Decode(ReadOnlySpan<byte> file) => file switch
     {
         [0xff, 0xfe, ..] => Encoding.Unicode.GetString(file[2..]),
@@ -84,7 +84,7 @@ internal static class DefinitionLines
         return line;
     }
 
-    // Only quotes around the whole value are taken away: those within a filter belong to it.
+    // Only quotes around the whole value are removed: those within a filter belong to it.
     private static string Unquoted(string value)
     {
         return value.Length > 1 && value.AsSpan(1).IndexOfAny(QuoteMarks.ClosersOf(value[0])) == value.Length - 2

@@ -103,7 +103,7 @@ public static class DefinitionReader
             ? name
             : throw new FormatException($"a topic has at most {MaxTopicLength} letters, digits, dots, - and _");
 
-    // People write "1 m" as well as "1m".
+    // Users write "1 m" as well as "1m".
     private static TimeSpan Time(string text, TimeSpan min, TimeSpan max) =>
         GoDuration.TryParse(text.Replace(" ", "", StringComparison.Ordinal), out Google.Protobuf.WellKnownTypes.Duration? time)
             && time.ToTimeSpan() is var span && span >= min && span <= max && span.Ticks % TimeSpan.TicksPerMillisecond == 0

@@ -14,7 +14,6 @@ public sealed record PipelineDefinition
     // The program itself, and the records that it has just read.
     private const long FixedBytes = 128L * 1024 * 1024;
 
-    /// <summary>Its name.</summary>
     public required string Name { get; init; }
 
     /// <summary>The topic whose records are counted.</summary>

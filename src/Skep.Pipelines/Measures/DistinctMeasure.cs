@@ -4,10 +4,8 @@ using Skep.Sketches;
 namespace Skep.Pipelines.Measures;
 
 /// <summary>Counts distinct keys.</summary>
-/// <param name="sketch">What has been counted.</param>
 public sealed class DistinctMeasure(HyperLogLog sketch) : Measure
 {
-    /// <summary>What has been counted.</summary>
     public HyperLogLog Sketch => sketch;
 
     public override void Add(ReadOnlySpan<byte> key) => sketch.Add(key);

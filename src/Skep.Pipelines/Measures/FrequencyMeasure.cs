@@ -8,7 +8,6 @@ public sealed class FrequencyMeasure(IReadOnlyList<string> keys) : Measure
 {
     private const double Epsilon = 5e-5;
 
-    /// <summary>What has been counted.</summary>
     public CountMinSketch Sketch { get; } = new(Epsilon);
 
     public override void Add(ReadOnlySpan<byte> key) => Sketch.Add(key);

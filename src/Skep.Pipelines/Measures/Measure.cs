@@ -5,7 +5,7 @@ namespace Skep.Pipelines.Measures;
 /// <summary>What is counted of the records: a sketch, or their number.</summary>
 public abstract class Measure
 {
-    /// <summary>The longest key that is taken, in bytes.</summary>
+    /// <summary>The maximum key length.</summary>
     public virtual int MaxKeyBytes => int.MaxValue;
 
     /// <summary>Counts a record.</summary>
@@ -17,6 +17,6 @@ public abstract class Measure
     /// <summary>Saves it, for <see cref="MeasureChoice.Read"/>.</summary>
     public abstract byte[] ToBytes();
 
-    /// <summary>Writes the answer with its bounds, as fields of the object that is open.</summary>
+    /// <summary>Writes the result with its bounds, as fields of the object that is open.</summary>
     public abstract void WriteAnswer(Utf8JsonWriter writer);
 }

@@ -9,7 +9,7 @@ public sealed class MeasureChoice
     private const int DefaultKeys = 10;
     private const string Distinct = "distinct", Top = "top", Count = "count";
 
-    // The registers of a HyperLogLog, and what lies around them.
+    // The registers of a HyperLogLog, and their overhead.
     private const long DistinctBytes = 24 * 1024;
 
     private readonly string _kind;
@@ -21,7 +21,7 @@ public sealed class MeasureChoice
     public long WindowBytes => _kind == Top ? TopMeasure.BytesFor(_keys) : DistinctBytes;
 
     /// <summary>Reads a choice.</summary>
-    /// <exception cref="FormatException">It is none; the message says what was expected.</exception>
+    /// <exception cref="FormatException">It is invalid; the message says what was expected.</exception>
     public static MeasureChoice Parse(string text)
     {
         return text.ToLowerInvariant().Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
@@ -45,7 +45,7 @@ public sealed class MeasureChoice
     };
 
     /// <summary>Reads what <see cref="Measure.ToBytes"/> has saved.</summary>
-    /// <exception cref="InvalidDataException">It is of another measure, or damaged.</exception>
+    /// <exception cref="InvalidDataException">It is of another measure, or corrupt.</exception>
     public Measure Read(ReadOnlySpan<byte> saved)
     {
         try

@@ -4,12 +4,10 @@ using Skep.Sketches;
 
 namespace Skep.Pipelines.Measures;
 
-/// <summary>Writes the answers of sketches, each with its bounds, as fields of the JSON object that is open.</summary>
+/// <summary>Writes the results of sketches, each with its bounds, as fields of the JSON object that is open.</summary>
 public static class SketchJson
 {
     /// <summary>Writes an estimated number of distinct keys.</summary>
-    /// <param name="writer">Receives the fields.</param>
-    /// <param name="estimate">The number.</param>
     /// <param name="what">The name of its field.</param>
     public static void Write(Utf8JsonWriter writer, Estimate estimate, string what)
     {
@@ -20,8 +18,6 @@ public static class SketchJson
     }
 
     /// <summary>Writes the most frequent keys.</summary>
-    /// <param name="writer">Receives the fields.</param>
-    /// <param name="sketch">What has been counted.</param>
     /// <param name="count">How many keys.</param>
     public static void Write(Utf8JsonWriter writer, HeavyHitters sketch, int count)
     {
@@ -41,8 +37,6 @@ public static class SketchJson
     }
 
     /// <summary>Writes how often keys occur.</summary>
-    /// <param name="writer">Receives the fields.</param>
-    /// <param name="sketch">What has been counted.</param>
     public static void Write(Utf8JsonWriter writer, CountMinSketch sketch, IReadOnlyList<string> keys)
     {
         writer.WriteStartArray("keys");
@@ -61,7 +55,7 @@ public static class SketchJson
         writer.WriteNumber("total", sketch.Total);
     }
 
-    /// <summary>The most that any key can have been counted that is not among the most frequent.</summary>
+    /// <summary>The upper bound for the count of any key that is not among the most frequent.</summary>
     public static long OthersAtMost(HeavyHitters sketch, int count) =>
         sketch.Top(count + 1) is { } more && more.Count > count ? Math.Max(more[count].Count, sketch.Floor) : sketch.Floor;
 }

@@ -5,9 +5,8 @@ using Skep.Pipelines.Measures;
 namespace Skep.Pipelines.Merging;
 
 /// <summary>
-/// Merges the parts of each window, in the order of the topic that holds them. So whoever merges them again gets the same result.
+/// Merges the parts of each window, in the order of the topic that holds them. So a repeated merge gives the same result.
 /// </summary>
-/// <param name="definition">The pipeline.</param>
 /// <param name="written">The results of all windows before this time are written.</param>
 public sealed class WindowMerger(PipelineDefinition definition, long written)
 {

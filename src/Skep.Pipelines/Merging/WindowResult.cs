@@ -8,8 +8,8 @@ namespace Skep.Pipelines.Merging;
 
 /// <summary>What all partitions have in a window.</summary>
 /// <param name="Start">Its start, in milliseconds since 1970.</param>
-/// <param name="Measure">The answer.</param>
-/// <param name="Tally">What became of the records.</param>
+/// <param name="Measure">The merged sketch or count.</param>
+/// <param name="Tally">The outcomes of the records.</param>
 /// <param name="Offsets">Which records it covers.</param>
 public sealed record WindowResult(long Start, Measure Measure, RecordTally Tally, IReadOnlyList<OffsetRange> Offsets)
 {

@@ -14,7 +14,7 @@ internal sealed partial class FilterCondition
 
     private static readonly SearchValues<char> EndOfName = SearchValues.Create(" \t<>=!");
 
-    // People try them, and a text with them is rarely meant.
+    // Users try these operators, and rarely mean them literally.
     private static readonly string[] Unknown = [" or ", "&&", "||"];
 
     private readonly string _comparison;
@@ -39,7 +39,7 @@ internal sealed partial class FilterCondition
     /// <summary>Why the condition is probably a mistake; null if it is none.</summary>
     public string? Problem { get; }
 
-    /// <summary>Whether Skep 0.2.0 refuses it, or takes other records by it.</summary>
+    /// <summary>Whether Skep 0.2.0 refuses it, or selects other records with it.</summary>
     public bool IsNewSyntax => Field.IsNewSyntax || _values.Length > 1 || ComparesWithNull
         || (IsEquality && _values[0] is { IsBoolean: true, Bytes: var word } && word.AsSpan().ContainsAnyInRange((byte)'A', (byte)'Z'));
 
@@ -49,7 +49,7 @@ internal sealed partial class FilterCondition
 
     private bool ComparesWithNull => IsEquality && _values[0].IsNull;
 
-    /// <summary>Reads a condition, and the "and" behind it.</summary>
+    /// <summary>Reads a condition, and the "and" after it.</summary>
     /// <exception cref="FormatException">The text does not begin with one.</exception>
     public static FilterCondition Read(ref ReadOnlySpan<char> text)
     {
@@ -88,7 +88,7 @@ internal sealed partial class FilterCondition
     }
 
     /// <summary>Checks a record.</summary>
-    /// <returns>Whether the record has what decides.</returns>
+    /// <returns>Whether the record has the field.</returns>
     public JsonSearch Check(ReadOnlySpan<byte> record, out bool holds)
     {
         JsonSearch search = Field.Find(record, out ReadOnlySpan<byte> value, out JsonTokenType type);
@@ -190,7 +190,7 @@ internal sealed partial class FilterCondition
         return values.Count == 0 ? null : throw new FormatException($"\"{whole}\": expected a value in quotes after the comma");
     }
 
-    // It goes on to the next "and".
+    // The value extends to the next "and".
     private static string UnquotedValue(ref ReadOnlySpan<char> text, string whole)
     {
         int end = text.IndexOf(And, StringComparison.OrdinalIgnoreCase);

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Skep.Pipelines.Records;
 
-/// <summary>What became of the search for a field.</summary>
+/// <summary>The result of searching for a field.</summary>
 public enum JsonSearch
 {
     /// <summary>The record has the field.</summary>
@@ -12,7 +12,7 @@ public enum JsonSearch
     /// <summary>The record has no such field, or it is null, an object or an array.</summary>
     Missing,
 
-    /// <summary>The record is no JSON object.</summary>
+    /// <summary>The record is not a JSON object.</summary>
     NotJson,
 
     /// <summary>The objects in the record are nested too deeply.</summary>
@@ -40,7 +40,7 @@ public readonly struct JsonPath
     private readonly PathSteps? _steps;
 
     /// <summary>Reads a path.</summary>
-    /// <exception cref="FormatException">It is none.</exception>
+    /// <exception cref="FormatException">The path is invalid.</exception>
     public JsonPath(string path)
     {
         // As jq writes it.
@@ -66,7 +66,7 @@ public readonly struct JsonPath
     /// <summary>The path as it was written.</summary>
     public string Text { get; }
 
-    /// <summary>Why the path is probably a mistake, which only a field with this very name would match; null if it is none.</summary>
+    /// <summary>Why the path is probably a mistake, which only a field with exactly this name would match; null if it is none.</summary>
     public string? Problem { get; }
 
     /// <summary>Whether Skep 0.2.0 finds other values by it.</summary>
@@ -76,7 +76,7 @@ public readonly struct JsonPath
     /// <param name="value">Its value, until this thread searches again.</param>
     public JsonSearch Find(ReadOnlySpan<byte> record, out ReadOnlySpan<byte> value) => Find(record, out value, out _);
 
-    /// <summary>Finds the field, and also tells its type: <see cref="JsonTokenType.None"/> if the record lacks it.</summary>
+    /// <summary>Finds the field, and also returns its type: <see cref="JsonTokenType.None"/> if the record lacks it.</summary>
     internal JsonSearch Find(ReadOnlySpan<byte> record, out ReadOnlySpan<byte> value, out JsonTokenType type)
     {
         value = default;

@@ -1,6 +1,6 @@
 namespace Skep.Pipelines.Records;
 
-/// <summary>The quotes that people type, and those that editors and websites make of them.</summary>
+/// <summary>The quotes that users type, and the typographic ones that editors and websites substitute.</summary>
 internal static class QuoteMarks
 {
     /// <summary>What ends a text that begins with a character; empty if that is no quote.</summary>

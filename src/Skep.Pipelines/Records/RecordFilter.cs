@@ -15,17 +15,17 @@ public sealed class RecordFilter
     /// <summary>The filter as it was written.</summary>
     public string Text { get; }
 
-    /// <summary>Why the filter is probably a mistake that takes no record; null if it is none.</summary>
+    /// <summary>Why the filter is probably a mistake that matches no record; null if it is none.</summary>
     public string? Problem => _conditions.Select(static c => c.Problem).FirstOrDefault(static p => p is not null)
         ?? (Array.Find(_conditions, c => _conditions.Any(c.Excludes)) is { } excluding
             ? $"the conditions on {excluding.Field.Text} exclude each other; for one of several values, write status = 500, 502"
             : null);
 
-    /// <summary>Whether Skep 0.2.0 refuses it, or takes other records by it.</summary>
+    /// <summary>Whether Skep 0.2.0 refuses it, or selects other records with it.</summary>
     internal bool IsNewSyntax => _conditions.Any(static c => c.IsNewSyntax);
 
     /// <summary>Reads a filter.</summary>
-    /// <exception cref="FormatException">It is none; the message says what was expected.</exception>
+    /// <exception cref="FormatException">It is invalid; the message says what was expected.</exception>
     public static RecordFilter Parse(string text)
     {
         var conditions = new List<FilterCondition>();

@@ -5,12 +5,10 @@ namespace Skep.Pipelines.Running;
 
 /// <summary>
 /// Counts the partitions of one slot. At a window's end it commits which records the window has, then writes what it counted of them, then
-/// commits where the next one begins. Wherever it is killed, the next one counts the same again.
+/// commits where the next one begins. Wherever it is killed, its successor repeats the same count.
 /// </summary>
-/// <param name="definition">The pipeline.</param>
 /// <param name="slot">The slot of the service, from 1 on.</param>
-/// <param name="streams">The brokers.</param>
-/// <param name="unpack">Unpacks compressed batches.</param>
+/// <param name="unpack">Decompresses batches.</param>
 public sealed class CountingTask(
     PipelineDefinition definition, int slot, IPipelineStreams streams, BatchUnpacker unpack, TimeProvider time)
 {
@@ -28,8 +26,8 @@ public sealed class CountingTask(
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Reads and counts what there is, and writes what has ended.</summary>
-    /// <exception cref="IOException">A broker is away. Call it again a moment later.</exception>
+    /// <summary>Reads and counts the available records, and writes the closed windows.</summary>
+    /// <exception cref="IOException">A broker is unreachable. Retry shortly.</exception>
     public async Task StepAsync(CancellationToken ct)
     {
         await FindPartitionsAsync(ct);
@@ -48,7 +46,7 @@ public sealed class CountingTask(
             {
                 await EndAsync(await WithoutOvertakenAsync(ended, ct), ct);
 
-                // The rest of what was fetched, unless the partition waits, or goes on at an earlier place.
+                // The rest of what was fetched, unless the partition waits, or continues at an earlier place.
                 foreach (FetchedRecords records in fetched)
                 {
                     Counted partition = _partitions[records.Partition];
@@ -61,7 +59,7 @@ public sealed class CountingTask(
         }
         catch
         {
-            // What was written is not known. The committed places are.
+            // It is unknown what was written, but the committed positions are known.
             _partitions.Clear();
             _partitionsAt = default;
             throw;
@@ -149,14 +147,14 @@ public sealed class CountingTask(
         return moved;
     }
 
-    // Where to go on in a log that ends before the partition's place. If nothing is committed of it, the topic was made anew. Otherwise the
-    // log has lost its last records, as when a broker without copies loses its disk.
+    // Where to continue in a log that ends before the partition's position. If nothing is committed for it, the topic was recreated.
+    // Otherwise the log has lost its last records, as when an unreplicated broker loses its disk.
     private static Place PlaceIn(FetchedRecords records, long first, Counted partition) =>
         partition.Committed is not { } known ? new Place(first, partition.Counter.After)
         : known.Offset < records.End ? known with { End = Math.Min(known.End, records.End) }
         : new Place(records.End, known.After);
 
-    // A task that was frozen, or cut off, finds here that another one has gone on.
+    // A task that was frozen or partitioned finds here that another one has advanced.
     private async Task<List<Counted>> WithoutOvertakenAsync(List<Counted> partitions, CancellationToken ct)
     {
         if (partitions.Count == 0)

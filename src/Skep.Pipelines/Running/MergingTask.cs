@@ -6,29 +6,27 @@ using Skep.Pipelines.Merging;
 namespace Skep.Pipelines.Running;
 
 /// <summary>Merges the parts of each window when all partitions have ended it, and writes the result.</summary>
-/// <param name="definition">The pipeline.</param>
-/// <param name="streams">The brokers.</param>
-/// <param name="unpack">Unpacks compressed batches.</param>
+/// <param name="unpack">Decompresses batches.</param>
 public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams streams, BatchUnpacker unpack)
 {
-    // Results are written together until they have so many bytes.
+    // Results are written together until they have this many bytes.
     private const int MaxBytes = 1024 * 1024;
 
     private WindowMerger? _merger;
     private long _next;
 
     /// <summary>Reads the parts that there are, and writes the results that are complete.</summary>
-    /// <exception cref="IOException">A broker is away. Call it again a moment later.</exception>
+    /// <exception cref="IOException">A broker is unreachable. Retry shortly.</exception>
     public async Task StepAsync(CancellationToken ct)
     {
         try
         {
-            // The places come first: what they say has ended is in the topic for parts by then.
+            // The positions are read first: every window that they mark as closed is then in the topic for parts.
             PipelinePlaces places = await PipelinePlaces.ReadAsync(definition, streams, ct);
             int partitions = await streams.PartitionsAsync(definition.Source, ct);
             if (_merger is null || _merger.Written < places.Written)
             {
-                // It begins, or another task has written results meanwhile.
+                // This task is starting, or another one has written results meanwhile.
                 (_merger, _next) = (new WindowMerger(definition, places.Written), places.NextPart);
             }
 
@@ -101,7 +99,7 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
                 await streams.WriteAsync(definition.Target, results, ct);
             }
 
-            // Partitions that wait for the results go on by this, also where no window had records.
+            // This unblocks partitions that wait for the results, even if no window had records.
             await streams.CommitAsync(
                 [new CommittedText(definition.PartsTopic, 0, merger.FirstNeeded(_next), new Place(0, merger.Written).Text)],
                 ct);

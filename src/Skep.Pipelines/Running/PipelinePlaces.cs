@@ -3,7 +3,7 @@ using Skep.Pipelines.Definition;
 
 namespace Skep.Pipelines.Running;
 
-/// <summary>How far a pipeline is, as its consumer group has it.</summary>
+/// <summary>A pipeline's progress, from its consumer group's offsets.</summary>
 public sealed class PipelinePlaces
 {
     private readonly Dictionary<int, Place> _places = [];
@@ -21,7 +21,7 @@ public sealed class PipelinePlaces
     /// <summary>How far the partition is that is furthest.</summary>
     public long Latest => _places.Values.Select(static p => p.After).DefaultIfEmpty().Max();
 
-    /// <summary>Asks the brokers.</summary>
+    /// <summary>Fetches the committed offsets.</summary>
     public static async Task<PipelinePlaces> ReadAsync(PipelineDefinition definition, IPipelineStreams streams, CancellationToken ct)
     {
         var places = new PipelinePlaces();
@@ -41,7 +41,7 @@ public sealed class PipelinePlaces
         return places;
     }
 
-    /// <summary>Where a partition was left; null for one that is new.</summary>
+    /// <summary>A partition's position; null for a new one.</summary>
     public Place? Of(int partition) => _places.TryGetValue(partition, out Place place) ? place : null;
 
     /// <summary>The start of the earliest window that any partition can add to.</summary>

@@ -17,7 +17,7 @@ internal enum MessageType : byte
     ReadIndex = 11,
     ReadIndexResponse = 12,
 
-    /// <summary>The commit index, for a follower that has the entries; no answer is expected.</summary>
+    /// <summary>The commit index, for a follower that has the entries; no response is expected.</summary>
     Commit = 13,
 }
 

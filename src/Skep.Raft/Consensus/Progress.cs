@@ -37,7 +37,7 @@ internal sealed class Progress(CoreOptions options, ulong next, long nowMs)
     /// </summary>
     public ulong Awaited { get; set; }
 
-    /// <summary>Whether a probe waits for its answer.</summary>
+    /// <summary>Whether a probe waits for its response.</summary>
     public bool ProbeSent { get; set; }
 
     /// <summary>The index of the snapshot that is in flight; 0 for none.</summary>

@@ -1,6 +1,6 @@
 namespace Skep.Raft;
 
-/// <summary>Another process (or another log in this one) has the folder open.</summary>
+/// <summary>Another process (or another log in this one) has the directory open.</summary>
 public sealed class LogLockedException : RaftLogException
 {
     internal LogLockedException(string directory, string holder)

@@ -92,7 +92,7 @@ internal sealed class GroupTicker : IDisposable
     {
         lock (_gate)
         {
-            // A tick that is due already is under way.
+            // A tick that is due already is in progress.
             if (group.DueMs > NowMs)
             {
                 group.DueMs = atMs;

@@ -29,7 +29,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
     // The core is full or is transferring the leadership, so the batch and the queue wait.
     private bool _isBatchHeld;
 
-    // The term in which this member leads; 0 where it does not.
+    // The term in which this member leads; 0 if it does not.
     private ulong _leadingTerm;
 
     /// <summary>How many commands wait.</summary>
@@ -46,7 +46,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
     public void Close(Exception? error) => _queue.Writer.TryComplete(error);
 
     /// <summary>Proposes as many queued commands as the core accepts.</summary>
-    /// <param name="full">Why nothing can be written to this member's disk; null where it can.</param>
+    /// <param name="full">Why nothing can be written to this member's disk; null if it can.</param>
     public void Propose(LogFullException? full)
     {
         while (true)

@@ -9,7 +9,7 @@ namespace Skep.Raft;
 /// <summary>How to open a member's log and its connections to the other members.</summary>
 public sealed record RaftHostOptions
 {
-    /// <summary>The folder of the log. If it does not exist, it is made with mode 0700.</summary>
+    /// <summary>The directory of the log. If it does not exist, it is made with mode 0700.</summary>
     public required string Directory { get; init; }
 
     /// <summary>The key of 32 random bytes with which new files are encrypted.</summary>
@@ -22,7 +22,7 @@ public sealed record RaftHostOptions
     public required RaftMember Member { get; init; }
 
     /// <summary>
-    /// Opens an authenticated connection to a member, which passes its end to <see cref="RaftHost.ServeAsync"/>. Set a time-out of some
+    /// Opens an authenticated connection to a member, which passes its end to <see cref="RaftHost.ServeAsync"/>. Set a timeout of some
     /// seconds on both ends (TCP_USER_TIMEOUT): until a broken connection fails, all messages written to it are lost.
     /// </summary>
     public required Func<RaftMember, CancellationToken, Task<Stream>> Dial { get; init; }
@@ -39,7 +39,7 @@ public sealed record RaftHostOptions
     /// <summary>The size of a preallocated file of the log.</summary>
     public int SegmentSizeBytes { get; init; } = LogEngineOptions.DefaultSegmentSizeBytes;
 
-    /// <summary>The seed of the random election time-outs; a different one at each start by default.</summary>
+    /// <summary>The seed of the random election timeouts; a different one at each start by default.</summary>
     public int Seed { get; init; } = System.Security.Cryptography.RandomNumberGenerator.GetInt32(int.MaxValue);
 
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
@@ -91,8 +91,8 @@ public sealed class RaftHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Opens the log, or begins one in an empty folder.</summary>
-    /// <exception cref="RaftLogException">The folder cannot be opened; the derived type and message say why.</exception>
+    /// <summary>Opens the log, or begins one in an empty directory.</summary>
+    /// <exception cref="RaftLogException">The directory cannot be opened; the derived type and message say why.</exception>
     public static async Task<RaftHost> OpenAsync(RaftHostOptions options, CancellationToken ct = default)
     {
         var engine = new LogEngineOptions(new DataKeys(options.DataKey, options.OlderDataKeys))
@@ -113,12 +113,12 @@ public sealed class RaftHost : IAsyncDisposable
     }
 
     /// <summary>Opens a group. The state machine is restored from the snapshot and the committed entries in the log.</summary>
-    /// <exception cref="ArgumentException">The election time-out is too short for the heartbeats.</exception>
+    /// <exception cref="ArgumentException">The election timeout is too short for the heartbeats.</exception>
     public async Task<ReplicaGroup> OpenGroupAsync(ReplicaGroupOptions options, IStateMachine machine, CancellationToken ct = default)
     {
         if (options.ElectionTimeoutMs < 6L * options.HeartbeatMs)
         {
-            // An idle leader skips up to four heartbeats, and steps down when it has received nothing for an election time-out.
+            // An idle leader skips up to four heartbeats, and steps down when it has received nothing for an election timeout.
             throw new ArgumentException(
                 $"the election timeout of {options.ElectionTimeoutMs} ms must be at least six heartbeats, {6L * options.HeartbeatMs} ms",
                 nameof(options));
@@ -185,7 +185,7 @@ public sealed class RaftHost : IAsyncDisposable
         }
     }
 
-    // Members with equal election time-outs would all request votes at the same time, and split them. So the seeds must differ even where
+    // Members with equal election timeouts would all request votes at the same time, and split them. So the seeds must differ even where
     // the ids differ by one bit, or where a member's seed equals its id: each part is mixed in before the next one is added.
     internal static int Mix(ulong seed, ulong member, ulong group)
     {
@@ -200,7 +200,7 @@ public sealed class RaftHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Whether the connection to a member is open, and the member has not left requests for votes unanswered for seconds. Also true if no
+    /// Whether the connection to a member is open, and the member has not left requests for votes pending for seconds. Also true if no
     /// message has been sent to it yet.
     /// </summary>
     public bool IsConnected(ulong member) => _transport.IsConnected(member);

@@ -2,10 +2,10 @@ using Skep.Raft.Log;
 
 namespace Skep.Raft;
 
-/// <summary>The log of a stopped member, and the member that goes on with it.</summary>
+/// <summary>The log of a stopped member, and the member that continues with it.</summary>
 public sealed record RaftRecoveryOptions
 {
-    /// <summary>Folder of the log.</summary>
+    /// <summary>Directory of the log.</summary>
     public required string Directory { get; init; }
 
     /// <summary>32 random bytes under which new files are encrypted.</summary>
@@ -33,7 +33,7 @@ public sealed record RaftRecovered(IReadOnlyList<RaftMember> GivenUp, ulong Last
     /// <summary>Entries that are kept although it is not known whether they were committed.</summary>
     public ulong UncertainEntries => LastIndex > CommitIndex ? LastIndex - CommitIndex : 0;
 
-    /// <summary>The groups whose members were changed; empty where this member was the only one of every group already.</summary>
+    /// <summary>The groups whose members were changed; empty if this member was the only one of every group already.</summary>
     public IReadOnlyList<ulong> ChangedGroupIds { get; init; } = [];
 }
 
@@ -135,12 +135,12 @@ public static class RaftRecovery
     }
 
     /// <summary>Begins a log with a snapshot, of a group whose only voter is this member.</summary>
-    /// <param name="options">The member; its folder must hold no log.</param>
+    /// <param name="options">The member; its directory must hold no log.</param>
     /// <param name="index">The last entry in the snapshot, at least 1.</param>
     /// <param name="term">Its term, at least 1.</param>
     /// <param name="write">Writes the state machine's bytes.</param>
     /// <param name="ct">Cancels; the directory must then be deleted.</param>
-    /// <exception cref="InvalidOperationException">The folder holds a log.</exception>
+    /// <exception cref="InvalidOperationException">The directory holds a log.</exception>
     /// <exception cref="RaftLogException">The log cannot be written.</exception>
     public static Task SeedAsync(
         RaftRecoveryOptions options,
@@ -150,13 +150,13 @@ public static class RaftRecovery
         CancellationToken ct = default) => SeedAsync(options, index, term, write, [], ct);
 
     /// <summary>Begins a log with a snapshot of each of several groups, whose only voter is this member.</summary>
-    /// <param name="options">The member; its folder must hold no log.</param>
+    /// <param name="options">The member; its directory must hold no log.</param>
     /// <param name="index">The last entry in the snapshot of the member's first group, at least 1.</param>
     /// <param name="term">The term of all groups, at least 1.</param>
     /// <param name="write">Writes the bytes of the first group's state machine.</param>
     /// <param name="others">The other groups.</param>
     /// <param name="ct">Cancels; the directory must then be deleted.</param>
-    /// <exception cref="InvalidOperationException">The folder holds a log.</exception>
+    /// <exception cref="InvalidOperationException">The directory holds a log.</exception>
     /// <exception cref="RaftLogException">The log cannot be written.</exception>
     public static async Task SeedAsync(
         RaftRecoveryOptions options,

@@ -59,7 +59,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     private readonly PeerSnapshots _peerSnapshots;
     private readonly SemaphoreSlim _snapshotGate = new(1, 1);
 
-    // Turns, and the ticks that trigger a turn when nothing else does: for heartbeats, elections and time-outs.
+    // Turns, and the ticks that trigger a turn when nothing else does: for heartbeats, elections and timeouts.
     private readonly SerialWork _work;
     private readonly TickPace _pace;
     private readonly GroupTicker _ticker;
@@ -268,7 +268,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
         _transport.SendAside(member, _options.GroupId, bytes);
     }
 
-    /// <summary>What this member, as leader, knows of the members; empty where it does not lead.</summary>
+    /// <summary>What this member, as leader, knows of the members; empty if it does not lead.</summary>
     public async Task<IReadOnlyList<ReplicaProgress>> ReadProgressAsync(CancellationToken ct = default)
     {
         var done = new TaskCompletionSource<IReadOnlyList<ReplicaProgress>>(TaskCreationOptions.RunContinuationsAsynchronously);

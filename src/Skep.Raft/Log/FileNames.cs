@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Skep.Raft.Log;
 
-/// <summary>The names of the files in a log's folder. A file whose name ends in .tmp is incomplete.</summary>
+/// <summary>The names of the files in a log's directory. A file whose name ends in .tmp is incomplete.</summary>
 internal static class FileNames
 {
     public const string Temporary = ".tmp";

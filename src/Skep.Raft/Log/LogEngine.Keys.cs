@@ -11,7 +11,7 @@ internal sealed partial class LogEngine
     /// Encrypts everything with another data key from here on: begins a new segment, and deletes the segments that are not needed. A
     /// repeated call, after a failure or a restart, continues where the earlier one stopped.
     /// </summary>
-    /// <exception cref="LogFullException">There is no room for a segment; the current one stays in use.</exception>
+    /// <exception cref="LogFullException">There is no space for a segment; the current one stays in use.</exception>
     public void UseKey(ReadOnlyMemory<byte> key)
     {
         ThrowIfFailed();

@@ -29,7 +29,7 @@ internal sealed partial class LogEngine
     }
 
     /// <summary>Reads entries of a group from an index on: at least one, if any, and more from the same file if they fit.</summary>
-    /// <exception cref="LogCorruptException">A record is damaged on disk.</exception>
+    /// <exception cref="LogCorruptException">A record is corrupt on disk.</exception>
     public IReadOnlyList<LogRecord> ReadEntries(ulong group, ulong fromIndex, int maxSizeBytes)
     {
         lock (_gate)

@@ -6,20 +6,20 @@ internal sealed partial class LogEngine
 {
     private readonly List<LogRecord> _tail = [];
 
-    /// <summary>Whether an incomplete record followed the last sound one, as a crash leaves it.</summary>
+    /// <summary>Whether an incomplete record followed the last valid one, as a crash leaves it.</summary>
     public bool TornTailWasCut { get; private set; }
 
     /// <summary>The number of records found at opening.</summary>
     public long RecoveredRecords { get; private set; }
 
     /// <summary>
-    /// Opens the folder's log, or creates one. An incomplete record at the end is truncated; any other damage is refused. The last batch is
-    /// written again into the new segment: after a failed sync it may be in the kernel's cache and not on the disk.
+    /// Opens the directory's log, or creates one. An incomplete record at the end is truncated; any other corruption is refused. The last
+    /// batch is written again into the new segment: after a failed sync it may be in the kernel's cache and not on the disk.
     /// </summary>
-    /// <exception cref="LogCorruptException">A durable record is missing or damaged.</exception>
+    /// <exception cref="LogCorruptException">A durable record is missing or corrupt.</exception>
     /// <exception cref="WrongDataKeyException">The files are encrypted with another key.</exception>
     /// <exception cref="LogVersionException">This build does not know the format.</exception>
-    /// <exception cref="LogFullException">There is no room for a new segment.</exception>
+    /// <exception cref="LogFullException">There is no space for a new segment.</exception>
     public static LogEngine Open(IDisk disk, LogEngineOptions options)
     {
         var engine = new LogEngine(disk, options);

@@ -4,7 +4,7 @@ using Skep.Linux;
 namespace Skep.Raft.Log;
 
 /// <summary>
-/// The log of all groups of a process, in one folder. It appends records with one sync per call, and reads entries. One thread writes;
+/// The log of all groups of a process, in one directory. It appends records with one sync per call, and reads entries. One thread writes;
 /// any thread reads. It has no threads or clock of its own, so that a simulation can run it on a simulated disk.
 /// </summary>
 internal sealed partial class LogEngine : IDisposable
@@ -121,7 +121,7 @@ internal sealed partial class LogEngine : IDisposable
     public (ulong Segment, long OffsetBytes) End => _writer is { } writer ? (writer.Segment.Sequence, writer.EndBytes) : default;
 
     /// <summary>Carries out one request: a truncation, the marker of a snapshot, or records to append.</summary>
-    /// <exception cref="LogFullException">There is no room; nothing was written.</exception>
+    /// <exception cref="LogFullException">There is no space; nothing was written.</exception>
     /// <exception cref="LogFailedException">The log has failed, in this call or earlier.</exception>
     public void Store(IReadOnlyList<LogRecord> records)
     {
@@ -140,7 +140,7 @@ internal sealed partial class LogEngine : IDisposable
     }
 
     /// <summary>Writes and syncs records.</summary>
-    /// <exception cref="LogFullException">There is no room; nothing was written.</exception>
+    /// <exception cref="LogFullException">There is no space; nothing was written.</exception>
     /// <exception cref="LogFailedException">The log has failed, in this call or earlier.</exception>
     public void Append(IReadOnlyList<LogRecord> records)
     {

@@ -51,7 +51,7 @@ internal sealed class RaftLog : IDisposable
 
     public int QueueDepth => _requests.Reader.Count;
 
-    /// <summary>Opens the log of a folder, and blocks until it has read it.</summary>
+    /// <summary>Opens the log of a directory, and blocks until it has read it.</summary>
     public static RaftLog Open(string directory, LogEngineOptions options, int maxQueued, Action<TimeSpan> onSync)
     {
         var disk = new PosixDisk(directory);
@@ -70,7 +70,7 @@ internal sealed class RaftLog : IDisposable
     }
 
     /// <summary>Appends records. The task completes when they are durable.</summary>
-    /// <exception cref="LogFullException">There is no room. Nothing was written, and a later append may succeed.</exception>
+    /// <exception cref="LogFullException">There is no space. Nothing was written, and a later append may succeed.</exception>
     /// <exception cref="LogFailedException">The log has failed, and refuses every write.</exception>
     public Task AppendAsync(IReadOnlyList<LogRecord> records, CancellationToken ct) => AppendAsync(new LogRequest(records), ct);
 

@@ -16,7 +16,7 @@ internal sealed class SegmentWriter(Segment segment, FrameCipher cipher, long si
 
     public long SizeBytes => sizeBytes;
 
-    /// <summary>Encrypts a batch for the current end, and moves the end behind it even if the write fails later.</summary>
+    /// <summary>Encrypts a batch for the current end, and moves the end after it even if the write fails later.</summary>
     /// <param name="output">Receives the bytes.</param>
     /// <param name="frames">Receives the frame of each record.</param>
     public void Frame(IReadOnlyList<LogRecord> records, ArrayBufferWriter<byte> output, List<FrameHeader> frames)

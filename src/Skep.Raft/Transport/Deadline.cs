@@ -4,7 +4,7 @@ namespace Skep.Raft.Transport;
 internal static class Deadline
 {
     /// <exception cref="IOException">The deadline expired.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <exception cref="OperationCanceledException">It was canceled.</exception>
     public static async Task KeepAsync(Func<CancellationToken, ValueTask> action, TimeSpan time, TimeProvider clock, CancellationToken ct)
     {
         using var timer = new CancellationTokenSource(time, clock);

@@ -13,7 +13,7 @@ internal sealed class FrameReader(Stream stream)
     public bool HasMore => _end > _begin;
 
     /// <summary>Reads the next frame into memory of its own.</summary>
-    /// <returns>null where the stream ends between two frames.</returns>
+    /// <returns>null if the stream ends between two frames.</returns>
     /// <exception cref="InvalidDataException">The length is invalid.</exception>
     /// <exception cref="EndOfStreamException">The stream ends within a frame.</exception>
     public async ValueTask<(ulong Group, byte[] Payload)?> ReadAsync(CancellationToken ct)

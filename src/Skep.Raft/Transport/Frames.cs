@@ -26,7 +26,7 @@ internal static class Frames
     }
 
     /// <summary>Reads the next frame into memory of its own.</summary>
-    /// <returns>null where the stream ends between two frames.</returns>
+    /// <returns>null if the stream ends between two frames.</returns>
     /// <exception cref="InvalidDataException">The length is invalid.</exception>
     /// <exception cref="EndOfStreamException">The stream ends within a frame.</exception>
     public static async ValueTask<(ulong Group, byte[] Payload)?> ReadAsync(Stream stream, byte[] head, CancellationToken ct)

@@ -1,7 +1,7 @@
 namespace Skep.Raft.Transport;
 
 /// <summary>
-/// Opens a stream to a member at one of its addresses. An address that does not answer must not hold up the next one, so each is tried a
+/// Opens a stream to a member at one of its addresses. An address that does not respond must not hold up the next one, so each is tried a
 /// moment after the one before, or as soon as that has failed. The first stream wins.
 /// </summary>
 internal static class PeerDialling
@@ -17,7 +17,7 @@ internal static class PeerDialling
     /// <param name="dial">Opens a stream to a member at the address given, authenticated both ways.</param>
     /// <returns>The stream, and its address.</returns>
     /// <exception cref="IOException">It is unreachable; the message lists each address and its error.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <exception cref="OperationCanceledException">It was canceled.</exception>
     public static async Task<(Stream Stream, string Address)> RunAsync(
         ulong member,
         PeerAddresses addresses,

@@ -6,7 +6,7 @@ using Skep.Raft.Consensus;
 namespace Skep.Raft.Transport;
 
 /// <summary>
-/// Sends messages to one peer, on one long-lived stream. The thread that has queued messages writes them itself. If a write is under way,
+/// Sends messages to one peer, on one long-lived stream. The thread that has queued messages writes them itself. If a write is in progress,
 /// everything queued meanwhile leaves in the next one. Beyond a bound messages are dropped: Raft sends each again until it is acknowledged.
 /// </summary>
 internal sealed class PeerSender : IAsyncDisposable
@@ -59,7 +59,7 @@ internal sealed class PeerSender : IAsyncDisposable
         _loop = Task.Run(RunAsync);
     }
 
-    /// <summary>Where the member was reached last; null where it was not yet.</summary>
+    /// <summary>Where the member was reached last; null if it was not yet.</summary>
     public string? Address { get; private set; }
 
     /// <summary>Whether the peer is connected.</summary>

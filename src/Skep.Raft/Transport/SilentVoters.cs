@@ -6,7 +6,7 @@ namespace Skep.Raft.Transport;
 /// </summary>
 internal sealed class SilentVoters
 {
-    /// <summary>How long a peer may leave requests for votes unanswered. A member without a leader repeats them more often.</summary>
+    /// <summary>How long a peer may leave requests for votes pending. A member without a leader repeats them more often.</summary>
     public const int TimeoutMs = 5000;
 
     private readonly Dictionary<ulong, (long FirstMs, long LastMs)> _asked = [];

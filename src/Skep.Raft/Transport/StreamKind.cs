@@ -16,7 +16,7 @@ internal static class StreamKind
         return [kind, checked((byte)address.Length), .. address];
     }
 
-    /// <returns>null where the stream ends before it began.</returns>
+    /// <returns>null if the stream ends before it began.</returns>
     /// <exception cref="InvalidDataException">The stream starts with something else, and must not be trusted.</exception>
     public static async ValueTask<(byte Kind, string Address)?> ReadOpeningAsync(Stream stream, CancellationToken ct)
     {

@@ -130,7 +130,7 @@ public sealed class HyperLogLog
     /// <summary>Reads a sketch that <see cref="ToBytes"/> saved.</summary>
     /// <param name="bytes">The saved bytes.</param>
     /// <param name="seed">The seed of the sketch, if it has one.</param>
-    /// <exception cref="SketchFormatException">The bytes are damaged, contain another kind of sketch, or need another seed.</exception>
+    /// <exception cref="SketchFormatException">The bytes are corrupt, contain another kind of sketch, or need another seed.</exception>
     public static HyperLogLog Parse(ReadOnlySpan<byte> bytes, SketchSeed? seed = null) =>
         OfRedis(Envelope.Open(bytes, SketchKind.HyperLogLog, seed), seed);
 
@@ -146,7 +146,7 @@ public sealed class HyperLogLog
         : throw new InvalidOperationException("Redis does not know the hash function of a keyed sketch; create one without a seed");
 
     /// <summary>Reads a HyperLogLog from the value that Redis's GET returns, sparse or dense.</summary>
-    /// <exception cref="SketchFormatException">The bytes are not a HyperLogLog of Redis, or are damaged.</exception>
+    /// <exception cref="SketchFormatException">The bytes are not a HyperLogLog of Redis, or are corrupt.</exception>
     public static HyperLogLog ParseRedis(ReadOnlySpan<byte> bytes) => OfRedis(bytes, seed: null);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

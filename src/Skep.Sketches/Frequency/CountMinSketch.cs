@@ -153,7 +153,7 @@ public sealed class CountMinSketch
     /// <summary>Reads a sketch that <see cref="ToBytes"/> saved.</summary>
     /// <param name="bytes">The saved bytes.</param>
     /// <param name="seed">The seed of the sketch, if it has one.</param>
-    /// <exception cref="SketchFormatException">The bytes are damaged, contain another kind of sketch, or need another seed.</exception>
+    /// <exception cref="SketchFormatException">The bytes are corrupt, contain another kind of sketch, or need another seed.</exception>
     public static CountMinSketch Parse(ReadOnlySpan<byte> bytes, SketchSeed? seed = null)
     {
         var reader = new PayloadReader(Envelope.Open(bytes, SketchKind.CountMin, seed));

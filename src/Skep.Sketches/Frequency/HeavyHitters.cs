@@ -31,7 +31,7 @@ public sealed class HeavyHitters
     private readonly CountMinSketch _behind;
 
     /// <summary>Creates an empty sketch.</summary>
-    /// <param name="capacity">How many keys to store: about ten times as many as you will ask for.</param>
+    /// <param name="capacity">How many keys to store: about ten times as many as you will query.</param>
     /// <param name="epsilon">ε of the Count-Min sketch for the keys outside the table.</param>
     /// <param name="delta">δ of that Count-Min sketch.</param>
     /// <param name="seed">The seed for the keyed profile; null for the compatible one.</param>
@@ -215,7 +215,7 @@ public sealed class HeavyHitters
     /// <summary>Reads a sketch that <see cref="ToBytes"/> saved.</summary>
     /// <param name="bytes">The saved bytes.</param>
     /// <param name="seed">The seed of the sketch, if it has one.</param>
-    /// <exception cref="SketchFormatException">The bytes are damaged, contain another kind of sketch, or need another seed.</exception>
+    /// <exception cref="SketchFormatException">The bytes are corrupt, contain another kind of sketch, or need another seed.</exception>
     public static HeavyHitters Parse(ReadOnlySpan<byte> bytes, SketchSeed? seed = null)
     {
         var reader = new PayloadReader(Envelope.Open(bytes, SketchKind.HeavyHitters, seed));

@@ -58,7 +58,7 @@ internal readonly struct KeyHasher<TFamily>(SketchSeed? seed)
 /// <summary>Hashes many keys in one call.</summary>
 internal static class ManyKeys
 {
-    /// <summary>Hashes numbers; <paramref name="hashes"/> must have room for all results.</summary>
+    /// <summary>Hashes numbers; <paramref name="hashes"/> must have space for all results.</summary>
     public static void HashMany(this in KeyHasher<XxHash64> hasher, ReadOnlySpan<ulong> keys, Span<ulong> hashes)
     {
         if (hasher.Seed is null)

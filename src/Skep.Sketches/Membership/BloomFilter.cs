@@ -5,7 +5,7 @@ using System.Runtime.Intrinsics.X86;
 namespace Skep.Sketches;
 
 /// <summary>
-/// Tells whether a key was added: "no" is certain, "yes" is wrong with the false-positive rate. It is a split-block Bloom filter; in the
+/// Returns whether a key was added: "no" is certain, "yes" is wrong with the false-positive rate. It is a split-block Bloom filter; in the
 /// compatible profile it has the same bits as a filter in a Parquet file.
 /// <para>Memory: blocks of 32 bytes; about 10.5 bits for each key at a rate of 1 %, and 16.9 at 0.1 %. An operation on a key touches one
 /// cache line.</para>
@@ -191,7 +191,7 @@ public sealed unsafe class BloomFilter
     /// <summary>Reads a filter that <see cref="ToBytes"/> saved.</summary>
     /// <param name="bytes">The saved bytes.</param>
     /// <param name="seed">The seed of the filter, if it has one.</param>
-    /// <exception cref="SketchFormatException">The bytes are damaged, contain another kind of sketch, or need another seed.</exception>
+    /// <exception cref="SketchFormatException">The bytes are corrupt, contain another kind of sketch, or need another seed.</exception>
     public static BloomFilter Parse(ReadOnlySpan<byte> bytes, SketchSeed? seed = null) =>
         OfBits(Envelope.Open(bytes, SketchKind.Bloom, seed), seed);
 
@@ -206,7 +206,7 @@ public sealed unsafe class BloomFilter
 
     /// <summary>Reads a filter in the form in which Parquet files contain it.</summary>
     /// <exception cref="SketchFormatException">
-    /// The header does not describe an uncompressed split-block filter with XXH64, or the bits are cut short.
+    /// The header does not describe an uncompressed split-block filter with XXH64, or the bits are truncated.
     /// </exception>
     public static BloomFilter ParseParquet(ReadOnlySpan<byte> bytes)
     {

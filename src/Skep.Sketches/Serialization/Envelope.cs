@@ -21,7 +21,7 @@ public enum SketchKind
 /// <summary>
 /// The format of all saved sketches; numbers are little-endian. "SKSK", version (1 byte, 1), kind (1), profile (1), 0 (1), the seed's
 /// fingerprint (8; 0 in the compatible profile), the payload's length (8), the payload, and XXH64 of everything before (8). The checksum
-/// only detects accidental damage, so reading also checks every payload for impossible values.
+/// only detects accidental corruption, so reading also checks every payload for impossible values.
 /// </summary>
 internal static class Envelope
 {

@@ -42,7 +42,7 @@ internal sealed partial class Authenticator(Func<AccessState> state, Func<Task<b
         }
     }
 
-    /// <summary>Notes a login that has succeeded.</summary>
+    /// <summary>Records a login that has succeeded.</summary>
     public void Succeed(string user, string host)
     {
         lock (_limit)

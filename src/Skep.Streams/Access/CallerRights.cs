@@ -2,7 +2,7 @@ namespace Skep.Streams.Access;
 
 /// <summary>The permissions of one client.</summary>
 /// <param name="isClosed">Whether ACLs are enforced.</param>
-/// <param name="rights">The ACLs that match the client.</param>
+/// <param name="ACLs">The ACLs that match the client.</param>
 internal sealed class CallerRights(bool isClosed, Right[] rights)
 {
     /// <summary>Whether the client is authorized for an operation.</summary>

@@ -34,8 +34,8 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     private int _clientsPort;
     private int _peersPort;
 
-    /// <exception cref="IOException">The data folder cannot be used.</exception>
-    /// <exception cref="InvalidDataException">The data folder is damaged, or from a later version.</exception>
+    /// <exception cref="IOException">The data directory cannot be used.</exception>
+    /// <exception cref="InvalidDataException">The data directory is corrupt, or from a later version.</exception>
     public LocalBroker(StreamsBrokerOptions options, TimeProvider time, ILogger logger)
     {
         (_options, Time, _logger, _started) = (options, time, logger, time.GetTimestamp());

@@ -82,7 +82,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         Func<bool, (CallInvoker Invoker, IDisposable Channel)> connect, IManagersListener listener, BrokerFaults faults, TimeProvider time,
         ILogger logger) => (_connect, _listener, _faults, _time, _logger) = (connect, listener, faults, time, logger);
 
-    /// <summary>Whether the broker has a session with the managers' leader.</summary>
+    /// <summary>Whether the broker has a session with the leading manager.</summary>
     public bool IsConnected => _out is not null;
 
     public void Start() => _running = RunAsync(_ending.Token);
@@ -95,7 +95,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     public void Reconnect() => _connection?.Abort();
 
     /// <summary>Forwards a client's request to the managers.</summary>
-    /// <returns>The answer's body; empty if there is none.</returns>
+    /// <returns>The response's body; empty if there is none.</returns>
     public async Task<ReadOnlyMemory<byte>> AskAsync(KafkaCall call)
     {
         if (_calls.Count >= MaxWaiting)

@@ -24,7 +24,7 @@ internal static class PeerMessages
 {
     public const int MaxFrameBytes = 160 * 1024 * 1024;
 
-    /// <summary>The length of an answer without its records.</summary>
+    /// <summary>The length of a response without its records.</summary>
     public const int ResponseBytes = 74;
     /// <summary>Opens a connection that proxies a client; its Kafka requests follow.</summary>
     public static void WriteHello(KafkaWriter writer, BrokerIdentity self, ClientPeer client) =>
@@ -97,7 +97,7 @@ internal static class PeerMessages
             IsVersion1 = isVersion1,
         });
 
-    /// <summary>Writes an answer without its records, which follow.</summary>
+    /// <summary>Writes a response without its records, which follow.</summary>
     public static void Write(KafkaWriter writer, PartitionId partition, in LeaderAnswer answer)
     {
         Write(writer, partition, answer.Answer.To, isVersion1: true);

@@ -147,7 +147,7 @@ internal sealed partial class Replica
     // be the next leader.
     private void TellFollowers() => AnswerWhere(HighWatermark, static (request, watermark) => request.HighWatermark < watermark);
 
-    // A follower that has left the in-sync replicas gets an answer without records: if it is alive, it fetches again.
+    // A follower that has left the in-sync replicas gets a response without records: if it is alive, it fetches again.
     private void AskForLife(PartitionState state) => AnswerWhere(state, static (request, now) => !now.InSync.Contains(request.Broker));
 
     private void AnswerWhere<T>(T argument, Func<ReplicaRequest, T, bool> isDue)

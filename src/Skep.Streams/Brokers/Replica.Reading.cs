@@ -144,7 +144,7 @@ internal sealed partial class Replica
         return to;
     }
 
-    // Reads verified batches into a buffer of the shared pool, without the gate.
+    // Reads verified batches into a buffer of the shared pool, without the lock.
     private (byte[]? Buffer, int Length, long Next) Read(in Reading reading, int maxBytes, bool takesLongBatch)
     {
         int size = (int)Math.Max(Math.Min(maxBytes, reading.View?.Length ?? 0), RecordBatch.HeaderBytes);
@@ -167,7 +167,7 @@ internal sealed partial class Replica
         }
     }
 
-    // Reads whole batches, without the gate. If the first one does not fit, it returns minus its length.
+    // Reads whole batches, without the lock. If the first one does not fit, it returns minus its length.
     private int Read(in Reading reading, Span<byte> buffer, bool verifies, out long next)
     {
         LogView? view = reading.View;
@@ -206,6 +206,6 @@ internal sealed partial class Replica
         return 0;
     }
 
-    // A read that has been prepared with the gate taken.
+    // A read that has been prepared with the lock held.
     private readonly record struct Reading(LogView? View, long Offset, long Limit, int Truncations);
 }

@@ -11,7 +11,7 @@ internal sealed partial class Replica
     private const string CorruptBatch = "the batch was corrupted on the leader's disk before it was committed";
     private const int MaxRepairBytes = 4 * 1024 * 1024;
 
-    /// <summary>Whether records are known to be corrupt or missing. It may be read without the gate.</summary>
+    /// <summary>Whether records are known to be corrupt or missing. It may be read without the lock.</summary>
     public bool HasMissing => _log.Missing.Count > 0;
 
     /// <summary>The ranges that are known to be corrupt or missing.</summary>
@@ -58,7 +58,7 @@ internal sealed partial class Replica
     // Whether this replica should not be in sync.
     private bool IsUnfit => _log.Space.IsFull || (HasMissing && State is { } state && LacksTooMuch(state));
 
-    /// <summary>Reads the first sound records within some offsets, for another replica.</summary>
+    /// <summary>Reads the first valid records within some offsets, for another replica.</summary>
     /// <returns>No buffer if there are none; an error if this log is not known to match the other one.</returns>
     public Records ReadForRepair(int leaderEpoch, long from, long to)
     {

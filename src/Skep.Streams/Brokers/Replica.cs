@@ -8,7 +8,7 @@ namespace Skep.Streams.Brokers;
 
 /// <summary>
 /// This broker's replica of a partition: its log, and what the broker does with it, as leader or follower. The rules are those of
-/// <see cref="PartitionLeader"/> and <see cref="PartitionFollower"/>. All of it is guarded by the log's gate.
+/// <see cref="PartitionLeader"/> and <see cref="PartitionFollower"/>. All of it is guarded by the log's lock.
 /// </summary>
 internal sealed partial class Replica
 {
@@ -77,7 +77,7 @@ internal sealed partial class Replica
     /// </summary>
     public long HighWatermark => _log.Committed;
 
-    /// <summary>Called when there is more to read, with the gate taken.</summary>
+    /// <summary>Called when there is more to read, with the lock held.</summary>
     public event Action? MoreToRead;
 
     /// <summary>Applies a partition state from the managers.</summary>

@@ -7,13 +7,13 @@ namespace Skep.Streams.Brokers;
 /// <summary>The settings of a broker.</summary>
 public sealed record StreamsBrokerOptions
 {
-    /// <summary>The folder for records.</summary>
+    /// <summary>The directory for records.</summary>
     public required string Directory { get; init; }
 
     /// <summary>Where clients are served.</summary>
     public required IPEndPoint Listen { get; init; }
 
-    /// <summary>The host by which clients on other machines reach this broker; null where only this machine's can.</summary>
+    /// <summary>The host by which clients on other machines reach this broker; null if only this machine's can.</summary>
     public string? AdvertisedHost { get; init; }
 
     /// <summary>The port by which they reach it; null for the one that it listens on.</summary>

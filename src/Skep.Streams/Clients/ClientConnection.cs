@@ -107,7 +107,7 @@ internal sealed class ClientConnection : FrameSender
 
     protected override void OnBroken() => Close();
 
-    // Returns false where Kafka closes the connection: the API or its version is not served.
+    // Returns false if Kafka closes the connection: the API or its version is not served.
     private bool Take(Memory<byte> frame)
     {
         using var outgoing = Outgoing.Defer();

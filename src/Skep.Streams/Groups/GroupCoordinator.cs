@@ -9,7 +9,7 @@ namespace Skep.Streams.Groups;
 
 /// <summary>
 /// Coordinates all consumer groups on the leading manager. Members, assignments and offsets are in the managers' log, so another leader
-/// goes on with them.
+/// continues with them.
 /// </summary>
 /// <param name="table">The groups in the log.</param>
 internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMetadata> metadata, TimeProvider time)

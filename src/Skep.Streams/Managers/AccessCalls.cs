@@ -8,7 +8,7 @@ using User = Skep.V1.User;
 namespace Skep.Streams.Managers;
 
 /// <summary>Handles Kafka's ACL and SCRAM credential requests on the leading manager.</summary>
-/// <param name="metadata">The latest users and rights.</param>
+/// <param name="metadata">The latest users and ACLs.</param>
 internal sealed class AccessCalls(
     Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, AccessGuard guard)
 {

@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Managers;
 
-/// <summary>What brokers have reported to the managers' leader: their faults, and where their logs without a leader end.</summary>
+/// <summary>What brokers have reported to the leading manager: their faults, and where their logs without a leader end.</summary>
 internal sealed class BrokerReports
 {
     private readonly ConcurrentDictionary<int, Report> _reports = [];

@@ -8,7 +8,7 @@ namespace Skep.Streams.Managers;
 /// leading manager passes in the time.
 /// </summary>
 /// <param name="ofNode">Whether a node is active, drained or removed; null if that is not known.</param>
-/// <param name="replaceAfter">The time after which a broker that does not answer is lost.</param>
+/// <param name="replaceAfter">The time after which a broker that does not respond is lost.</param>
 internal sealed class BrokerStandings(Func<string, BrokerStanding?> ofNode, TimeSpan replaceAfter)
 {
     // A joining node may connect before its object is in the store.

@@ -9,7 +9,7 @@ namespace Skep.Streams.Managers;
 /// <summary>Proposes the decisions of <see cref="BrokerStandings"/> and <see cref="Balancer"/> on the leading manager.</summary>
 /// <param name="standings">The desired state of each broker.</param>
 /// <param name="reports">What the brokers have reported.</param>
-/// <param name="levelOfManagers">Tells the lowest feature level of any manager.</param>
+/// <param name="levelOfManagers">Returns the lowest feature level of any manager.</param>
 internal sealed partial class PartitionMover(
     BrokerStandings standings, BrokerReports reports, Func<int?> levelOfManagers, Func<StreamsCommand, Task<Outcome>> propose,
     ILogger logger)

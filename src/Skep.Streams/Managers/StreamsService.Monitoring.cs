@@ -9,7 +9,7 @@ public sealed partial class StreamsService
 {
     private const long MinFreeBytes = 1024 * 1024;
 
-    /// <summary>Tells the name of a node by its id.</summary>
+    /// <summary>Returns the name of a node by its id.</summary>
     public Func<string, string> NameOfNode { get; init; } = static id => id;
 
     internal bool IsLeading => _log?.Status().IsReady == true;

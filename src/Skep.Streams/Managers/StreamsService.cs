@@ -51,10 +51,10 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private bool _isMissing;
     private TimeSpan _lastExpiry;
 
-    /// <param name="clusterId">Tells the cluster's id.</param>
+    /// <param name="clusterId">Returns the cluster's id.</param>
     /// <param name="nodeOf">Returns the calling node.</param>
     /// <param name="isReached">
-    /// Whether the managers' leader reaches the manager on a node; null if there is none. For an empty id: whether it reaches all.
+    /// Whether the leading manager reaches the manager on a node; null if there is none. For an empty id: whether it reaches all.
     /// </param>
     /// <param name="standingOf">Whether a node is active, drained or removed; null if that is not known.</param>
     /// <param name="replaceAfter">How long a broker may be unreachable before its partitions are re-replicated.</param>
@@ -85,10 +85,10 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     /// <summary>The state machine of the Raft group for consumer groups.</summary>
     public IStateMachine CoordinatorMachine => _groupTable;
 
-    /// <summary>Tells the lowest feature level that any manager supports; null while that is not known.</summary>
+    /// <summary>Returns the lowest feature level that any manager supports; null while that is not known.</summary>
     public Func<int?> LevelOfManagers { get; init; } = static () => null;
 
-    /// <summary>The latest report of each broker. Only the managers' leader has them.</summary>
+    /// <summary>The latest report of each broker. Only the leading manager has them.</summary>
     internal BrokerReports Reports { get; } = new();
 
     internal Func<string> ClusterId { get; }

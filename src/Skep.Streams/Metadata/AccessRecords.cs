@@ -67,7 +67,7 @@ internal static class AccessRecords
         return default;
     }
 
-    // Another user of the same name must not get the rights of this one.
+    // Another user of the same name must not get the ACLs of this one.
     public static Outcome Remove(AccessState now, string user, StreamsRecords changes)
     {
         if (!now.Users.ContainsKey(user))
@@ -84,7 +84,7 @@ internal static class AccessRecords
         return default;
     }
 
-    /// <returns>The number of rights that were removed, or the error.</returns>
+    /// <returns>The number of ACLs that were removed, or the error.</returns>
     public static Outcome Change(
         AccessState now, ChangeStreamsRightsRequest change, StreamsRecords changes, bool allowsUnknownUsers = false)
     {

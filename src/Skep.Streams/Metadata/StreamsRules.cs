@@ -50,7 +50,7 @@ internal static class StreamsRules
     // topic does not sync each batch, a restart may lose records that others rely on.
     private static Outcome Start(StreamsMetadata now, StartBroker command, long index, StreamsRecords changes)
     {
-        // A data folder that has moved to another node brings its broker with it.
+        // A data directory that has moved to another node brings its broker with it.
         Guid directory = Wire.Id(command.Start.Folder);
         Broker? known = now.Brokers.Values.FirstOrDefault(b => b.NodeId == command.NodeId)
             ?? now.Brokers.Values.FirstOrDefault(b => b.Record.Directory == directory && !b.Record.IsAlive);

@@ -6,7 +6,7 @@ using Skep.Streams.Metadata;
 namespace Skep.Streams.Monitoring;
 
 /// <summary>Counts what clients write to a broker and read from it. Only the first batch of a topic allocates.</summary>
-/// <param name="metadata">Tells which topics are deleted.</param>
+/// <param name="metadata">Returns which topics are deleted.</param>
 internal sealed class BrokerTraffic(Func<StreamsMetadata> metadata)
 {
     private const int MinTopicsToPrune = 100;

@@ -11,7 +11,7 @@ public sealed class EpochHistory
     /// <summary>The epochs, and the offsets at which they begin.</summary>
     public IReadOnlyList<(int Epoch, long Start)> Entries => _entries;
 
-    /// <summary>Notes that records from an offset on are of an epoch. Nothing changes if those before it are, too.</summary>
+    /// <summary>Records that records from an offset on are of an epoch. Nothing changes if those before it are, too.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The records before it are of a later epoch.</exception>
     public void Add(int epoch, long start)
     {

@@ -38,7 +38,7 @@ public sealed record PartitionState(
     /// <summary>Replicas that would be eligible, had they not restarted with a log that may have lost its last records.</summary>
     public ImmutableArray<int> Suspect { get; init; } = [];
 
-    /// <summary>Whether a move is under way.</summary>
+    /// <summary>Whether a move is in progress.</summary>
     public bool IsMoving => !Target.IsEmpty;
 
     /// <summary>

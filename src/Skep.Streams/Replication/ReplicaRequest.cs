@@ -38,7 +38,7 @@ public enum ReplicaResult
     OtherEpoch,
 }
 
-/// <summary>A leader's answer.</summary>
+/// <summary>A leader's response.</summary>
 /// <param name="To">The request, which the follower compares with its log: answers may come late.</param>
 /// <param name="Result">What to do.</param>
 /// <param name="HighWatermark">Up to where records are committed.</param>

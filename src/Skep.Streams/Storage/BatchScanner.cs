@@ -15,7 +15,7 @@ namespace Skep.Streams.Storage;
 internal readonly record struct StoredBatch(long Position, int Length, long BaseOffset, long EndOffset, int Epoch, long MaxTimestamp);
 
 /// <summary>
-/// Walks the sound batches of a segment's file, past corrupt bytes and missing offsets. The checksum of a batch covers neither its offset
+/// Walks the valid batches of a segment's file, past corrupt bytes and missing offsets. The checksum of a batch covers neither its offset
 /// nor its leader epoch, so these are checked against its neighbors and the log's epochs.
 /// </summary>
 /// <param name="length">The bytes that count.</param>
@@ -33,7 +33,7 @@ internal sealed class BatchScanner(IDiskFile file, long length, long position, l
     private long _windowStart;
     private int _windowLength;
 
-    /// <summary>The offset after the segment's last record; null at a start, where it is not known yet.</summary>
+    /// <summary>The offset after the segment's last record; null at a start, if it is not known yet.</summary>
     public long? EndOffset { get; init; }
 
     /// <summary>Whether a batch's epoch is valid. It gets the batch, and the epoch of the next one if that is readable.</summary>
@@ -42,7 +42,7 @@ internal sealed class BatchScanner(IDiskFile file, long length, long position, l
     /// <summary>Whether to verify all checksums. Otherwise a header counts if the next one continues it.</summary>
     public bool Verifies { get; init; }
 
-    /// <summary>Whether to look for sound batches after corrupt bytes.</summary>
+    /// <summary>Whether to look for valid batches after corrupt bytes.</summary>
     public bool SkipsCorruption { get; init; } = true;
 
     /// <summary>Whether placeholders count as batches.</summary>
@@ -54,7 +54,7 @@ internal sealed class BatchScanner(IDiskFile file, long length, long position, l
     /// <summary>The offset after the last batch that was found.</summary>
     public long NextOffset { get; private set; } = offset;
 
-    /// <summary>Finds the next sound batch.</summary>
+    /// <summary>Finds the next valid batch.</summary>
     public bool Next(out StoredBatch batch)
     {
         for (long at = Position; at + RecordBatch.HeaderBytes <= length;)

@@ -29,7 +29,7 @@ internal sealed class DataDirectory : IDisposable
             : (recovery.Damage, recovery.Finding);
         if (damage > Damage || Id == default)
         {
-            // The damage is stored before the files that show it are replaced.
+            // The corruption is stored before the files that show it are replaced.
             (Id, Damage, Finding) = (Id == default ? Guid.NewGuid() : Id, damage, finding);
             WriteIdentity(Epoch, Damage);
         }
@@ -60,7 +60,7 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Distinguishes this directory from an empty or replaced one.</summary>
     public Guid Id { get; private set; }
 
-    /// <summary>The last epoch in which a broker has served with this folder; 0 for none.</summary>
+    /// <summary>The last epoch in which a broker has served with this directory; 0 for none.</summary>
     public long Epoch { get; private set; }
 
     /// <summary>Whether logs have lost records since the managers last registered the broker.</summary>
@@ -141,7 +141,7 @@ internal sealed class DataDirectory : IDisposable
         return true;
     }
 
-    /// <summary>Stores the epoch in which the broker serves with this directory. The managers know of any damage by then.</summary>
+    /// <summary>Stores the epoch in which the broker serves with this directory. The managers know of any corruption by then.</summary>
     public void SaveEpoch(long epoch)
     {
         WriteIdentity(epoch, DataDamage.None);

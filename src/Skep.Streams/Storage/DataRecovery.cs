@@ -56,7 +56,7 @@ internal sealed class DataRecovery
 
     public DataDamage Damage { get; private set; }
 
-    /// <summary>What was found, if there is damage.</summary>
+    /// <summary>What was found, if there is corruption.</summary>
     public string Finding { get; private set; } = "";
 
     /// <summary>The content of the partition list.</summary>

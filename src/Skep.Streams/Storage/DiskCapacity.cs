@@ -15,7 +15,7 @@ internal readonly record struct DiskCapacity(long TotalBytes, long FreeBytes)
     /// <summary>Whether ample space is left after adding a replica.</summary>
     public bool HasRoomFor(long bytes) => FreeBytes - bytes >= Math.Max(TotalBytes / 10, MarginBytes + (MarginBytes / 4));
 
-    /// <exception cref="IOException">The disk does not answer.</exception>
+    /// <exception cref="IOException">The disk does not respond.</exception>
     public static DiskCapacity Of(string directory)
     {
         var disk = new DriveInfo(directory);

@@ -79,7 +79,7 @@ internal sealed class Journal : IDisposable
         _wake?.Signal();
     }
 
-    /// <summary>Notes a change of a log that has no data.</summary>
+    /// <summary>Records a change of a log that has no data.</summary>
     /// <param name="kind">What changes.</param>
     /// <param name="place">The place that the entry has.</param>
     /// <param name="then">Called when it is on disk.</param>
@@ -99,7 +99,7 @@ internal sealed class Journal : IDisposable
         _wake?.Signal();
     }
 
-    /// <summary>Notes that a log has a new file.</summary>
+    /// <summary>Records that a log has a new file.</summary>
     public void NoteNewFile(string name)
     {
         lock (_gate)

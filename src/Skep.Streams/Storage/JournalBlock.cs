@@ -6,7 +6,7 @@ namespace Skep.Streams.Storage;
 /// <summary>The type of a journal entry.</summary>
 internal enum JournalKind
 {
-    /// <summary>These bytes are at this place of the log, which ends behind them.</summary>
+    /// <summary>These bytes are at this place of the log, which ends after them.</summary>
     Data = 1,
 
     /// <summary>From this place on, the segment's own file has what is on disk.</summary>
@@ -18,7 +18,7 @@ internal enum JournalKind
     /// <summary>Records before this offset are deleted.</summary>
     Start = 4,
 
-    /// <summary>The log has no records, and goes on at this offset.</summary>
+    /// <summary>The log has no records, and continues at this offset.</summary>
     Restart = 5,
 
     /// <summary>The partition is deleted.</summary>
@@ -79,7 +79,7 @@ internal static class JournalBlock
         : bytes[8..^8].IndexOf((ReadOnlySpan<byte>)[(byte)Version, 0, 0, 0, 0, 0, 0, 0]);
 
     /// <summary>Checks a block.</summary>
-    /// <returns>Its entries; empty if it is damaged.</returns>
+    /// <returns>Its entries; empty if it is corrupt.</returns>
     public static ReadOnlyMemory<byte> Open(ReadOnlyMemory<byte> bytes, out long number)
     {
         ReadOnlySpan<byte> block = bytes.Span;

@@ -15,7 +15,7 @@ internal sealed class JournalReader
 
     private JournalReader(string name, IDiskFile file) => (_name, _file, _length) = (name, file, file.LengthBytes);
 
-    /// <summary>Replays all sound blocks.</summary>
+    /// <summary>Replays all valid blocks.</summary>
     /// <param name="first">The number of the first file that counts.</param>
     /// <param name="mustExist">Whether that file has been written to.</param>
     /// <param name="replay">Gets each entry, in order.</param>
@@ -54,7 +54,7 @@ internal sealed class JournalReader
         }
     }
 
-    // The number that the file was last used with; -1 if it has no sound block.
+    // The number that the file was last used with; -1 if it has no valid block.
     private long NumberFrom(long first) =>
         !ReadBlock(0, out long number).IsEmpty || FindBlock(1, first, out number) >= 0 ? number : -1;
 
@@ -114,7 +114,7 @@ internal sealed class JournalReader
         return !JournalBlock.Open(_buffer.AsMemory(0, length), out _).IsEmpty;
     }
 
-    // The position of the next sound block with at least a number; -1 if there is none.
+    // The position of the next valid block with at least a number; -1 if there is none.
     private long FindBlock(long position, long leastNumber, out long number)
     {
         byte[] piece = new byte[Math.Min(ScanBytes, _length)];

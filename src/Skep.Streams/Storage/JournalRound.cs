@@ -26,7 +26,7 @@ internal sealed class JournalRound
     /// <summary>Files to sync before anything of this round counts.</summary>
     public HashSet<IDiskFile> Files { get; } = [];
 
-    /// <summary>Whether a file was made, so that the folder is to be synced as well.</summary>
+    /// <summary>Whether a file was made, so that the directory is to be synced as well.</summary>
     public bool HasNewFiles { get; set; }
 
     /// <summary>Whether the journal must switch to another file.</summary>

@@ -3,7 +3,7 @@ using Skep.Linux;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>Records of one segment and one leader epoch, which can be read without the log's gate.</summary>
+/// <summary>Records of one segment and one leader epoch, which can be read without the log's lock.</summary>
 /// <param name="Place">Where the first batch begins.</param>
 /// <param name="Length">The bytes up to the segment's end.</param>
 /// <param name="Epoch">The leader epoch of the records.</param>
@@ -15,7 +15,7 @@ internal readonly record struct LogView(IDiskFile File, LogPlace Place, long Len
     /// <param name="limit">No record at this offset or after it is read.</param>
     /// <param name="verifies">Whether to verify checksums.</param>
     /// <param name="next">The offset after them.</param>
-    /// <returns>Their bytes; 0 if the first batch is not sound; minus its length if it does not fit.</returns>
+    /// <returns>Their bytes; 0 if the first batch is not valid; minus its length if it does not fit.</returns>
     /// <exception cref="ObjectDisposedException">The file was closed meanwhile: retry.</exception>
     public int Read(Span<byte> buffer, long limit, bool verifies, out long next)
     {

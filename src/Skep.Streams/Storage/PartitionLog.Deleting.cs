@@ -68,7 +68,7 @@ internal sealed partial class PartitionLog
     /// </summary>
     /// <param name="oldest">The time before which records are too old, in milliseconds since 1970; null keeps all.</param>
     /// <param name="maxBytes">The size that is wanted; null for any.</param>
-    /// <param name="limit">No record at this offset or behind it is deleted.</param>
+    /// <param name="limit">No record at this offset or after it is deleted.</param>
     public long FindExpired(long? oldest, long? maxBytes, long limit)
     {
         long size = SizeBytes;

@@ -47,7 +47,7 @@ internal sealed partial class PartitionLog
         return View(_segments[index], found.Place, EndOf(index));
     }
 
-    /// <summary>Notes where a reader will continue, after it has read some bytes of a view.</summary>
+    /// <summary>Records where a reader will continue, after it has read some bytes of a view.</summary>
     public void Remember(in LogView view, int length, long next)
     {
         // At the end of a segment, the next batch is in another file.
@@ -91,7 +91,7 @@ internal sealed partial class PartitionLog
         return new LogView(FileOf(segment), place, segment.Length - place.Position, epoch, Math.Min(epochEnd, endOffset));
     }
 
-    // Finds the sound batch with an offset in the segments, or the bytes and offsets between the sound batches around it.
+    // Finds the valid batch with an offset in the segments, or the bytes and offsets between the valid batches around it.
     private Located Locate(long offset, bool verifies)
     {
         int at = SegmentAt(offset);

@@ -8,7 +8,7 @@ internal sealed partial class PartitionLog
     // Data of the journal. It is written when all entries are read: later ones may show that the file has something newer there.
     private readonly List<(long Segment, long Position, byte[] Data)> _replayed = [];
 
-    // Whether the last entry for this log was read from the segment's file, with all that is behind it.
+    // Whether the last entry for this log was read from the segment's file, with all that is after it.
     private bool _isReadOn;
 
     // Data of the journal that follows records which were not found.

@@ -17,7 +17,7 @@ internal sealed partial class PartitionLog
     /// <summary>The ranges that are known to be corrupt or missing.</summary>
     public IReadOnlyList<MissingRange> Missing => _missing;
 
-    /// <summary>Called when a range is found missing, with <see cref="Gate"/> taken.</summary>
+    /// <summary>Called when a range is found missing, with <see cref="Gate"/> held.</summary>
     public Action<MissingRange>? OnMissing { get; set; }
 
     /// <summary>The missing range that holds an offset; null if none is known.</summary>
@@ -46,7 +46,7 @@ internal sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Stores another replica's records for a missing range, as far as they are sound and belong there.</summary>
+    /// <summary>Stores another replica's records for a missing range, as far as they are valid and belong there.</summary>
     /// <returns>The offset after those that were stored; null if none were.</returns>
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     public long? Repair(ReadOnlySpan<byte> batches)

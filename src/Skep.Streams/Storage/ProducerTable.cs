@@ -63,7 +63,7 @@ internal sealed class ProducerTable
         return batch.BaseSequence == Last(producer.Batches[^1].Last, 2) ? SequenceResult.Next : SequenceResult.OutOfOrder;
     }
 
-    /// <summary>Notes a batch that is in the log, unless a later one of its producer is known.</summary>
+    /// <summary>Records a batch that is in the log, unless a later one of its producer is known.</summary>
     /// <param name="timestamp">The time from which its producer counts as idle.</param>
     public void Add(in RecordBatch batch, long timestamp)
     {
@@ -87,7 +87,7 @@ internal sealed class ProducerTable
         producer.Batches.Add(new Sent(batch.BaseSequence, Last(batch.BaseSequence, batch.Count), batch.BaseOffset, timestamp));
     }
 
-    /// <summary>Forgets batches at an offset or behind it.</summary>
+    /// <summary>Forgets batches at an offset or after it.</summary>
     public void Cut(long offset) => Remove(p => p.Batches.RemoveAll(b => b.Offset >= offset) > 0 && p.Batches.Count == 0);
 
     /// <summary>Forgets producers that have written nothing since a time.</summary>

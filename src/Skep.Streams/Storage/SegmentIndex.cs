@@ -15,7 +15,7 @@ internal sealed class SegmentIndex
 
     private readonly List<Entry> _entries = [];
 
-    /// <summary>Notes where a batch begins.</summary>
+    /// <summary>Records where a batch begins.</summary>
     /// <param name="offset">The offset of its first record, less the segment's.</param>
     /// <param name="position">The byte in the file.</param>
     /// <param name="maxTimestamp">The latest time of a record before it.</param>
@@ -27,7 +27,7 @@ internal sealed class SegmentIndex
         }
     }
 
-    /// <summary>Notes batches that have replaced corrupt bytes.</summary>
+    /// <summary>Records batches that have replaced corrupt bytes.</summary>
     /// <param name="offset">The offset of their first record, less the segment's.</param>
     /// <param name="position">Their first byte.</param>
     /// <param name="maxTimestamp">Their latest time.</param>
@@ -78,7 +78,7 @@ internal sealed class SegmentIndex
         file.Write(0, content);
     }
 
-    /// <summary>Reads what <see cref="Save"/> wrote; an empty index if the file is damaged.</summary>
+    /// <summary>Reads what <see cref="Save"/> wrote; an empty index if the file is corrupt.</summary>
     public static SegmentIndex Load(IDiskFile file)
     {
         var index = new SegmentIndex();

@@ -70,7 +70,7 @@ public sealed record LinkAddress(IpAddr Address, int PrefixBits)
 public enum BalanceMode
 {
     /// <summary>
-    /// Direct server return: only the destination's Ethernet address changes. The backend has the service's address and answers clients
+    /// Direct server return: only the destination's Ethernet address changes. The backend has the service's address and replies to clients
     /// directly.
     /// </summary>
     Dsr,

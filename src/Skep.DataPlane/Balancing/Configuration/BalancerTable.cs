@@ -7,14 +7,14 @@ namespace Skep.DataPlane.Balancing.Configuration;
 
 /// <summary>
 /// A configuration prepared for lookups. It is immutable, so workers read it without locks, and change to the next one between two bursts.
-/// A new table takes over the slots of backends and the known neighbours from the previous one.
+/// A new table takes over the slots of backends and the known neighbors from the previous one.
 /// </summary>
 public sealed class BalancerTable
 {
     /// <summary>The maximum number of backends of all services together.</summary>
     public const int MaxBackends = 65_535;
 
-    /// <summary>The maximum number of neighbours, including those of earlier configurations.</summary>
+    /// <summary>The maximum number of neighbors, including those of earlier configurations.</summary>
     internal const int MaxNeighbors = 2 * MaxBackends;
 
     internal BalancerTable(BalancerConfig config, EndpointMap<Service> services, EndpointMap<Service[]> returns, Backend?[] backends,
@@ -40,14 +40,14 @@ public sealed class BalancerTable
 
     internal EndpointMap<Service> Services { get; }
 
-    /// <summary>For the address and port of a backend, the services that its answers may belong to.</summary>
+    /// <summary>For the address and port of a backend, the services that its replies may belong to.</summary>
     internal EndpointMap<Service[]> Returns { get; }
 
     internal Backend?[] Backends { get; }
 
     internal FrozenDictionary<(IpAddr, int), Neighbor> Neighbors { get; }
 
-    /// <summary>The neighbours that this configuration needs.</summary>
+    /// <summary>The neighbors that this configuration needs.</summary>
     internal Neighbor[] NeighborList { get; }
 
     internal FrozenSet<IpAddr> ServiceAddresses { get; }

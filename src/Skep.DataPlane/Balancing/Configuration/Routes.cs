@@ -38,7 +38,7 @@ internal sealed class Routes(IReadOnlyList<InterfaceConfig> interfaces)
         return null;
     }
 
-    /// <summary>Returns the balancer's own address for requests to a neighbour on a port.</summary>
+    /// <summary>Returns the balancer's own address for requests to a neighbor on a port.</summary>
     public IpAddr? SourceFor(int port, IpAddr neighbor)
     {
         IReadOnlyList<LinkAddress> links = interfaces[port].Addresses;

@@ -36,7 +36,7 @@ internal struct FlowEntry
     public byte ClientPortIndex;
     private uint _clientMacLow;
 
-    /// <summary>The Ethernet address from which the client's packets arrive; answers are sent there.</summary>
+    /// <summary>The Ethernet address from which the client's packets arrive; replies are sent there.</summary>
     public ulong ClientMac
     {
         readonly get => ((ulong)_clientMacHigh << 32) | _clientMacLow;

@@ -99,7 +99,7 @@ internal sealed unsafe class FlowTable : IDisposable
 
     /// <summary>
     /// Whether the flow seems to be in this table. Other workers may call this at any time without a lock. If the entry changes meanwhile,
-    /// the answer can be wrong. This does little harm: one packet is then sent by its hash, or handed over in vain.
+    /// the result can be wrong. This does little harm: one packet is then sent by its hash, or handed over in vain.
     /// </summary>
     public bool SeemsToHold(scoped in FlowKey key, ulong hash)
     {
@@ -114,7 +114,7 @@ internal sealed unsafe class FlowTable : IDisposable
         return false;
     }
 
-    /// <summary>Adds a flow, which must not exist yet; returns a null reference if there is no room.</summary>
+    /// <summary>Adds a flow, which must not exist yet; returns a null reference if there is no space.</summary>
     public ref FlowEntry Insert(scoped in FlowKey key, ulong hash, Backend backend, uint nowMs)
     {
         nint first = (nint)Bucket(hash) * Ways;

@@ -7,8 +7,8 @@ using Skep.DataPlane.Packets;
 namespace Skep.DataPlane.Balancing.Neighbors;
 
 /// <summary>
-/// Answers ARP (RFC 826), neighbour discovery (RFC 4861) and echo requests for service addresses, and learns the Ethernet addresses of
-/// neighbours.
+/// Replies to ARP (RFC 826), neighbor discovery (RFC 4861) and echo requests for service addresses, and learns the Ethernet addresses of
+/// neighbors.
 /// </summary>
 internal static class LinkAnswers
 {
@@ -41,7 +41,7 @@ internal static class LinkAnswers
         return Verdict.Send(port);
     }
 
-    /// <summary>Handles a neighbour solicitation or advertisement.</summary>
+    /// <summary>Handles a neighbor solicitation or advertisement.</summary>
     public static Verdict Discovery(BalancerTable table, ref Packet packet, in PacketHeaders h, int port, MacAddress ours, long nowMs)
     {
         Span<byte> frame = packet.Bytes;

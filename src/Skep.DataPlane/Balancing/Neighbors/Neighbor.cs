@@ -29,8 +29,8 @@ public sealed class Neighbor(IpAddr address, int port)
     }
 
     /// <summary>
-    /// Whether to ask for its Ethernet address now: every second while it is unknown, and otherwise in time to confirm it within <paramref
-    /// name="confirmEveryMs"/>.
+    /// Whether to resolve its Ethernet address now: every second while it is unknown, and otherwise in time to confirm it within
+    /// <paramref name="confirmEveryMs"/>.
     /// </summary>
     internal bool ShouldAsk(long nowMs, long askEveryMs, long confirmEveryMs)
     {

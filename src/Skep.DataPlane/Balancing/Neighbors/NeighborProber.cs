@@ -6,16 +6,16 @@ using Skep.DataPlane.Packets;
 
 namespace Skep.DataPlane.Balancing.Neighbors;
 
-/// <summary>Asks for the Ethernet addresses of next hops before a packet needs them, and confirms known ones regularly.</summary>
+/// <summary>Resolves the Ethernet addresses of next hops before a packet needs them, and confirms known ones regularly.</summary>
 internal sealed class NeighborProber(IReadOnlyList<MacAddress> ports)
 {
     private const long AskEveryMs = 1_000;
     private const long ConfirmEveryMs = 20_000;
     private int _next;
 
-    /// <summary>Checks the next neighbours, and creates at most one request.</summary>
-    /// <param name="left">How many neighbours are still to be checked; this method decreases it.</param>
-    /// <param name="table">The table with the neighbours.</param>
+    /// <summary>Checks the next neighbors, and creates at most one request.</summary>
+    /// <param name="left">How many neighbors are still to be checked; this method decreases it.</param>
+    /// <param name="table">The table with the neighbors.</param>
     /// <param name="pool">Provides the buffer for the request.</param>
     /// <param name="packet">The request.</param>
     /// <param name="port">The port to send it through.</param>

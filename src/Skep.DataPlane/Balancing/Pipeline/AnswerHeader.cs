@@ -3,11 +3,11 @@ using Skep.DataPlane.Packets;
 
 namespace Skep.DataPlane.Balancing.Pipeline;
 
-/// <summary>Writes the IP header of an answer: source and destination of the original packet are exchanged.</summary>
+/// <summary>Writes the IP header of a reply: source and destination of the original packet are swapped.</summary>
 internal static class AnswerHeader
 {
     /// <summary>Writes the header; the bytes must be zero before.</summary>
-    /// <param name="ip">The answer, from the IP header to the end.</param>
+    /// <param name="ip">The reply, from the IP header to the end.</param>
     /// <param name="h">The headers of the original packet.</param>
     /// <param name="protocol">The protocol after the IP header.</param>
     /// <param name="ttl">The maximum number of routers to pass.</param>

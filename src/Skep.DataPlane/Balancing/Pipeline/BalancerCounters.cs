@@ -5,7 +5,7 @@ namespace Skep.DataPlane.Balancing.Pipeline;
 /// <summary>Why packets were dropped.</summary>
 public enum DropReason
 {
-    /// <summary>Its headers are invalid or cut short.</summary>
+    /// <summary>Its headers are invalid or truncated.</summary>
     Malformed,
 
     /// <summary>The checksum of its IPv4 header, or of an ICMP message that must be translated, is wrong.</summary>
@@ -23,7 +23,7 @@ public enum DropReason
     /// <summary>The Ethernet address of the next hop is still unknown.</summary>
     NextHopUnknown,
 
-    /// <summary>It answers an unknown flow, and there is no gateway towards the client.</summary>
+    /// <summary>It is a reply of an unknown flow, and there is no gateway towards the client.</summary>
     NoRoute,
 
     /// <summary>It has passed too many routers.</summary>
@@ -61,7 +61,7 @@ public sealed class BalancerCounters
     /// <summary>ICMP errors sent to the client or backend that they concern.</summary>
     public long IcmpErrors { get; internal set; }
 
-    /// <summary>ARP, neighbour discovery and echo requests answered here.</summary>
+    /// <summary>ARP, neighbor discovery and echo requests that were replied to here.</summary>
     public long Answered { get; internal set; }
 
     /// <summary>Packets passed to the kernel.</summary>

@@ -221,7 +221,7 @@ internal sealed class BalancerPipeline : IDisposable
             }
             if (table.OwnAddresses.Contains(h.Destination))
             {
-                // The backend answers a request of this machine itself: a health check.
+                // The backend replies to a request of this machine itself: a health check.
                 Counters.ToKernel++;
                 return Verdict.ToKernel;
             }
@@ -280,7 +280,7 @@ internal sealed class BalancerPipeline : IDisposable
             return Counted(LinkAnswers.Discovery(table, ref packet, h, port, _ports[port], nowMs));
         }
         bool echo = h.MessageType == (v6 ? 128 : 8) && h.MessageCode == 0 && h.Fragment == FragmentKind.Whole;
-        // If the kernel has the same address, the kernel answers.
+        // If the kernel has the same address, the kernel replies.
         return echo && table.ServiceAddresses.Contains(h.Destination) && !table.Routes.IsOurs(port, h.Destination)
             ? Counted(LinkAnswers.Echo(packet.Bytes, h, port, _ports[port]))
             : Verdict.ToKernel;

@@ -12,7 +12,7 @@ internal sealed class FlowSteering(FlowTable flows, PeerFlows peers, ClientRegis
 {
     private const int OtherChoices = 16;
 
-    /// <summary>Returns the backend for a client's packet. For a new flow, it chooses one and remembers it if there is room.</summary>
+    /// <summary>Returns the backend for a client's packet. For a new flow, it chooses one and remembers it if there is space.</summary>
     /// <param name="peer">The worker that knows the flow, if it is another one.</param>
     /// <returns>Null if no backend accepts the flow, or another worker knows it.</returns>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -90,7 +90,7 @@ internal sealed class FlowSteering(FlowTable flows, PeerFlows peers, ClientRegis
         return peer == PeerFlows.Nobody ? Choose(table, service, hash) : null;
     }
 
-    /// <summary>Finds the worker that seems to know the flow of an answer, after <see cref="FindReturn"/> has not found it here.</summary>
+    /// <summary>Finds the worker that seems to know the flow of a reply, after <see cref="FindReturn"/> has not found it here.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public int FindPeer(BalancerTable table, Service[] candidates, IpAddr client, ushort clientPort)
     {
@@ -103,7 +103,7 @@ internal sealed class FlowSteering(FlowTable flows, PeerFlows peers, ClientRegis
         return peer;
     }
 
-    /// <summary>Finds the service and the flow, if it is remembered, for an answer of a backend.</summary>
+    /// <summary>Finds the service and the flow, if it is remembered, for a reply of a backend.</summary>
     public ref FlowEntry FindReturn(
         BalancerTable table,
         Service[] candidates,
@@ -150,7 +150,7 @@ internal sealed class FlowSteering(FlowTable flows, PeerFlows peers, ClientRegis
     {
         if (entry.State == FlowState.Embryonic)
         {
-            // The client has sent only one packet, which may be forged, so answers do not extend the flow's lifetime.
+            // The client has sent only one packet, which may be forged, so replies do not extend the flow's lifetime.
             return;
         }
         entry.LastSeenMs = nowMs;

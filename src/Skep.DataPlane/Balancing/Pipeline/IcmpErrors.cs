@@ -38,7 +38,7 @@ internal sealed class IcmpErrors(FlowSteering steering, BalancerPipeline pipelin
         return Verdict.ToKernel;
     }
 
-    // The error concerns an answer that did not reach the client.
+    // The error concerns a reply that did not reach the client.
     private Verdict ToBackend(
         BalancerTable table, Span<byte> frame, in PacketHeaders h, in PacketHeaders quote, Service service, long nowMs)
     {
@@ -106,7 +106,7 @@ internal sealed class IcmpErrors(FlowSteering steering, BalancerPipeline pipelin
         return Send(frame, mac, port);
     }
 
-    // The checksum will be computed again, which would hide damage, so a damaged message is refused first.
+    // The checksum will be computed again, which would hide corruption, so a corrupt message is refused first.
     private static DropReason? Refuse(ReadOnlySpan<byte> frame, in PacketHeaders h) =>
         h.Ttl <= 1 ? DropReason.TtlExpired : Rewriter.IsIcmpIntact(frame, h) ? null : DropReason.BadChecksum;
 

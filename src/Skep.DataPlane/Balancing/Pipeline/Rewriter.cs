@@ -71,7 +71,7 @@ internal static class Rewriter
         BinaryPrimitives.WriteUInt16BigEndian(ip[10..], delta.Apply(BinaryPrimitives.ReadUInt16BigEndian(ip[10..])));
     }
 
-    /// <summary>Whether the checksum of an ICMP or ICMPv6 message is right.</summary>
+    /// <summary>Whether the checksum of an ICMP or ICMPv6 message is valid.</summary>
     public static bool IsIcmpIntact(ReadOnlySpan<byte> frame, in PacketHeaders h) =>
         Checksum.Finish(
             Checksum.Add(

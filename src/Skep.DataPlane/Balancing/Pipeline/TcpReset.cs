@@ -13,7 +13,7 @@ internal static class TcpReset
     private const int HeaderBytes = 20;
     private const byte Ttl = 64;
 
-    /// <summary>Turns a segment that opens a connection into the reset that answers it.</summary>
+    /// <summary>Turns a segment that opens a connection into the reset for it.</summary>
     /// <param name="packet">The original segment.</param>
     /// <param name="h">Its headers.</param>
     /// <param name="ours">The address of the port where it arrived, and from which the reset is sent.</param>

@@ -4,7 +4,7 @@ namespace Skep.DataPlane.Ports.AfPacket;
 
 /// <summary>
 /// The work that a sender has left to the hardware (struct virtio_net_hdr, in the machine's byte order). Packets from veth devices and
-/// virtual machines have it, because memory does not damage packets.
+/// virtual machines have it, because memory does not corrupt packets.
 /// </summary>
 /// <param name="Flags">Whether a checksum must be completed.</param>
 /// <param name="Kind">Whether the frame must be split, and for which protocol.</param>

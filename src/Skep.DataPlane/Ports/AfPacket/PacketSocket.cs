@@ -29,7 +29,7 @@ internal sealed unsafe class PacketSocket : IDisposable
     private const int FanoutByHash = 0 << 16, FanoutNewGroup = 0x2000 << 16, FanoutGroupMask = 0xFFFF;
     private const ushort AllProtocolsBigEndian = 0x0300;
 
-    // Room for the largest frame of segmentation offload, with its header and the offload header.
+    // Space for the largest frame of segmentation offload, with its header and the offload header.
     public const int ReceiveFrameBytes = 17 * PageBytes;
     private readonly int _ringBytes;
     private byte* _rings;
@@ -111,7 +111,7 @@ internal sealed unsafe class PacketSocket : IDisposable
 
     public byte* SendFrame(int index) => _rings + (nint)ReceiveFrames * ReceiveFrameBytes + (nint)index * SendFrameBytes;
 
-    /// <summary>Tells the kernel to send the marked frames.</summary>
+    /// <summary>Returns the kernel to send the marked frames.</summary>
     /// <returns>False if the kernel has not accepted all frames; call it again then.</returns>
     public bool Kick()
     {

@@ -48,7 +48,7 @@ public sealed class AfXdpDevice : IDisposable
     /// <summary>The maximum size of an IP packet, in bytes.</summary>
     public int MtuBytes => _setup.MtuBytes;
 
-    /// <summary>Notes for the user, one sentence each: what was disabled, or done in another way than requested.</summary>
+    /// <summary>Records for the user, one sentence each: what was disabled, or done in another way than requested.</summary>
     public IReadOnlyList<string> Notes => _setup.Notes;
 
     /// <summary>The buffer pool of each queue.</summary>

@@ -87,7 +87,7 @@ public sealed class AfXdpPort : IPort
     /// <summary>Whether the device itself reads and writes the pool's buffers.</summary>
     public bool IsZeroCopy { get; }
 
-    /// <summary>Notes for the user, one sentence each: what was disabled, or done in another way than requested.</summary>
+    /// <summary>Records for the user, one sentence each: what was disabled, or done in another way than requested.</summary>
     public IReadOnlyList<string> Notes => _device.Notes;
 
     /// <summary>Returns the number of lost frames. This is a system call, so do not use it for each burst.</summary>

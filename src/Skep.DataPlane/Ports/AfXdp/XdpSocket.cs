@@ -125,7 +125,7 @@ internal sealed unsafe class XdpSocket : IDisposable
         return Libc.GetSockOpt(Descriptor, Level, Options, &flags, &bytes) >= 0 && (flags & 1) != 0;
     }
 
-    /// <summary>Tells the kernel to send the frames in the tx ring.</summary>
+    /// <summary>Returns the kernel to send the frames in the tx ring.</summary>
     /// <returns>False if the kernel has not accepted all frames; call it again then.</returns>
     public bool Kick()
     {

@@ -119,7 +119,7 @@ public static unsafe class DpdkEal
         }
     }
 
-    // EAL creates a folder for files shared between processes, which are not used here, and never removes it.
+    // EAL creates a directory for files shared between processes, which are not used here, and never removes it.
     private static void RemoveDirectory()
     {
         string run = Environment.UserName == "root" ? "/var/run" : Environment.GetEnvironmentVariable("XDG_RUNTIME_DIR") ?? "/tmp";

@@ -106,7 +106,7 @@ public sealed unsafe class DpdkPort : IPort
 
     public void Return(ReadOnlySpan<Packet> burst) => _pool.Return(burst);
 
-    // Handles the rest of a burst that contains unusual frames. Frames that are not in a single buffer, or leave no room for an answer, are
+    // Handles the rest of a burst that contains unusual frames. Frames that are not in a single buffer, or leave no space for a reply, are
     // lost.
     private int Sort(Packet* packets, int count, int got)
     {

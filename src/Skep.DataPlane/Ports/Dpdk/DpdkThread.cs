@@ -11,7 +11,7 @@ internal static unsafe partial class DpdkThread
 {
     private const int None = -1;
 
-    // One more than the lcore, so that 0 means that the thread has not asked for one yet.
+    // One more than the lcore, so that 0 means that the thread has not requested one yet.
     [ThreadStatic] private static int _t_lcorePlusOne;
     private static readonly uint S_key = MakeKey();
 

@@ -4,7 +4,7 @@ namespace Skep.Raft.Log;
 
 /// <summary>
 /// The data key that new files are written under, and older ones whose files are still readable. It can change while the log is
-/// open: files that were opened before go on with the key they have.
+/// open: files that were opened before continue with the key they have.
 /// </summary>
 internal sealed class DataKeys
 {

@@ -29,7 +29,7 @@ internal sealed class FrameCipher : IDisposable
     }
 
     /// <summary>
-    /// Writes the frame of a record at the start of <paramref name="destination"/> and zeros behind it up to the next frame.
+    /// Writes the frame of a record at the start of <paramref name="destination"/> and zeros after it up to the next frame.
     /// </summary>
     /// <returns>Bytes used, padding included.</returns>
     public int Write(Span<byte> destination, long offset, long batchStart, ulong counter, in LogRecord record)
@@ -39,7 +39,7 @@ internal sealed class FrameCipher : IDisposable
         return Seal(destination, header);
     }
 
-    /// <summary>Writes the frame whose payload is already in place, and zeros behind it up to the next frame.</summary>
+    /// <summary>Writes the frame whose payload is already in place, and zeros after it up to the next frame.</summary>
     /// <returns>Bytes used, padding included.</returns>
     public int Seal(Span<byte> destination, in FrameHeader header)
     {

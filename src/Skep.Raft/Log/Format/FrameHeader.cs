@@ -74,7 +74,7 @@ internal readonly record struct FrameHeader(
 
     /// <summary>Reads and checks the frame at an offset of a file.</summary>
     /// <param name="frame">The file's bytes from that offset on, as many as there are.</param>
-    /// <param name="header">The header, when there is a sound frame.</param>
+    /// <param name="header">The header, when there is a valid frame.</param>
     /// <returns>null if the header and the checksum are valid; otherwise a short error message.</returns>
     public static string? Read(ReadOnlySpan<byte> frame, long offset, out FrameHeader header)
     {

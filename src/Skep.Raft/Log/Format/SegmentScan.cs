@@ -6,7 +6,7 @@ namespace Skep.Raft.Log;
 internal sealed record SegmentDamage(long OffsetBytes, string Reason);
 
 /// <summary>What a segment holds, and whether it may be trusted.</summary>
-/// <param name="Frames">The sound frames from the start on; their tags have not been verified.</param>
+/// <param name="Frames">The valid frames from the start on; their tags have not been verified.</param>
 /// <param name="DurableEndBytes">Everything before this was durable for certain; the last batch follows, if there is one.</param>
 /// <param name="IsTorn">Whether there are bytes after the last valid frame.</param>
 /// <param name="Damage">Set when the segment must be refused.</param>

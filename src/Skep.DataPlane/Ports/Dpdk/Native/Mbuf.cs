@@ -31,12 +31,12 @@ internal static unsafe class Mbuf
     // The bits that are only set with an unusual headroom, or with several segments.
     private const ulong UnusualRearm = (0xFFFFul ^ HeadroomBytes) | 0xFFFEul << 32;
 
-    /// <summary>Whether a frame is in a single segment, with room for a short answer.</summary>
+    /// <summary>Whether a frame is in a single segment, with space for a short reply.</summary>
     public static bool IsWhole(BufferHeader* mbuf) =>
         mbuf->Segments == 1 && mbuf->Offset + Math.Max((int)mbuf->Length, PacketPool.MinBufferBytes) <= mbuf->RoomBytes;
 
     /// <summary>
-    /// Returns how many packets at the beginning are of the usual kind: one segment, the usual headroom at most (so that an answer has
+    /// Returns how many packets at the beginning are of the usual kind: one segment, the usual headroom at most (so that a reply has
     /// room), and no removed tag. The next ones may be usual, too. A separate method, because beside a call to a driver the compiler would
     /// keep the loop's variables in memory.
     /// </summary>

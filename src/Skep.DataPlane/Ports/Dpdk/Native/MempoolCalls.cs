@@ -51,7 +51,7 @@ internal static unsafe class MempoolCalls
         }
         if (cache->Length >= cache->FlushThreshold)
         {
-            // The store has room for all objects, so this cannot fail.
+            // The store has space for all objects, so this cannot fail.
             _ = ops->Enqueue(pool, Objects(cache), cache->Length);
             cache->Length = 0;
         }

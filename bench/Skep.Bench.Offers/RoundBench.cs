@@ -37,7 +37,7 @@ internal static class RoundBench
         Array.ForEach(all, f => f.Offers.ToList().ForEach(books.Allocator.Close));
         foreach (Skep.Offers.Allocation.Agent agent in books.Allocator.Agents)
         {
-            Array.ForEach(clients, client => Allocator.NoteAnswer(client, agent, new(agent.Unoffered.Unreserved), 3_600_000, false, 0));
+            Array.ForEach(clients, client => Allocator.RecordResponse(client, agent, new(agent.Unoffered.Unreserved), 3_600_000, false, 0));
         }
         double declined = Median(() => books.Allocator.Agents.ToList().ForEach(static agent => agent.Touch()), expectedOffers: 0);
         Console.WriteLine(

@@ -11,15 +11,15 @@ public sealed partial class CoordinationClient
 
     private Task<T> SendAsync<T>(Request<T> request, CancellationToken ct, Action? atQueue = null)
     {
-        Task<T> answer = _session.SendAsync(request, ct, atQueue);
-        return _chroot.Prefix.Length == 0 || _isChrootSeen ? answer : NameMissingChrootAsync(request, answer, ct);
+        Task<T> response = _session.SendAsync(request, ct, atQueue);
+        return _chroot.Prefix.Length == 0 || _isChrootSeen ? response : NameMissingChrootAsync(request, response, ct);
     }
 
-    private async Task<T> NameMissingChrootAsync<T>(Request<T> request, Task<T> answer, CancellationToken ct)
+    private async Task<T> NameMissingChrootAsync<T>(Request<T> request, Task<T> response, CancellationToken ct)
     {
         try
         {
-            T result = await answer.ConfigureAwait(false);
+            T result = await response.ConfigureAwait(false);
             _isChrootSeen |= request.Op is OpCode.GetData or OpCode.GetChildren2 or OpCode.Create2 or OpCode.SetData
                 && request.Path != ConfigPath;
             return result;

@@ -27,8 +27,8 @@ public sealed partial class CoordinationClient
     public Task<NodeAcl> GetAclAsync(string path, CancellationToken ct = default) =>
         ReadAsync(OpCode.GetAcl, path, new PathRequest(_chroot.Full(path)), static (ref JuteReader r) =>
         {
-            var answer = GetAclResponse.Read(ref r);
-            return new NodeAcl(answer.Acl, answer.Stat);
+            var response = GetAclResponse.Read(ref r);
+            return new NodeAcl(response.Acl, response.Stat);
         }, ct);
 
     /// <summary>
@@ -63,26 +63,26 @@ public sealed partial class CoordinationClient
     /// <summary>Sends several reads in one request. Each has its own result, so one may fail while the others succeed.</summary>
     public async Task<IReadOnlyList<BatchResult>> MultiReadAsync(ReadBatch batch, CancellationToken ct = default)
     {
-        MultiResponse answer = await ReadAsync(
+        MultiResponse response = await ReadAsync(
             OpCode.MultiRead,
             "",
             new MultiRequest([.. batch.Ops.Select(o => o with { Path = _chroot.Full(o.Path) })]),
             MultiResponse.Read,
             ct).ConfigureAwait(false);
-        return [.. answer.Results.Select(
+        return [.. response.Results.Select(
             (r, i) => new BatchResult(batch.Ops[i].Path, r.Err, r.Data.GetValueOrDefault(), r.Stat, r.Children))];
     }
 
     private static NodeData ReadData(ref JuteReader reader)
     {
-        var answer = GetDataResponse.Read(ref reader);
-        return new NodeData(answer.Data.GetValueOrDefault(), answer.Stat) { IsNull = answer.Data is null };
+        var response = GetDataResponse.Read(ref reader);
+        return new NodeData(response.Data.GetValueOrDefault(), response.Stat) { IsNull = response.Data is null };
     }
 
     private static NodeChildren ReadChildren(ref JuteReader reader)
     {
-        var answer = GetChildren2Response.Read(ref reader);
-        return new NodeChildren(answer.Children, answer.Stat);
+        var response = GetChildren2Response.Read(ref reader);
+        return new NodeChildren(response.Children, response.Stat);
     }
 
     private static Stat? ReadExists(string path, ErrorCode error, ReadOnlyMemory<byte> body)

@@ -107,12 +107,12 @@ public sealed partial class CoordinationClient
     {
         MultiOp[] ops = [.. transaction.Ops.Select(o => o with { Path = _chroot.Full(o.Path) })];
         int dataBytes = ops.Sum(o => o.Path.Length + o.Data.GetValueOrDefault().Length + 64);
-        MultiResponse answer = await WriteAsync(OpCode.Multi, "", new MultiRequest(ops), dataBytes, MultiResponse.Read, ct, isForAnySession)
+        MultiResponse multi = await WriteAsync(OpCode.Multi, "", new MultiRequest(ops), dataBytes, MultiResponse.Read, ct, isForAnySession)
             .ConfigureAwait(false);
-        var results = new TransactionResult[answer.Results.Count];
+        var results = new TransactionResult[multi.Results.Count];
         for (int i = 0; i < results.Length; i++)
         {
-            MultiResult result = answer.Results[i];
+            MultiResult result = multi.Results[i];
             if (result.Err != ErrorCode.Ok)
             {
                 ChrootMissingException? cause = result.Err == ErrorCode.NoNode && await IsChrootMissingAsync(ct).ConfigureAwait(false)
@@ -127,8 +127,8 @@ public sealed partial class CoordinationClient
 
     private CreatedNode ReadCreated(ref JuteReader reader)
     {
-        var answer = Create2Response.Read(ref reader);
-        return new CreatedNode(_chroot.Short(answer.Path), answer.Stat);
+        var response = Create2Response.Read(ref reader);
+        return new CreatedNode(_chroot.Short(response.Path), response.Stat);
     }
 
     private static Stat ReadStat(ref JuteReader reader) => StatResponse.Read(ref reader).Stat;

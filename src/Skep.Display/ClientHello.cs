@@ -71,13 +71,13 @@ public sealed record ClientHello(bool IsBigEndian, string AuthName, ReadOnlyMemo
     public byte[] Refusal(string reason)
     {
         byte[] text = Encoding.Latin1.GetBytes(reason.Length <= byte.MaxValue ? reason : reason[..byte.MaxValue]);
-        byte[] answer = new byte[8 + Padded(text.Length)];
+        byte[] reply = new byte[8 + Padded(text.Length)];
         var order = new ByteOrder(IsBigEndian);
-        answer[1] = (byte)text.Length;
-        order.Write16(answer.AsSpan(2), MajorVersion);
-        order.Write16(answer.AsSpan(6), (ushort)(Padded(text.Length) / 4));
-        text.CopyTo(answer, 8);
-        return answer;
+        reply[1] = (byte)text.Length;
+        order.Write16(reply.AsSpan(2), MajorVersion);
+        order.Write16(reply.AsSpan(6), (ushort)(Padded(text.Length) / 4));
+        text.CopyTo(reply, 8);
+        return reply;
     }
 
     private static int Padded(int length) => (length + 3) & ~3;

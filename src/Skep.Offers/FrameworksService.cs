@@ -17,7 +17,7 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
 
     internal FrameworksService(OffersLoop loop) => _loop = loop;
 
-    public override Task<ListFrameworksResponse> List(ListFrameworksRequest request, ServerCallContext context) => AskAsync(master =>
+    public override Task<ListFrameworksResponse> List(ListFrameworksRequest request, ServerCallContext context) => InvokeAsync(master =>
         new ListFrameworksResponse
         {
             Frameworks =
@@ -27,7 +27,7 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
             },
         });
 
-    public override Task<FrameworkRow> Inspect(FrameworkRequest request, ServerCallContext context) => AskAsync(master =>
+    public override Task<FrameworkRow> Inspect(FrameworkRequest request, ServerCallContext context) => InvokeAsync(master =>
     {
         Framework framework = Find(master, request.Framework);
         FrameworkRow row = RowOf(framework);
@@ -37,7 +37,7 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
         return row;
     });
 
-    public override Task<FrameworkRow> Teardown(FrameworkRequest request, ServerCallContext context) => AskAsync(master =>
+    public override Task<FrameworkRow> Teardown(FrameworkRequest request, ServerCallContext context) => InvokeAsync(master =>
     {
         Framework framework = Find(master, request.Framework);
         master.Teardown(
@@ -98,11 +98,11 @@ public sealed class FrameworksService : Frameworks.FrameworksBase
         };
     }
 
-    private async Task<T> AskAsync<T>(Func<Master, T> ask)
+    private async Task<T> InvokeAsync<T>(Func<Master, T> call)
     {
         try
         {
-            return await _loop.AskAsync(ask);
+            return await _loop.InvokeAsync(call);
         }
         catch (CallRefusedException e)
         {

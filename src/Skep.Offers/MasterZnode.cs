@@ -23,7 +23,7 @@ internal sealed class MasterZnode(Func<CoordinationClientOptions> options, Func<
 
     protected override async Task RunAsync(CancellationToken ct)
     {
-        for (string? said = null; ;)
+        for (string? logged = null; ;)
         {
             try
             {
@@ -34,16 +34,16 @@ internal sealed class MasterZnode(Func<CoordinationClientOptions> options, Func<
                     if (info is not null)
                     {
                         await PublishAsync(client, info, ct);
-                        said = null;
+                        logged = null;
                     }
                     await Task.Delay(info is null ? Pause : CheckInterval, Time, ct);
                 }
             }
             catch (Exception e) when (e is CoordinationException or TimeoutException)
             {
-                if (said is null)
+                if (logged is null)
                 {
-                    Logger.NotPublished(said = e.Message);
+                    Logger.NotPublished(logged = e.Message);
                 }
             }
             await Task.Delay(Pause, Time, ct);

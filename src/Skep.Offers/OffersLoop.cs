@@ -19,11 +19,11 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
     private const int MaxCallsInStep = 512;
 
     // After a round, or a snapshot, the next one waits this many times as long as it took. That bounds their share of a core.
-    private const int RoundRest = 4;
-    private const int SnapshotRest = 20;
+    private const int RoundPause = 4;
+    private const int SnapshotPause = 20;
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan ShortestRest = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(1);
 
     private readonly Channel<bool> _wakes =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -37,23 +37,23 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
 
     /// <summary>Runs a function on the master, and returns once what it decided is stored.</summary>
     /// <exception cref="CallRefusedException">The master refuses, is not running, or has too much to do.</exception>
-    public async Task<T> AskAsync<T>(Func<Master, T> ask)
+    public async Task<T> InvokeAsync<T>(Func<Master, T> function)
     {
-        T answer = default!;
-        var call = new Call(master => answer = ask(master));
+        T response = default!;
+        var call = new Call(master => response = function(master));
         if (_leading?.Calls.Writer.TryWrite(call) != true)
         {
             throw new CallRefusedException(503, "the leader is starting, or has too many pending calls: try again");
         }
         Wake();
         await call.Done.Task;
-        return answer;
+        return response;
     }
 
     /// <summary>The master's state. Where that is large, it may be a moment old.</summary>
     public Task<MasterSnapshot> SnapshotAsync() => _leading?.Snapshot is { } kept && Time.GetElapsedTime(kept.TakenAt) < kept.Life
         ? Task.FromResult(kept.Snapshot)
-        : AskAsync(TakeSnapshot);
+        : InvokeAsync(TakeSnapshot);
 
     /// <summary>Makes the next reader see a change that an operator has just made.</summary>
     public void ForgetSnapshot() => _leading?.Snapshot = null;
@@ -162,15 +162,15 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
     private TimeSpan Allocate(Leading leading)
     {
         TimeSpan since = Time.GetElapsedTime(leading.LastRound);
-        TimeSpan pause = leading.Books.NeedsRound || _hasFleetChanged || leading.Rest > TickInterval ? leading.Rest : TickInterval;
-        if (since < pause && pause >= ShortestRest)
+        TimeSpan pause = leading.Books.NeedsRound || _hasFleetChanged || leading.Pause > TickInterval ? leading.Pause : TickInterval;
+        if (since < pause && pause >= MinPause)
         {
-            return pause - since + ShortestRest;
+            return pause - since + MinPause;
         }
         _hasFleetChanged = false;
         long began = Time.GetTimestamp();
         leading.Master!.Offering.Allocate();
-        (leading.LastRound, leading.Rest) = (Time.GetTimestamp(), Time.GetElapsedTime(began) * RoundRest);
+        (leading.LastRound, leading.Pause) = (Time.GetTimestamp(), Time.GetElapsedTime(began) * RoundPause);
         return TickInterval;
     }
 
@@ -184,7 +184,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
         long began = Time.GetTimestamp();
         MasterSnapshot snapshot = master.TakeSnapshot();
         TimeSpan took = Time.GetElapsedTime(began);
-        _leading.Snapshot = took < ShortestRest ? null : new(snapshot, Time.GetTimestamp(), took * SnapshotRest);
+        _leading.Snapshot = took < MinPause ? null : new(snapshot, Time.GetTimestamp(), took * SnapshotPause);
         return snapshot;
     }
 
@@ -223,7 +223,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
 
         public long LastRound { get; set; } = began;
 
-        public TimeSpan Rest { get; set; }
+        public TimeSpan Pause { get; set; }
 
         public KeptSnapshot? Snapshot { get; set; }
 

@@ -8,7 +8,7 @@ namespace Skep.Coordination.Client.Tests;
 public sealed class Code_tested_without_a_server
 {
     [Fact]
-    public async Task A_fake_answers_reads_watches_and_transactions()
+    public async Task A_fake_serves_reads_watches_and_transactions()
     {
         var fake = new FakeClient { Nodes = { ["/config"] = "one"u8.ToArray() } };
         Task<string> told = FollowAsync(fake);

@@ -95,7 +95,7 @@ public sealed class Connecting_without_a_server
     }
 
     [Fact]
-    public void An_answer_that_is_waited_for_allocates_itself_and_one_wait()
+    public void Awaiting_a_response_allocates_only_the_response_and_one_wait()
     {
         var stream = new LateStream();
         var frames = new FrameReader(stream, Array.MaxLength);
@@ -122,14 +122,14 @@ public sealed class Connecting_without_a_server
         var proof = new SessionProof(10_000);
         proof.Granted(new ConnectResponse(0, 10_000, 7, new byte[16], false));
         proof.Saw(0x7777);
-        Assert.Equal((7, 0x7777), (proof.Ask(false).SessionId, proof.Ask(false).LastZxidSeen));
+        Assert.Equal((7, 0x7777), (proof.ToRequest(false).SessionId, proof.ToRequest(false).LastZxidSeen));
         proof.Forget();
-        Assert.Equal((0, 0), (proof.Ask(false).SessionId, proof.Ask(false).LastZxidSeen));
-        Assert.Equal((0x7777, false), (proof.LastZxid, proof.Ask(readOnlyAllowed: true).ReadOnly));
+        Assert.Equal((0, 0), (proof.ToRequest(false).SessionId, proof.ToRequest(false).LastZxidSeen));
+        Assert.Equal((0x7777, false), (proof.LastZxid, proof.ToRequest(readOnlyAllowed: true).ReadOnly));
 
         proof.Granted(new ConnectResponse(0, 10_000, 8, new byte[16], false));
         proof.Saw(5);
-        Assert.Equal((8, 5, 5), (proof.Ask(false).SessionId, proof.Ask(false).LastZxidSeen, proof.LastZxid));
+        Assert.Equal((8, 5, 5), (proof.ToRequest(false).SessionId, proof.ToRequest(false).LastZxidSeen, proof.LastZxid));
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class Connecting_without_a_server
     [InlineData(10_000, 10_000, "Ping", 10_001)]
     [InlineData(500, 19_000, "Wait", 1_001)]
     [InlineData(500, 20_000, "GiveUp", 0)]
-    public void A_ping_is_due_after_a_third_of_the_timeout_and_patience_ends_after_two(
+    public void A_ping_is_due_after_a_third_of_the_timeout_and_the_connection_is_dropped_after_two(
         int sinceSentMs, int sinceAnswerMs, string step, int waitMs)
     {
         (KeepAlive.Step Step, TimeSpan Wait) next = KeepAlive.Next(
@@ -175,7 +175,7 @@ public sealed class Connecting_without_a_server
     }
 
     [Fact]
-    public void The_chroot_is_added_to_paths_and_removed_from_answers()
+    public void The_chroot_is_added_to_paths_and_removed_from_responses()
     {
         var root = new Chroot("/app");
         Assert.Equal("/app/x", root.Full("/x"));

@@ -140,11 +140,11 @@ public sealed class Operations_on_znodes(ServerFixture fixture) : ServerTest(fix
         CoordinationClient client = await ConnectAsync();
         refused = await Assert.ThrowsAsync<CoordinationException>(() => client.AddAuthAsync(new AuthInfo("nonsense", Bytes("x"))));
         Assert.Equal(ErrorCode.AuthFailed, refused.ErrorCode);
-        await client.SyncAsync("/").Within("the client goes on without the identity");
+        await client.SyncAsync("/").Within("the client continues without the identity");
     }
 
     [Fact]
-    public async Task Sync_and_the_configuration_are_answered()
+    public async Task Sync_and_the_configuration_are_served()
     {
         CoordinationClient client = await ConnectAsync();
         await client.SyncAsync("/");
@@ -152,7 +152,7 @@ public sealed class Operations_on_znodes(ServerFixture fixture) : ServerTest(fix
     }
 
     [Fact]
-    public async Task Requests_are_answered_in_order_without_waiting_for_each_other()
+    public async Task Requests_get_responses_in_order_without_waiting_for_each_other()
     {
         CoordinationClient client = await ConnectAsync();
         await client.CreateAsync("/a");
@@ -182,7 +182,7 @@ public sealed class Operations_on_znodes(ServerFixture fixture) : ServerTest(fix
     }
 
     [Fact]
-    public async Task An_answer_that_is_too_long_fails_its_request_and_no_other()
+    public async Task A_response_that_is_too_long_fails_its_request_and_no_other()
     {
         CoordinationClient client = await ConnectAsync(o => o with { MaxFrameBytes = 1_000 });
         await client.CreateAsync("/long", new byte[5_000]);

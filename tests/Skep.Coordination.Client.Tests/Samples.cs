@@ -18,7 +18,7 @@ public sealed class Samples(ServerFixture fixture) : ServerTest(fixture)
         while (!File.Exists(Path.Combine(directory, "Skep.slnx")))
         {
             directory = Path.GetDirectoryName(directory)
-                ?? throw new InvalidOperationException("the tests do not run below the folder of Skep.slnx");
+                ?? throw new InvalidOperationException("the tests do not run below the directory of Skep.slnx");
         }
         string here = Trimmed(File.ReadAllText(Path.Combine(directory, "tests/Skep.Coordination.Client.Tests/Samples.cs")));
         string[] parts = File.ReadAllText(Path.Combine(directory, "src/Skep.Coordination.Client/README.md")).Split("```");

@@ -54,7 +54,7 @@ public sealed class Services_of_an_application
     }
 
     [Fact]
-    public async Task Health_depends_on_a_servers_answer()
+    public async Task Health_depends_on_a_servers_response()
     {
         var client = new FakeClient();
         Assert.Equal(HealthStatus.Healthy, (await HealthAsync(client)).Status);

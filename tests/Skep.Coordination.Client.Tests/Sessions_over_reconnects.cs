@@ -7,7 +7,7 @@ namespace Skep.Coordination.Client.Tests;
 public sealed class Sessions_over_reconnects(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]
-    public async Task A_cut_connection_keeps_the_session_its_ephemerals_and_its_watches()
+    public async Task A_broken_connection_keeps_the_session_its_ephemerals_and_its_watches()
     {
         CoordinationClient client = await ConnectByProxyAsync(o => o with { Auth = [AuthInfo.Digest("ann", "secret")] });
         CoordinationClient other = await ConnectAsync();
@@ -79,7 +79,7 @@ public sealed class Sessions_over_reconnects(ServerFixture fixture) : ServerTest
     }
 
     [Fact]
-    public async Task A_write_without_an_answer_says_that_its_outcome_is_not_known_and_a_read_is_sent_again()
+    public async Task A_write_without_a_response_says_that_its_outcome_is_not_known_and_a_read_is_sent_again()
     {
         CoordinationClient client = await ConnectByProxyAsync();
         CoordinationClient other = await ConnectAsync();

@@ -5,7 +5,7 @@ using Skep.Jute;
 namespace Skep.Coordination.Client.Tests;
 
 /// <summary>
-/// A client with <see cref="CoordinationClientOptions.RenewSession"/> goes on after its session, and tells what went with it.
+/// A client with <see cref="CoordinationClientOptions.RenewSession"/> continues after its session, and tells what went with it.
 /// </summary>
 [FullOnly]
 public sealed class Sessions_that_are_renewed(ServerFixture fixture) : ServerTest(fixture)
@@ -80,7 +80,7 @@ public sealed class Sessions_that_are_renewed(ServerFixture fixture) : ServerTes
     {
         CoordinationClient client = await RenewingAsync(), other = await ConnectAsync();
         await client.CreateAsync("/mine", mode: CreateMode.Ephemeral);
-        var standsAnew = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var isQueuedAgain = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         bool isFirst = true;
         string? Blocker(IReadOnlyList<string> line, int own)
         {
@@ -91,12 +91,12 @@ public sealed class Sessions_that_are_renewed(ServerFixture fixture) : ServerTes
                 ExpireAsync(client, other, "/mine").Wait();
                 return null;
             }
-            standsAnew.TrySetResult();
+            isQueuedAgain.TrySetResult();
             return line[own];
         }
         using var cancelled = new CancellationTokenSource();
         Task<LockHandle?> waiting = new WaitingLine(client, "/lock", null).EnterAsync("lock-", default, Blocker, null, cancelled.Token);
-        await standsAnew.Task.Within("it stands in line anew");
+        await isQueuedAgain.Task.Within("it is queued again");
         await cancelled.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
         await LineIs(other, "/lock", 0);

@@ -13,7 +13,7 @@ public sealed class A_members_clients
     private static CreateRequest Node(string path) => new(path, Encoding.UTF8.GetBytes("x"), Trees.Open, 0);
 
     [Fact]
-    public void Are_answered_in_their_order_also_where_a_read_could_be_answered_sooner()
+    public void Get_responses_in_order_even_if_a_read_could_finish_sooner()
     {
         Connection client = _group.Connect();
         _group.Ask(client, 1, OpCode.Create, Node("/a"));
@@ -49,7 +49,7 @@ public sealed class A_members_clients
     }
 
     [Fact]
-    public void Have_what_is_unanswered_sent_again_when_nothing_moves()
+    public void Have_pending_writes_resent_when_nothing_moves()
     {
         _group.Tick(0);
         Connection client = _group.Connect();
@@ -76,7 +76,7 @@ public sealed class A_members_clients
     }
 
     [Fact]
-    public void Wait_on_where_no_leader_answers_a_sync()
+    public void Keep_waiting_if_no_leader_responds_to_a_sync()
     {
         Connection client = _group.Connect();
         _group.Ask(client, 1, OpCode.Sync, new PathRequest("/"));
@@ -88,7 +88,7 @@ public sealed class A_members_clients
     }
 
     [Fact]
-    public void Are_let_go_while_they_have_time_to_go_elsewhere_when_no_leader_is_reached()
+    public void Are_disconnected_in_time_to_move_when_no_leader_is_reachable()
     {
         Connection client = _group.Connect(timeoutMs: 6_000);
         _group.Tick(1_900);
@@ -98,7 +98,7 @@ public sealed class A_members_clients
     }
 
     [Fact]
-    public void May_read_and_not_write_at_a_member_that_is_cut_off_if_they_said_so()
+    public void May_read_but_not_write_on_a_partitioned_member_if_they_allowed_read_only_mode()
     {
         _group.GroupStatus = default;
         _group.Tick(3_000);
@@ -139,7 +139,7 @@ public sealed class A_members_clients
     }
 
     [Fact]
-    public void Are_let_go_when_they_read_none_of_the_events_they_asked_for()
+    public void Are_disconnected_when_they_read_none_of_their_events()
     {
         Connection sleeper = _group.Connect();
         Connection writer = _group.Connect();
@@ -158,14 +158,14 @@ public sealed class A_members_clients
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Are_let_go_with_a_line_in_the_log_when_a_request_is_longer_than_is_taken(int over)
+    public void Are_disconnected_and_logged_when_a_request_exceeds_the_limit(int over)
     {
         var group = new FakeGroup(static o => o with { MaxFrameBytes = 2_000 }) { GroupStatus = Led };
         Connection client = group.Connect();
         const int Around = 8 + 4 + 2 + 4 + 4;
         group.Ask(client, 1, OpCode.SetData, new SetDataRequest("/a", new byte[2_000 - Around + over], -1));
         Assert.Equal(over == 0 ? ConnectionState.Open : ConnectionState.Closing, client.State);
-        Assert.Equal(over, group.Member.Look(static v => v.Figures.BadFrames));
+        Assert.Equal(over, group.Member.Look(static v => v.Stats.BadFrames));
         Assert.Equal(
             over == 0
                 ? []
@@ -177,7 +177,7 @@ public sealed class A_members_clients
     }
 
     [Fact]
-    public void Are_let_go_when_they_prove_who_they_are_by_more_than_anybody_has_to_say()
+    public void Are_disconnected_when_their_credentials_are_too_long()
     {
         Connection client = _group.Connect();
         _group.Ask(client, -4, OpCode.Auth, new AuthPacket(0, "digest", Enumerable.Repeat((byte)0xff, 70_000).ToArray()));
@@ -187,7 +187,7 @@ public sealed class A_members_clients
     }
 
     [Fact]
-    public void Have_no_more_read_than_there_is_room_for_the_answers()
+    public void Are_not_read_beyond_the_capacity_for_their_responses()
     {
         Connection client = _group.Connect();
         _group.Ask(client, 1, OpCode.Create, new CreateRequest("/large", new byte[900_000], Trees.Open, 0));

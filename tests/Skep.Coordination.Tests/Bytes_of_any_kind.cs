@@ -49,7 +49,7 @@ public sealed class Bytes_of_any_kind
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void In_a_session_are_answered_or_end_the_connection_and_nobody_elses(int seed)
+    public void In_a_session_get_a_response_or_close_only_their_own_connection(int seed)
     {
         var chance = new Random(seed);
         int answered = 0, ended = 0;

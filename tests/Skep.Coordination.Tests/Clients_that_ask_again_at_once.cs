@@ -24,7 +24,7 @@ public sealed class Clients_that_ask_again_at_once
     }
 
     [Fact]
-    public void Are_not_waited_for_long_after_they_were_answered()
+    public void Are_not_waited_for_long_after_their_responses()
     {
         _delay.Expect(decided: 3, waiting: 0, nowMs: 10);
         Assert.False(_delay.Await(here: 1, nowMs: 10 + BatchDelay.TimeoutMs));

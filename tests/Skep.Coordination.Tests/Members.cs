@@ -82,7 +82,7 @@ public sealed class Members
     }
 
     [Fact]
-    public void The_answer_to_a_proof_names_no_zxid()
+    public void The_response_to_an_auth_packet_has_no_zxid()
     {
         _group.GroupStatus = new GroupStatus(1, 1, Leads: true, 1);
         _group.Tick(0);

@@ -82,7 +82,7 @@ public sealed class Proofs_by_SASL
 
     [Theory]
     [MemberData(nameof(Wrong))]
-    public void Whoever_does_not_is_let_go_and_the_log_alone_says_why(string why, Func<string, string> answer)
+    public void A_client_that_fails_is_disconnected_and_only_the_log_says_why(string why, Func<string, string> answer)
     {
         Connection client = Connect();
         (ReplyHeader header, byte[] body) = Step(client, answer(Challenged(client)));
@@ -100,12 +100,12 @@ public sealed class Proofs_by_SASL
             Connection client = Connect();
             Step(client, Answer(Challenged(client), "bee", $"guess {i}"));
         }
-        Assert.Equal(3, _group.Member.Look(static v => v.Figures.ProofsFailed));
+        Assert.Equal(3, _group.Member.Look(static v => v.Stats.AuthFailures));
         Assert.Single(_group.Log.Lines);
     }
 
     [Fact]
-    public void An_answer_counts_once_and_for_its_own_challenge_alone()
+    public void A_response_counts_once_and_for_its_own_challenge_alone()
     {
         Connection client = Connect(), eavesdropper = Connect();
         string answer = Answer(Challenged(client), "bee", "honey");
@@ -165,7 +165,7 @@ public sealed class Proofs_by_SASL
             {
                 Assert.Equal(
                     "bee",
-                    DigestMd5.Answer(token.AsSpan(
+                    DigestMd5.Verify(token.AsSpan(
                         0, chance.Next(token.Length)), "nonce", static user => Users.GetValueOrDefault(user)).User);
             }
             catch (SaslRefusedException)

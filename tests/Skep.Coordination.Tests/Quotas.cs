@@ -59,7 +59,7 @@ public sealed class Quotas
     }
 
     [Fact]
-    public void A_multi_that_fails_leaves_the_figures_and_the_quotas_as_they_were()
+    public void A_multi_that_fails_leaves_the_statistics_and_the_quotas_as_they_were()
     {
         _t.Do(Create("/a"));
         Limit("/a", "count=5,bytes=-1");
@@ -109,7 +109,7 @@ public sealed class Quotas
             group.ApplyAll();
         }
         Assert.Equal([0, 0, 0, 0, -125, -125], group.Read(client).Select(static h => h.Err));
-        Assert.Equal(2, group.Member.Look(static v => v.Figures.OverQuotas));
+        Assert.Equal(2, group.Member.Look(static v => v.Stats.OverQuotas));
         Assert.Equal(
             ["Warning: The quota of /a is exceeded: a write results in 2 count, the hard limit is 1; it was rejected (0 such writes "
             + "since the last message)"],

@@ -8,7 +8,7 @@ namespace Skep.Coordination.Tests;
 public sealed class Snapshots_of_the_tree
 {
     [Fact]
-    public void A_snapshot_stays_as_it_was_while_the_tree_goes_on_and_loads_to_the_same_tree()
+    public void A_snapshot_stays_as_it_was_while_the_tree_continues_and_loads_to_the_same_tree()
     {
         var t = new Trees();
         var random = new Random(7);
@@ -26,7 +26,7 @@ public sealed class Snapshots_of_the_tree
     }
 
     [Fact]
-    public void A_large_tree_loads_whole_and_goes_on()
+    public void A_large_tree_loads_whole_and_continues()
     {
         var t = new Trees();
         t.Do(Create("/many", 0));
@@ -46,7 +46,7 @@ public sealed class Snapshots_of_the_tree
     }
 
     [Fact]
-    public void A_snapshot_that_is_cut_or_damaged_is_refused()
+    public void A_truncated_or_corrupt_snapshot_is_rejected()
     {
         var t = new Trees();
         Churn(t, new Random(8), 200);
@@ -55,9 +55,9 @@ public sealed class Snapshots_of_the_tree
         for (int i = 0; i < 200; i++)
         {
             Assert.Throws<SnapshotFormatException>(() => Load(saved[..random.Next(saved.Length)]));
-            byte[] damaged = [.. saved];
-            damaged[random.Next(saved.Length)] ^= (byte)random.Next(1, 256);
-            Assert.Throws<SnapshotFormatException>(() => Load(damaged));
+            byte[] corrupt = [.. saved];
+            corrupt[random.Next(saved.Length)] ^= (byte)random.Next(1, 256);
+            Assert.Throws<SnapshotFormatException>(() => Load(corrupt));
         }
     }
 

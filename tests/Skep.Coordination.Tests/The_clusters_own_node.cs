@@ -23,7 +23,7 @@ public sealed class The_clusters_own_node
     private bool IsThere => _group.Member.Look(static v => v.Tree.Exists(Member.OwnPath, out _)) == ErrorCode.Ok;
 
     [Fact]
-    public void Is_deleted_by_nobody_who_comes_along_and_the_answer_keeps_its_place()
+    public void Is_deleted_by_nobody_who_comes_along_and_the_response_keeps_its_place()
     {
         _group.Ask(_anybody, 1, OpCode.Create, new CreateRequest("/a", null, Trees.Open, 0));
         _group.Ask(_anybody, 2, OpCode.Delete, new VersionedPathRequest(Member.OwnPath, -1));

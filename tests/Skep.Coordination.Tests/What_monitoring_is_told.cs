@@ -5,7 +5,7 @@ using Skep.Coordination.Serving;
 
 namespace Skep.Coordination.Tests;
 
-/// <summary>The answer to <c>mntr</c>: checks take an ensemble for broken whose leader has too few followers, or does not tell.</summary>
+/// <summary>The response to <c>mntr</c>: checks take an ensemble for broken whose leader has too few followers, or does not tell.</summary>
 public sealed class What_monitoring_is_told
 {
     private static readonly string[] OfTheLeader =

@@ -4,7 +4,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Tests;
 
-/// <summary>Containers and nodes with a time to live: between the leader's look and what comes of it clients go on writing.</summary>
+/// <summary>Containers and nodes with a time to live: between the leader's look and what comes of it clients continue writing.</summary>
 public sealed class What_the_leader_takes_away
 {
     private const int LookMs = 10_000;
@@ -32,7 +32,7 @@ public sealed class What_the_leader_takes_away
     }
 
     [Fact]
-    public void Stays_where_its_time_began_anew_before_that_was_agreed_on()
+    public void Stays_if_its_TTL_restarted_before_its_removal_was_committed()
     {
         WriteBeforeWhatTheLeaderAsksFor(() => _group.Ask(_client, 5, OpCode.SetData, new SetDataRequest("/t", null, -1)));
         Assert.Equal([false, true], There());
@@ -43,7 +43,7 @@ public sealed class What_the_leader_takes_away
     }
 
     [Fact]
-    public void Stays_where_it_was_made_anew_before_that_was_agreed_on()
+    public void Stays_if_it_was_recreated_before_its_removal_was_committed()
     {
         WriteBeforeWhatTheLeaderAsksFor(() =>
         {

@@ -26,8 +26,8 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(20));
     private readonly Listener _listener;
 
-    /// <summary>What the log has of clients that were turned away.</summary>
-    private IEnumerable<string> TurnedAway => _group.Log.Lines.Select(static l => Port().Replace(l, ":#"));
+    /// <summary>What the log has of clients that were rejected.</summary>
+    private IEnumerable<string> Rejections => _group.Log.Lines.Select(static l => Port().Replace(l, ":#"));
 
     public Who_is_taken_in() => _listener = new Listener(Options, _group.Member, NullLogger.Instance);
 
@@ -44,16 +44,16 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
         using Socket second = await ConnectAsync("127.0.0.1");
         Assert.Equal("", await AskAsync("127.0.0.1"));
         Assert.Equal("", await AskAsync("127.0.0.1"));
-        Assert.Equal(2, _group.Member.Look(static v => v.Figures.ConnectionsRefused));
+        Assert.Equal(2, _group.Member.Look(static v => v.Stats.ConnectionsRefused));
         const string Line =
             "Warning: The coordination client at 127.0.0.1:# was rejected: its address already has 2 connections, "
             + "the limit for one address; "
                 + "share connections between the clients there, or start swarmd with a higher "
                 + "--coordination-max-connections-per-address (0 for no limit)";
-        Assert.Equal([Line], TurnedAway);
+        Assert.Equal([Line], Rejections);
         _group.NowMs += 60_000;
         Assert.Equal("", await AskAsync("127.0.0.1"));
-        Assert.Equal([Line, Line + " (1 more since the last message)"], TurnedAway);
+        Assert.Equal([Line, Line + " (1 more since the last message)"], Rejections);
         Assert.Equal("imok", await AskAsync("127.0.0.2"));
 
         first.Dispose();
@@ -65,7 +65,7 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_never_says_what_it_wants_is_let_go_and_whoever_has_a_session_stays()
+    public async Task A_connection_without_a_connect_request_is_closed_and_one_with_a_session_stays()
     {
         _group.Tick(0);
         Connection client = _group.Connect(timeoutMs: 40_000);
@@ -86,7 +86,7 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
         Assert.Equal(
             ["Warning: The coordination client at 127.0.0.1:# was rejected: it did not request a session within 15 s; close "
             + "unused connections"],
-            TurnedAway);
+            Rejections);
         Assert.Equal(ConnectionState.Open, client.State);
     }
 

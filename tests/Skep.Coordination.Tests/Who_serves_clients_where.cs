@@ -30,7 +30,7 @@ public sealed class Who_serves_clients_where
     [InlineData("who serves nobody any more says so", First + ";10.0.0.1:2181\n" + Second, "10.0.0.1:4242", null, First + "\n" + Second)]
     [InlineData("who is in no group says nothing", "", "", "10.0.0.1:2181", First + "\n" + Second)]
     public void Each_member_says_it_of_itself(string what, string told, string own, string? client, string expected) =>
-        Assert.Equal((what, expected), (what, Ensemble.Tell(First + "\n" + Second, told, own, client)));
+        Assert.Equal((what, expected), (what, Ensemble.Format(First + "\n" + Second, told, own, client)));
 
     [Fact]
     public void The_leader_says_who_there_is_and_another_member_only_where_it_serves()
@@ -74,7 +74,7 @@ public sealed class Who_serves_clients_where
     }
 
     [Fact]
-    public void Who_asks_before_this_members_own_address_is_there_is_answered_once_it_is()
+    public void A_read_before_this_members_own_address_is_there_is_served_once_it_is()
     {
         var group = new FakeGroup(static o => o with { ClientAddress = static () => "10.0.0.1:2181" })
         {

@@ -44,7 +44,7 @@ public sealed class Writes_on_their_way
     }
 
     [Fact]
-    public void Wait_for_those_of_clients_that_were_just_answered_or_for_a_moment()
+    public void Wait_briefly_for_those_of_clients_that_just_got_a_response()
     {
         int asked = 0;
         WriteQueue queue = Queue(() => asked++);
@@ -87,7 +87,7 @@ public sealed class Writes_on_their_way
     }
 
     [Fact]
-    public void Are_cut_between_two_writes_into_what_a_command_takes()
+    public void Are_split_between_two_writes_to_fit_a_command()
     {
         for (int i = 0; i < 30; i++)
         {

@@ -3,7 +3,7 @@ using CsCheck;
 namespace Skep.Jute.Tests;
 
 /// <summary>
-/// What holds for every record, whatever is in it: it reads as it was written, and no damage does more than one exception.
+/// What holds for every record, whatever is in it: it reads as it was written, and no corruption does more than one exception.
 /// </summary>
 public sealed class Every_record
 {
@@ -89,7 +89,7 @@ public sealed class Every_record
         Any.Sample(c => c.Again(c.Bytes, c.Bytes.Length).AsSpan().SequenceEqual(c.Bytes), iter: 5_000, threads: 1);
 
     [Fact]
-    public void Cut_short_anywhere_is_refused_or_is_a_shorter_record_of_the_same_bytes() =>
+    public void Truncated_anywhere_is_rejected_or_is_a_shorter_record_of_the_same_bytes() =>
         Gen.Select(Any, Gen.Double.Unit, (c, cut) => (c, Length: (int)(cut * c.Bytes.Length))).Sample(x =>
         {
             try
@@ -103,17 +103,17 @@ public sealed class Every_record
         }, iter: 5_000, threads: 1);
 
     [Fact]
-    public void Damaged_in_any_byte_ends_in_a_record_or_in_the_one_exception() =>
+    public void Corrupt_in_any_byte_ends_in_a_record_or_in_the_one_exception() =>
         Gen.Select(Any, Gen.UInt, Gen.Byte).Sample((c, at, value) =>
         {
-            byte[] damaged = [.. c.Bytes];
-            if (damaged.Length > 0)
+            byte[] corrupt = [.. c.Bytes];
+            if (corrupt.Length > 0)
             {
-                damaged[at % (uint)damaged.Length] = value;
+                corrupt[at % (uint)corrupt.Length] = value;
             }
             try
             {
-                c.Again(damaged, damaged.Length);
+                c.Again(corrupt, corrupt.Length);
             }
             catch (JuteFormatException)
             {

@@ -41,7 +41,7 @@ public sealed class Hostile_frames
     }
 
     [Fact]
-    public void Frames_are_cut_off_one_by_one_and_a_part_of_one_stays()
+    public void Frames_are_split_off_one_by_one_and_a_partial_one_stays()
     {
         byte[] one = JuteFrame.Make(o => JuteFrame.Put(o, new PathRequest("/a")));
         var received = new ReadOnlySequence<byte>([.. one, .. one, 0, 0]);

@@ -33,7 +33,7 @@ public sealed class Messages_of_every_version
 
     [Theory]
     [MemberData(nameof(Calls))]
-    public void Are_refused_with_a_reason_if_they_are_cut_or_damaged(string call)
+    public void Are_rejected_with_a_reason_if_they_are_truncated_or_corrupt(string call)
     {
         KafkaApi api = KafkaApis.All.Single(a => a.Name == call);
         Type type = typeof(KafkaApi).Assembly.GetType($"Skep.Kafka.{call}Request", throwOnError: true)!;

@@ -56,7 +56,7 @@ public sealed class Pipelines_that_are_killed
             }
             clock.Advance(TimeSpan.FromMilliseconds(random.Next(1000)));
 
-            // Some are replaced while they still run, or are frozen within a call, which goes on much later.
+            // Some are replaced while they still run, or are frozen within a call, which continues much later.
             int at = random.Next(workers.Count);
             if (isRough && (random.Next(20) == 0 || workers.Where(w => w.Slot == workers[at].Slot).All(static w => w.IsFrozen)))
             {
@@ -87,8 +87,8 @@ public sealed class Pipelines_that_are_killed
 
     private sealed class Worker(PipelineDefinition definition, int slot, IPipelineStreams streams, TimeProvider clock)
     {
-        private readonly CountingTask _counting = new(definition, slot, streams, Text.NoUnpacker, clock);
-        private readonly MergingTask _merging = new(definition, streams, Text.NoUnpacker);
+        private readonly CountingTask _counting = new(definition, slot, streams, Text.NoDecompressor, clock);
+        private readonly MergingTask _merging = new(definition, streams, Text.NoDecompressor);
 
         private Task _step = Task.CompletedTask;
 

@@ -31,7 +31,7 @@ public sealed class Pipelines_with_a_backlog
     }
 
     [Fact]
-    public async Task Go_on_at_the_end_of_a_log_that_has_lost_its_last_records()
+    public async Task Continue_at_the_end_of_a_log_that_has_lost_its_last_records()
     {
         PipelineDefinition definition = Text.Definition("source = log\ntarget = out\nsketch = count\nwindow = 1s\ngrace = 2s");
         _streams.Create("log", 1);
@@ -58,6 +58,7 @@ public sealed class Pipelines_with_a_backlog
     private (CountingTask Counting, MergingTask Merging) Start(PipelineDefinition definition)
     {
         IPipelineStreams streams = _streams.Connect(static () => false, static () => Task.CompletedTask);
-        return (new CountingTask(definition, 1, streams, Text.NoUnpacker, _clock), new MergingTask(definition, streams, Text.NoUnpacker));
+        return (new CountingTask(definition, 1, streams, Text.NoDecompressor, _clock),
+            new MergingTask(definition, streams, Text.NoDecompressor));
     }
 }

@@ -12,7 +12,7 @@ internal static class Text
 
     public static PipelineDefinition Definition(string text) => DefinitionReader.Read(Bytes(text), "visitors");
 
-    public static ReadOnlyMemory<byte> NoUnpacker(in RecordBatch batch) => throw new InvalidDataException("it is damaged");
+    public static ReadOnlyMemory<byte> NoDecompressor(in RecordBatch batch) => throw new InvalidDataException("it is corrupt");
 
     /// <summary>Each record that a result covers.</summary>
     public static IEnumerable<(int Partition, long Offset)> Offsets(string result)

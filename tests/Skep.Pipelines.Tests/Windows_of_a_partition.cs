@@ -44,8 +44,8 @@ public sealed class Windows_of_a_partition
     {
         PartitionCounter counter = New();
         counter.Take(Batch((0, "a")), Noon);
-        Assert.False(counter.Rest(Noon + 69_999, 0) || counter.HasEnded);
-        counter.Rest(Noon + 70_000, 0);
+        Assert.False(counter.AdvanceIdle(Noon + 69_999, 0) || counter.HasEnded);
+        counter.AdvanceIdle(Noon + 70_000, 0);
         Assert.Equal(new Place(0, Noon + 60_000, Noon, 1), counter.Place);
     }
 
@@ -72,13 +72,13 @@ public sealed class Windows_of_a_partition
         Assert.Equal((7, 1), (counter.Tally[RecordFate.Deleted], counter.Tally[RecordFate.Counted]));
 
         // Counted again, when more is deleted.
-        var again = new PartitionCounter(Minutes.Rules, 0, counter.Place, Text.NoUnpacker);
+        var again = new PartitionCounter(Minutes.Rules, 0, counter.Place, Text.NoDecompressor);
         again.SkipTo(100);
         Assert.Equal((true, 8, 8), (again.HasEnded, again.Next, again.Tally[RecordFate.Deleted]));
     }
 
     [Fact]
-    public void Count_batches_of_older_formats_as_damaged()
+    public void Count_batches_of_older_formats_as_corrupt()
     {
         PartitionCounter counter = New();
         byte[] old = new byte[40];
@@ -87,14 +87,14 @@ public sealed class Windows_of_a_partition
         byte[] next = Batch((1_000, "a"));
         RecordBatch.SetPlace(next, 3, 0);
         counter.Take([.. old, .. next], Noon + 2_000);
-        Assert.Equal((4, 3, 1), (counter.Next, counter.Tally[RecordFate.Damaged], counter.Tally[RecordFate.Counted]));
+        Assert.Equal((4, 3, 1), (counter.Next, counter.Tally[RecordFate.Corrupt], counter.Tally[RecordFate.Counted]));
     }
 
     [Fact]
     public void Leave_out_older_records_if_they_shall()
     {
         var counter = new PartitionCounter(
-            Minutes.Rules with { LeavesOutLate = true }, 0, new Place(0, 0, Noon, 3), Text.NoUnpacker);
+            Minutes.Rules with { LeavesOutLate = true }, 0, new Place(0, 0, Noon, 3), Text.NoDecompressor);
         counter.Take(Batch((0, "a"), (-3_600_000, "b"), (1_000, "c")), Noon + 2_000);
         Assert.Equal((true, 2, 1), (counter.HasEnded, counter.Tally.Records, counter.Tally.Late));
     }
@@ -105,12 +105,12 @@ public sealed class Windows_of_a_partition
         PartitionCounter counter = New();
         byte[] first = Batch((0, "a"), (1_000, "b"));
         counter.Take(first, Noon + 1_000);
-        counter.Rest(Noon + 90_000, 0);
+        counter.AdvanceIdle(Noon + 90_000, 0);
 
         // A late record has come before the next task began.
         byte[] second = Batch((2_000, "c"));
         RecordBatch.SetPlace(second, 2, 0);
-        var again = new PartitionCounter(Minutes.Rules, 0, Place.Parse(0, counter.Place.Text), Text.NoUnpacker);
+        var again = new PartitionCounter(Minutes.Rules, 0, Place.Parse(0, counter.Place.Text), Text.NoDecompressor);
         again.Take([.. first, .. second], Noon + 100_000);
         Assert.Equal(counter.Part.ToBytes(), again.Part.ToBytes());
         again.Begin();
@@ -126,8 +126,8 @@ public sealed class Windows_of_a_partition
         [
             Batch((0, "a")),
             Lines("no JSON", """{"name":"no user"}""", """{"user":null}""", """{"user":"cut"""),
-            Packed(3, codec: 6),
-            Packed(2, codec: 4),
+            Compressed(3, codec: 6),
+            Compressed(2, codec: 4),
         ];
         long offset = 0;
         foreach (byte[] batch in batches)
@@ -140,7 +140,7 @@ public sealed class Windows_of_a_partition
         Assert.Equal(
             (1, 2, 2, 3, 2),
             (counter.Tally[RecordFate.Counted], counter.Tally[RecordFate.NotJson], counter.Tally[RecordFate.NoField],
-                counter.Tally[RecordFate.UnknownCodec], counter.Tally[RecordFate.Damaged]));
+                counter.Tally[RecordFate.UnknownCodec], counter.Tally[RecordFate.Corrupt]));
         Assert.Equal(
             "2 no JSON object, 2 without the field, 3 compressed by an unknown codec, 2 in a corrupt batch",
             string.Join(", ", counter.Tally.Explain()));
@@ -158,7 +158,7 @@ public sealed class Windows_of_a_partition
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
     }
 
-    private static PartitionCounter New() => new(Minutes.Rules, 0, new Place(0, 0), Text.NoUnpacker);
+    private static PartitionCounter New() => new(Minutes.Rules, 0, new Place(0, 0), Text.NoDecompressor);
 
     private static byte[] Batch(params (int AfterMs, string User)[] records)
     {
@@ -180,7 +180,7 @@ public sealed class Windows_of_a_partition
         return batch.Build();
     }
 
-    private static byte[] Packed(int records, short codec)
+    private static byte[] Compressed(int records, short codec)
     {
         var batch = new RecordBatchBuilder();
         for (int i = 0; i < records; i++)

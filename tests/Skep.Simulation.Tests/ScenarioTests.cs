@@ -1,7 +1,7 @@
 namespace Skep.Simulation.Tests;
 
 /// <summary>
-/// Each story in Scenarios has the trace beside it that is expected of it. SKEP_UPDATE_GOLDEN=1 writes the traces anew, to
+/// Each story in Scenarios has the trace beside it that is expected of it. SKEP_UPDATE_GOLDEN=1 writes the traces again, to
 /// be read as a diff.
 /// </summary>
 public sealed class ScenarioTests

@@ -17,7 +17,7 @@ public sealed class Distinct_counts
             errors.Add((sketch.Count() / (double)distinct) - 1);
         }
 
-        // The sample's own uncertainty: σ/√n for the mean, σ/√2n for the deviation; four of each. Small sets err less, and the answer is
+        // The sample's own uncertainty: σ/√n for the mean, σ/√2n for the deviation; four of each. Small sets err less, and the response is
         // a whole number.
         double theory = HyperLogLog.RelativeError, bias = (4 * theory / Math.Sqrt(seeds)) + (0.5 / distinct);
         Assert.InRange(errors.Average(), -bias, bias);

@@ -52,7 +52,7 @@ public sealed class RedisServer : IDisposable
     public long AskNumber(params IEnumerable<object> words) =>
         long.Parse(Encoding.ASCII.GetString(Ask(words)), CultureInfo.InvariantCulture);
 
-    /// <summary>Sends one command; words are bytes or texts. The answer's bytes, of whatever kind it is.</summary>
+    /// <summary>Sends one command; words are bytes or texts. The response's bytes, of whatever kind it is.</summary>
     public byte[] Ask(params IEnumerable<object> words)
     {
         byte[][] parts = [.. words.Select(static w => w as byte[] ?? Encoding.UTF8.GetBytes(w.ToString()!))];

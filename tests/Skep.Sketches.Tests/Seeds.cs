@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace Skep.Sketches.Tests;
 
-/// <summary>Fixed seeds and keys: the same figures on every machine and in every run.</summary>
+/// <summary>Fixed seeds and keys: the same statistics on every machine and in every run.</summary>
 internal static class Seeds
 {
     public static SketchSeed Number(int number)

@@ -26,7 +26,7 @@ public sealed class Epochs_of_a_log
     [Fact]
     public void Are_forgotten_with_their_records()
     {
-        _epochs.Cut(15);
+        _epochs.Truncate(15);
 
         Assert.Equal(3, _epochs.Before(15));
         Assert.Equal((3, 15L), _epochs.EndOf(4, logEnd: 15));

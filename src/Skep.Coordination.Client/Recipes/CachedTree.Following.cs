@@ -155,7 +155,7 @@ public sealed partial class CachedTree
                 {
                     (_children.TryGetValue(parent, out HashSet<string>? names) ? names : _children[parent] = []).Add(name);
                 }
-                Tell(new TreeChange(wasThere ? WatchedEventType.DataChanged : WatchedEventType.Created, path, now));
+                Notify(new TreeChange(wasThere ? WatchedEventType.DataChanged : WatchedEventType.Created, path, now));
                 return;
             }
             _nodes.Remove(path);
@@ -163,11 +163,11 @@ public sealed partial class CachedTree
             {
                 _children.Remove(parent);
             }
-            Tell(new TreeChange(WatchedEventType.Deleted, path, before));
+            Notify(new TreeChange(WatchedEventType.Deleted, path, before));
         }
     }
 
-    private void Tell(TreeChange change) => _followers.RemoveAll(f => !f.Writer.TryWrite(change)
+    private void Notify(TreeChange change) => _followers.RemoveAll(f => !f.Writer.TryWrite(change)
         && f.Writer.TryComplete(
             new WatchOverflowException(
                 $"changes of the tree {_path} were lost: {FollowerCapacity} were waiting to be read when another one arrived")));

@@ -45,16 +45,16 @@ public sealed class LeaderElection(CoordinationClient client, string path, strin
     /// <summary>Returns the leader's current id (null if there is no leader), and again after each change.</summary>
     public async IAsyncEnumerable<string?> ObserveAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        string? told = null;
+        string? reported = null;
         bool isFirst = true;
         while (true)
         {
             (string? leader, Func<Task> changed) = await LookAsync(ct).ConfigureAwait(false);
-            if (isFirst || leader != told)
+            if (isFirst || leader != reported)
             {
                 yield return leader;
             }
-            (told, isFirst) = (leader, false);
+            (reported, isFirst) = (leader, false);
             await changed().ConfigureAwait(false);
         }
     }

@@ -39,13 +39,13 @@ internal abstract class Request(OpCode op, string path, RequestFrame frame)
     public abstract bool IsAbandoned { get; }
 
     /// <summary>Completes the request with the server's response. The reader calls this in the order of responses and events.</summary>
-    public abstract void Answer(ErrorCode error, ReadOnlyMemory<byte> body);
+    public abstract void Complete(ErrorCode error, ReadOnlyMemory<byte> body);
 
     /// <summary>Completes the request without a response.</summary>
     public abstract void Fail(Exception reason);
 }
 
-/// <summary>A request whose answer is read as a <typeparamref name="T"/>.</summary>
+/// <summary>A request whose response is read as a <typeparamref name="T"/>.</summary>
 internal sealed class Request<T>(
     OpCode op, string path, RequestFrame frame, Func<ErrorCode, ReadOnlyMemory<byte>, T> read) : Request(op, path, frame)
 {
@@ -57,7 +57,7 @@ internal sealed class Request<T>(
 
     public void Cancel(CancellationToken token) => _done.TrySetCanceled(token);
 
-    public override void Answer(ErrorCode error, ReadOnlyMemory<byte> body)
+    public override void Complete(ErrorCode error, ReadOnlyMemory<byte> body)
     {
         T result;
         try

@@ -12,21 +12,21 @@ internal sealed class RequestFrame : IBufferWriter<byte>
     private byte[] _bytes;
     private int _length = 4;
 
-    private RequestFrame(int roomBytes) => _bytes = new byte[roomBytes];
+    private RequestFrame(int capacityBytes) => _bytes = new byte[capacityBytes];
 
     public ReadOnlyMemory<byte> Bytes => _bytes.AsMemory(0, _length);
 
-    public static RequestFrame Make<T>(OpCode op, T body, int roomBytes = 128) where T : IJuteRecord<T>
+    public static RequestFrame Make<T>(OpCode op, T body, int capacityBytes = 128) where T : IJuteRecord<T>
     {
-        RequestFrame frame = Make(op, roomBytes);
+        RequestFrame frame = Make(op, capacityBytes);
         JuteFrame.Put(frame, body);
         frame.WriteLength();
         return frame;
     }
 
-    public static RequestFrame Make(OpCode op, int roomBytes = 12)
+    public static RequestFrame Make(OpCode op, int capacityBytes = 12)
     {
-        var frame = new RequestFrame(roomBytes);
+        var frame = new RequestFrame(capacityBytes);
         JuteFrame.Put(frame, new RequestHeader(0, (int)op));
         frame.WriteLength();
         return frame;

@@ -8,16 +8,16 @@ namespace Skep.Coordination.Client.Session;
 
 /// <summary>
 /// One connection of a session. It sends queued requests without waiting for responses, and matches each response to its request. The
-/// server answers in order, so the sent requests form a queue, too.
+/// server responds in order, so the sent requests form a queue, too.
 /// </summary>
 internal sealed class Connection(
     Stream stream, FrameReader frames, SessionProof proof, TimeProvider time, Action<WatcherEvent, long> onEvent, Action<Request> onEnded)
 {
     private const int FlushBytes = 64 * 1024;
-    private readonly Queue<Request> _underWay = new();
+    private readonly Queue<Request> _inFlight = new();
     private readonly Queue<Request> _auth = new();
     private long _sentAt = time.GetTimestamp();
-    private long _answeredAt = time.GetTimestamp();
+    private long _respondedAt = time.GetTimestamp();
     private int _xid;
 
     /// <summary>Works until the connection is lost, which always happens in the end; the exception says why.</summary>
@@ -37,7 +37,7 @@ internal sealed class Connection(
     }
 
     /// <summary>The requests without a response, sent or not. Call this after the connection has ended.</summary>
-    public IEnumerable<Request> Unanswered() => _auth.Concat(_underWay);
+    public IEnumerable<Request> Unanswered() => _auth.Concat(_inFlight);
 
     private async Task SendAsync(IReadOnlyList<Request> first, ChannelReader<Request> queue, CancellationToken ct)
     {
@@ -92,9 +92,9 @@ internal sealed class Connection(
         request.TimesSent++;
         if (request.FixedXid != Request.PingXid)
         {
-            lock (_underWay)
+            lock (_inFlight)
             {
-                (request.FixedXid == Request.AuthXid ? _auth : _underWay).Enqueue(request);
+                (request.FixedXid == Request.AuthXid ? _auth : _inFlight).Enqueue(request);
             }
         }
         output.Write(request.Frame.Bytes.Span);
@@ -102,7 +102,7 @@ internal sealed class Connection(
 
     private async Task ReceiveAsync(CancellationToken ct)
     {
-        frames.PartCame = () => Volatile.Write(ref _answeredAt, time.GetTimestamp());
+        frames.PartCame = () => Volatile.Write(ref _respondedAt, time.GetTimestamp());
         while (true)
         {
             byte[] frame;
@@ -112,7 +112,7 @@ internal sealed class Connection(
             }
             catch (JuteFormatException e)
             {
-                RefuseAnswer(e);
+                RejectResponse(e);
                 throw;
             }
             Take(frame);
@@ -120,12 +120,12 @@ internal sealed class Connection(
     }
 
     // The response would be too long again, so the request must not be repeated on every new connection.
-    private void RefuseAnswer(JuteFormatException reason)
+    private void RejectResponse(JuteFormatException reason)
     {
         Request? next;
-        lock (_underWay)
+        lock (_inFlight)
         {
-            _underWay.TryDequeue(out next);
+            _inFlight.TryDequeue(out next);
         }
         if (next is not null)
         {
@@ -145,15 +145,15 @@ internal sealed class Connection(
             onEvent(WatcherEvent.Read(ref reader), header.Zxid);
             return;
         }
-        Volatile.Write(ref _answeredAt, time.GetTimestamp());
+        Volatile.Write(ref _respondedAt, time.GetTimestamp());
         if (header.Xid == Request.PingXid)
         {
             return;
         }
         Request request;
-        lock (_underWay)
+        lock (_inFlight)
         {
-            Queue<Request> queue = header.Xid == Request.AuthXid ? _auth : _underWay;
+            Queue<Request> queue = header.Xid == Request.AuthXid ? _auth : _inFlight;
             if (!queue.TryPeek(out Request? next) || next.Xid != header.Xid)
             {
                 throw new JuteFormatException(
@@ -165,7 +165,7 @@ internal sealed class Connection(
         // The request has left the queue, so it must be completed here, whatever the response contains.
         try
         {
-            request.Answer((ErrorCode)header.Err, frame.AsMemory(frame.Length - reader.Remaining));
+            request.Complete((ErrorCode)header.Err, frame.AsMemory(frame.Length - reader.Remaining));
         }
         finally
         {
@@ -178,7 +178,7 @@ internal sealed class Connection(
         while (true)
         {
             (KeepAlive.Step step, TimeSpan wait) = KeepAlive.Next(
-                time.GetElapsedTime(Volatile.Read(ref _sentAt)), time.GetElapsedTime(Volatile.Read(ref _answeredAt)), proof.Timeout);
+                time.GetElapsedTime(Volatile.Read(ref _sentAt)), time.GetElapsedTime(Volatile.Read(ref _respondedAt)), proof.Timeout);
             if (step == KeepAlive.Step.GiveUp)
             {
                 throw new TimeoutException($"the server has not responded for two thirds of the session timeout of {proof.TimeoutMs} ms");

@@ -17,7 +17,8 @@ internal static class Handshake
         try
         {
             var frames = new FrameReader(stream, options.MaxFrameBytes);
-            await stream.WriteAsync(JuteFrame.Make(o => JuteFrame.Put(o, proof.Ask(options.ReadOnlyAllowed))), ct).ConfigureAwait(false);
+            await stream.WriteAsync(JuteFrame.Make(o => JuteFrame.Put(o, proof.ToRequest(options.ReadOnlyAllowed))), ct)
+                .ConfigureAwait(false);
             proof.Granted(ReadGrant(await frames.ReadGreetingAsync(ct).ConfigureAwait(false)));
             await ShowAsync(auth, stream, frames, ct).ConfigureAwait(false);
             return (stream, frames);

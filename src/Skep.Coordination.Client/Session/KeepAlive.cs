@@ -8,15 +8,15 @@ internal static class KeepAlive
 {
     public enum Step { Wait, Ping, GiveUp }
 
-    public static (Step Step, TimeSpan Wait) Next(TimeSpan sinceSent, TimeSpan sinceAnswer, TimeSpan sessionTimeout)
+    public static (Step Step, TimeSpan Wait) Next(TimeSpan sinceSent, TimeSpan sinceResponse, TimeSpan sessionTimeout)
     {
         TimeSpan ping = sessionTimeout / 3;
         TimeSpan silence = sessionTimeout * 2 / 3;
-        if (sinceAnswer >= silence)
+        if (sinceResponse >= silence)
         {
             return (Step.GiveUp, TimeSpan.Zero);
         }
-        var wait = TimeSpan.FromTicks(Math.Min((silence - sinceAnswer).Ticks, sinceSent >= ping ? ping.Ticks : (ping - sinceSent).Ticks));
+        var wait = TimeSpan.FromTicks(Math.Min((silence - sinceResponse).Ticks, sinceSent >= ping ? ping.Ticks : (ping - sinceSent).Ticks));
         // Timers have a resolution of one millisecond; one that fires early would only have to wait again.
         return (sinceSent >= ping ? Step.Ping : Step.Wait, wait + TimeSpan.FromMilliseconds(1));
     }

@@ -3,7 +3,7 @@ using Skep.Jute;
 namespace Skep.Coordination.Client.Session;
 
 /// <summary>What identifies a session to a server, and the newest change that the server must have seen to accept it.</summary>
-internal sealed class SessionProof(int askedTimeoutMs)
+internal sealed class SessionProof(int requestedTimeoutMs)
 {
     private long _lastZxid;
     private long _lastZxidBefore;
@@ -14,7 +14,7 @@ internal sealed class SessionProof(int askedTimeoutMs)
 
     public ReadOnlyMemory<byte> Password { get; private set; } = new byte[16];
 
-    public int TimeoutMs => _grantedTimeoutMs == 0 ? askedTimeoutMs : _grantedTimeoutMs;
+    public int TimeoutMs => _grantedTimeoutMs == 0 ? requestedTimeoutMs : _grantedTimeoutMs;
 
     public bool IsReadOnly { get; private set; }
 
@@ -34,8 +34,8 @@ internal sealed class SessionProof(int askedTimeoutMs)
     }
 
     // If only a server without a quorum knows the session, the other servers do not, and the client requests a new one from them.
-    public ConnectRequest Ask(bool readOnlyAllowed) =>
-        new(0, _lastZxid, askedTimeoutMs, _wasWritable
+    public ConnectRequest ToRequest(bool readOnlyAllowed) =>
+        new(0, _lastZxid, requestedTimeoutMs, _wasWritable
             ? Id
             : 0, _wasWritable ? Password : new byte[16], readOnlyAllowed && !HasSeenNothingSince);
 

@@ -27,7 +27,7 @@ internal sealed class StateFeed(bool renews)
             Current = state;
             foreach (Channel<ConnectionState> follower in _followers)
             {
-                Tell(follower, state);
+                Notify(follower, state);
                 if (IsOver)
                 {
                     follower.Writer.TryComplete();
@@ -36,7 +36,7 @@ internal sealed class StateFeed(bool renews)
         }
     }
 
-    private static void Tell(Channel<ConnectionState> follower, ConnectionState state)
+    private static void Notify(Channel<ConnectionState> follower, ConnectionState state)
     {
         if (follower.Writer.TryWrite(state))
         {

@@ -40,9 +40,9 @@ internal static class WritableSearch
             Stream stream = await Handshake.DialAsync(server, options, either.Token).ConfigureAwait(false);
             await using ConfiguredAsyncDisposable closing = stream.ConfigureAwait(false);
             await stream.WriteAsync("isro"u8.ToArray(), either.Token).ConfigureAwait(false);
-            byte[] answer = new byte[2];
-            await stream.ReadExactlyAsync(answer, either.Token).ConfigureAwait(false);
-            return Encoding.ASCII.GetString(answer) == "rw";
+            byte[] response = new byte[2];
+            await stream.ReadExactlyAsync(response, either.Token).ConfigureAwait(false);
+            return Encoding.ASCII.GetString(response) == "rw";
         }
         catch (Exception e) when (!ct.IsCancellationRequested
             && e is IOException or SocketException or OperationCanceledException or System.Security.Authentication.AuthenticationException)

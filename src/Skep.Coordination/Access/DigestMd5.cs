@@ -28,22 +28,22 @@ internal static class DigestMd5
     /// <param name="passwordOf">Returns a user's password; null for an unknown user.</param>
     /// <returns>The user, and the proof that the server knows the password too.</returns>
     /// <exception cref="SaslRefusedException">The response is invalid.</exception>
-    public static (string User, byte[] Proof) Answer(ReadOnlySpan<byte> token, string nonce, Func<string, string?> passwordOf)
+    public static (string User, byte[] Proof) Verify(ReadOnlySpan<byte> token, string nonce, Func<string, string?> passwordOf)
     {
         if (token.Length > MaxTokenBytes)
         {
             throw new SaslRefusedException($"the response has {token.Length} bytes; the limit is {MaxTokenBytes}");
         }
-        Dictionary<string, string> said = SaslDirectives.Read(token);
-        string Said(string name) => said.GetValueOrDefault(name) ?? throw new SaslRefusedException($"the response has no {name}");
-        bool isUtf8 = said.TryGetValue("charset", out string? charset) && charset == "utf-8";
-        string user = Text(Said("username"), isUtf8);
-        Require("realm", Text(said.GetValueOrDefault("realm", ""), isUtf8), Realm);
-        Require("nonce", Said("nonce"), nonce);
-        Require("nc", Said("nc"), OnlyUse);
-        Require("qop", said.GetValueOrDefault("qop", Quality), Quality);
-        Require("digest-uri", Said("digest-uri").ToLowerInvariant(), Uri);
-        string? authorized = said.TryGetValue("authzid", out string? other) ? Text(other, isUtf8) : null;
+        Dictionary<string, string> given = SaslDirectives.Read(token);
+        string Directive(string name) => given.GetValueOrDefault(name) ?? throw new SaslRefusedException($"the response has no {name}");
+        bool isUtf8 = given.TryGetValue("charset", out string? charset) && charset == "utf-8";
+        string user = Text(Directive("username"), isUtf8);
+        Require("realm", Text(given.GetValueOrDefault("realm", ""), isUtf8), Realm);
+        Require("nonce", Directive("nonce"), nonce);
+        Require("nc", Directive("nc"), OnlyUse);
+        Require("qop", given.GetValueOrDefault("qop", Quality), Quality);
+        Require("digest-uri", Directive("digest-uri").ToLowerInvariant(), Uri);
+        string? authorized = given.TryGetValue("authzid", out string? other) ? Text(other, isUtf8) : null;
         if (authorized is { Length: > 0 } && authorized != user)
         {
             throw new SaslRefusedException($"{user} cannot act as {authorized}: impersonation is not supported");
@@ -52,11 +52,11 @@ internal static class DigestMd5
         // An unknown user takes the same work, so that timing reveals nothing.
         string? password = passwordOf(user);
         byte[] session = Session(
-            Secret(user, Realm, password ?? "", isUtf8), nonce, Said("cnonce"), authorized is { Length: > 0 } ? other : null);
-        string Response(string what) => DigestMd5.Response(session, $"{what}:{Said("digest-uri")}", nonce, Said("cnonce"));
-        bool isRight = CryptographicOperations.FixedTimeEquals(
-            Encoding.ASCII.GetBytes(Response("AUTHENTICATE")), Encoding.Latin1.GetBytes(Said("response")));
-        return isRight && password is not null
+            Secret(user, Realm, password ?? "", isUtf8), nonce, Directive("cnonce"), authorized is { Length: > 0 } ? other : null);
+        string Response(string what) => DigestMd5.Response(session, $"{what}:{Directive("digest-uri")}", nonce, Directive("cnonce"));
+        bool isValid = CryptographicOperations.FixedTimeEquals(
+            Encoding.ASCII.GetBytes(Response("AUTHENTICATE")), Encoding.Latin1.GetBytes(Directive("response")));
+        return isValid && password is not null
             ? (user, Encoding.ASCII.GetBytes("rspauth=" + Response("")))
             : throw new SaslRefusedException($"unknown user {user}, or wrong password");
     }
@@ -74,11 +74,11 @@ internal static class DigestMd5
         Hex(Hash(
             Encoding.Latin1.GetBytes($"{Hex(session)}:{nonce}:{OnlyUse}:{cnonce}:{Quality}:{Hex(Hash(Encoding.Latin1.GetBytes(a2)))}")));
 
-    private static void Require(string name, string said, string expected)
+    private static void Require(string name, string given, string expected)
     {
-        if (said != expected)
+        if (given != expected)
         {
-            throw new SaslRefusedException($"{name} is \"{said}\"; expected \"{expected}\"");
+            throw new SaslRefusedException($"{name} is \"{given}\"; expected \"{expected}\"");
         }
     }
 

@@ -27,29 +27,30 @@ internal static class AuditLines
     /// <param name="identities">Its authenticated identities.</param>
     /// <param name="op">The operation.</param>
     /// <param name="body">The request without its header.</param>
-    /// <param name="answer">The outcome; null if it is unknown.</param>
+    /// <param name="outcome">The outcome; null if it is unknown.</param>
     public static IEnumerable<string> OfRequest(
-        long sessionId, IReadOnlyList<AclId> identities, string address, OpCode op, ReadOnlyMemory<byte> body, Answer? answer)
+        long sessionId, IReadOnlyList<AclId> identities, string address, OpCode op, ReadOnlyMemory<byte> body, WriteResult? outcome)
     {
         string who =
             $"session={Session(sessionId)}\tuser="
             + $"{string.Join(',', identities.Select(static i => EscapedName(UserOf(i))).Distinct())}\tip={Escaped(address)}";
-        string result = answer is not { } known ? Unknown : known.Err == ErrorCode.Ok ? Success : Failure;
+        string result = outcome is not { } known ? Unknown : known.Err == ErrorCode.Ok ? Success : Failure;
         if (op == OpCode.Multi)
         {
-            bool isDone = answer is { Err: ErrorCode.Ok } all && !all.Parts.Results.Any(static r => r.Type == OpCode.Error);
+            bool isDone = outcome is { Err: ErrorCode.Ok } all && !all.Parts.Results.Any(static r => r.Type == OpCode.Error);
             return isDone
-                ? OfParts(who, body, answer!.Value)
-                : [$"{who}\toperation=multiOperation\tresult={(answer is null ? Unknown : Failure)}"];
+                ? OfParts(who, body, outcome!.Value)
+                : [$"{who}\toperation=multiOperation\tresult={(outcome is null ? Unknown : Failure)}"];
         }
         var reader = new JuteReader(body);
-        return Of(who, op, Requests.ReadWrite(op, ref reader), result, answer?.Result.Path) is { } line ? [line] : [];
+        return Of(who, op, Requests.ReadWrite(op, ref reader), result, outcome?.Result.Path) is { } line ? [line] : [];
     }
 
-    private static IEnumerable<string> OfParts(string who, ReadOnlyMemory<byte> body, Answer answer)
+    private static IEnumerable<string> OfParts(string who, ReadOnlyMemory<byte> body, WriteResult outcome)
     {
         var reader = new JuteReader(body);
-        return MultiRequest.Read(ref reader).Ops.Zip(answer.Parts.Results, (part, result) => Of(who, part.Type, part, Success, result.Path))
+        return MultiRequest.Read(ref reader).Ops
+            .Zip(outcome.Parts.Results, (part, result) => Of(who, part.Type, part, Success, result.Path))
             .OfType<string>();
     }
 

@@ -50,8 +50,8 @@ public sealed class Inspector
     /// <summary>The names of at most this many children of a znode, in no order; none if the znode is missing or not readable.</summary>
     public IReadOnlyList<string> Children(string path, int max) => _member.Look(v =>
     {
-        v.Tree.GetChildren(Anyone, path, out GetChildren2Response answer, max);
-        return answer.Children;
+        v.Tree.GetChildren(Anyone, path, out GetChildren2Response outcome, max);
+        return outcome.Children;
     });
 
     private static IEnumerable<string> Names(AclId[] identities) => identities.Select(static i => $"{i.Scheme}:{AuditLines.UserOf(i)}");

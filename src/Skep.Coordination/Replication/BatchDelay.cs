@@ -32,7 +32,7 @@ internal sealed class BatchDelay
     public void Expect(int decided, int waiting, long nowMs) => (_expected, _sinceMs) = (Math.Min(decided + waiting, Enough), nowMs);
 
     /// <summary>The timer has fired: the wait is over, regardless of the clock.</summary>
-    public void GiveUp() => _sinceMs = long.MinValue / 2;
+    public void EndWait() => _sinceMs = long.MinValue / 2;
 
     /// <summary>Whether the queued writes wait for more. Call it when a write arrives, and when the wait is over.</summary>
     public bool Await(int here, long nowMs)

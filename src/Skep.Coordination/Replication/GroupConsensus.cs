@@ -113,14 +113,14 @@ internal sealed class GroupConsensus(ulong memberId) : IConsensus
 
     private async Task LookAtLearnersAsync(ReplicaGroup group, RaftConfiguration members)
     {
-        Task<IReadOnlyList<ReplicaProgress>> asked = group.ReadProgressAsync();
-        await ((Task)asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!asked.IsCompletedSuccessfully)
+        Task<IReadOnlyList<ReplicaProgress>> request = group.ReadProgressAsync();
+        await ((Task)request).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!request.IsCompletedSuccessfully)
         {
             // The group has ended.
             return;
         }
-        List<ReplicaProgress> connected = [.. (await asked).Where(
+        List<ReplicaProgress> connected = [.. (await request).Where(
             s => s.Id != memberId && s.SilentMs < MaxSilenceMs)];
         int Synced(IReadOnlyList<RaftMember> of) => connected.Count(s => s.IsCaughtUp && of.Any(m => m.Id == s.Id));
         Volatile.Write(ref _learners, new Learners(connected.Count, Synced(members.Voters), Synced(members.Learners)));

@@ -12,7 +12,7 @@ internal interface IOutcomes
     void Attached(long token, long sessionId, Session? session);
 
     /// <summary>A client's request was applied, or refused.</summary>
-    void Answered(long sessionId, int epoch, long number, in Answer answer);
+    void Completed(long sessionId, int epoch, long number, in WriteResult outcome);
 
     /// <summary>A session was closed or has expired; the changes are the deletions of its ephemeral nodes.</summary>
     void Ended(long sessionId, IReadOnlyList<Change> changes);
@@ -21,7 +21,7 @@ internal interface IOutcomes
     void Changed(Change change);
 
     /// <summary>A write exceeded a quota, and was applied or rejected.</summary>
-    void WentOver(in OverQuota over);
+    void ExceededQuota(in OverQuota over);
 }
 
 /// <summary>The response to a write.</summary>
@@ -30,7 +30,7 @@ internal interface IOutcomes
 /// <param name="Err">The error; Ok for a multi, even if one of its operations failed.</param>
 /// <param name="Result">Of a single write.</param>
 /// <param name="Parts">Of a multi.</param>
-internal readonly record struct Answer(OpCode Op, long Zxid, ErrorCode Err, MultiResult Result, MultiResponse Parts)
+internal readonly record struct WriteResult(OpCode Op, long Zxid, ErrorCode Err, MultiResult Result, MultiResponse Parts)
 {
     /// <summary>Writes what follows the header; nothing where the request failed.</summary>
     public void WriteBody(ref JuteWriter writer)

@@ -98,7 +98,7 @@ internal sealed class Replica(IOutcomes outcomes)
         session.LastRequest = number;
         var op = (OpCode)reader.ReadInt();
         var caller = new Caller(sessionId, session.Identities);
-        Answer answer;
+        WriteResult outcome;
         switch (op)
         {
             case OpCode.Auth:
@@ -108,47 +108,47 @@ internal sealed class Replica(IOutcomes outcomes)
                     session.Identities.Add(identity);
                 }
                 // No zxid: it comes before setWatches, which must find the one that the client saw on its last connection.
-                answer = new Answer(op, 0, ErrorCode.Ok, default, default);
+                outcome = new WriteResult(op, 0, ErrorCode.Ok, default, default);
                 break;
             case OpCode.CloseSession:
                 long zxid = Tree.LastZxid + 1;
-                outcomes.Answered(sessionId, epoch, number, new Answer(op, zxid, ErrorCode.Ok, default, default));
+                outcomes.Completed(sessionId, epoch, number, new WriteResult(op, zxid, ErrorCode.Ok, default, default));
                 End(sessionId, zxid);
                 return;
             case OpCode.Multi:
-                answer = DoAll(caller, MultiRequest.Read(ref reader), timeMs);
+                outcome = DoAll(caller, MultiRequest.Read(ref reader), timeMs);
                 break;
             default:
-                answer = Do(caller, op, Requests.ReadWrite(op, ref reader), timeMs);
+                outcome = Do(caller, op, Requests.ReadWrite(op, ref reader), timeMs);
                 break;
         }
-        outcomes.Answered(sessionId, epoch, number, answer);
+        outcomes.Completed(sessionId, epoch, number, outcome);
     }
 
-    private Answer Do(Caller caller, OpCode op, MultiOp request, long timeMs)
+    private WriteResult Do(Caller caller, OpCode op, MultiOp request, long timeMs)
     {
         long zxid = Tree.LastZxid + 1;
         MultiResult result = Tree.Apply(caller, request, zxid, timeMs);
-        TellChanges();
-        return new Answer(op, zxid, result.Err, result, default);
+        ReportChanges();
+        return new WriteResult(op, zxid, result.Err, result, default);
     }
 
-    private Answer DoAll(Caller caller, MultiRequest request, long timeMs)
+    private WriteResult DoAll(Caller caller, MultiRequest request, long timeMs)
     {
         long zxid = Tree.LastZxid + 1;
         MultiResponse response = Tree.ApplyAll(caller, request.Ops, zxid, timeMs);
-        TellChanges();
-        return new Answer(OpCode.Multi, zxid, ErrorCode.Ok, default, response);
+        ReportChanges();
+        return new WriteResult(OpCode.Multi, zxid, ErrorCode.Ok, default, response);
     }
 
     private void End(long sessionId, long zxid)
     {
         Tree.CloseSession(sessionId, zxid);
-        TellChanges();
+        ReportChanges();
         outcomes.Ended(sessionId, Tree.Changes);
     }
 
-    private void TellChanges()
+    private void ReportChanges()
     {
         foreach (Change change in Tree.Changes)
         {
@@ -156,7 +156,7 @@ internal sealed class Replica(IOutcomes outcomes)
         }
         foreach (OverQuota over in Tree.OverQuotas)
         {
-            outcomes.WentOver(over);
+            outcomes.ExceededQuota(over);
         }
     }
 }

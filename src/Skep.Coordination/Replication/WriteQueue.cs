@@ -12,7 +12,7 @@ internal sealed class WriteQueue
     /// <summary>The first byte of a message that carries writes to the leader.</summary>
     public const byte AsideKind = 1;
 
-    private const int MaxUnderWay = 4;
+    private const int MaxInFlight = 4;
     private const int MaxCommandSizeBytes = 1024 * 1024;
     private const int MaxWaitingSizeBytes = 64 * 1024 * 1024;
 
@@ -35,7 +35,7 @@ internal sealed class WriteQueue
     private readonly bool _enforcesQuotas;
     private readonly Action? _startDelayTimer;
     private readonly Action _decided;
-    private readonly Queue<(long SinceMs, int Writes)> _underWay = new();
+    private readonly Queue<(long SinceMs, int Writes)> _inFlight = new();
     private readonly BatchDelay _delay = new();
     private int _waitingWrites;
     private long _waitingSizeBytes;
@@ -139,7 +139,7 @@ internal sealed class WriteQueue
             {
                 return;
             }
-            _delay.GiveUp();
+            _delay.EndWait();
         }
         if (Propose())
         {
@@ -207,7 +207,7 @@ internal sealed class WriteQueue
     {
         lock (_gate)
         {
-            (long sinceMs, int writes) = _underWay.Dequeue();
+            (long sinceMs, int writes) = _inFlight.Dequeue();
             long nowMs = _nowMs();
             _lastRoundMs = nowMs - sinceMs;
             _delay.Expect(writes, _waitingWrites, nowMs);
@@ -224,7 +224,7 @@ internal sealed class WriteQueue
         {
             long nowMs = _nowMs();
             bool isFast = _lastRoundMs < LongRoundMs;
-            if (_waiting.Count == 0 || _underWay.Count >= (isFast ? 1 : MaxUnderWay) || (isFast && IsAwaitingMore(nowMs)))
+            if (_waiting.Count == 0 || _inFlight.Count >= (isFast ? 1 : MaxInFlight) || (isFast && IsAwaitingMore(nowMs)))
             {
                 return null;
             }
@@ -250,7 +250,7 @@ internal sealed class WriteQueue
                 at += writes.Length;
                 taken += Write.CountIn(writes);
             }
-            _underWay.Enqueue((nowMs, taken));
+            _inFlight.Enqueue((nowMs, taken));
             _waitingWrites -= taken;
             _waitingSizeBytes -= size - Write.HeadSizeBytes;
             ulong[] awaitedBy = [.. _waitingMembers];

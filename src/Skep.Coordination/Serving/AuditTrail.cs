@@ -19,15 +19,15 @@ internal sealed class AuditTrail(Action<string>? write, ClientTable clients)
     private int _leftBehindSizeBytes;
 
     /// <summary>A client's write was applied, or refused by the tree.</summary>
-    public void Add(Connection connection, PendingRequest request, in Answer answer) =>
-        Add(connection.SessionId, connection.Peer.Address, request, answer);
+    public void Add(Connection connection, PendingRequest request, in WriteResult outcome) =>
+        Add(connection.SessionId, connection.Peer.Address, request, outcome);
 
     /// <summary>A client's write was refused before it became a command.</summary>
     public void AddRefused(Connection connection, OpCode op, ReadOnlyMemory<byte> body, ErrorCode err)
     {
         if (write is not null)
         {
-            WriteLines(connection.SessionId, connection.Peer.Address, op, body, new Answer(op, 0, err, default, default));
+            WriteLines(connection.SessionId, connection.Peer.Address, op, body, new WriteResult(op, 0, err, default, default));
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed class AuditTrail(Action<string>? write, ClientTable clients)
         {
             if (_leftBehindSizeBytes + request.SizeBytes > MaxWaitingSizeBytes)
             {
-                Add(connection.SessionId, kept.Address, request, answer: null);
+                Add(connection.SessionId, kept.Address, request, outcome: null);
                 continue;
             }
             kept.Writes.Enqueue(request);
@@ -54,7 +54,7 @@ internal sealed class AuditTrail(Action<string>? write, ClientTable clients)
     }
 
     /// <summary>A write was applied whose client is not connected here any more, or never was.</summary>
-    public void AddLeftBehind(long sessionId, int epoch, long number, in Answer answer)
+    public void AddLeftBehind(long sessionId, int epoch, long number, in WriteResult outcome)
     {
         if (!_leftBehind.TryGetValue(sessionId, out LeftBehind? kept) || kept.Epoch != epoch)
         {
@@ -66,7 +66,7 @@ internal sealed class AuditTrail(Action<string>? write, ClientTable clients)
             _leftBehindSizeBytes -= first.SizeBytes;
             if (first.Number == number)
             {
-                Add(sessionId, kept.Address, first, answer);
+                Add(sessionId, kept.Address, first, outcome);
             }
         }
     }
@@ -89,7 +89,7 @@ internal sealed class AuditTrail(Action<string>? write, ClientTable clients)
         {
             foreach (PendingRequest request in kept.Writes)
             {
-                Add(sessionId, kept.Address, request, answer: null);
+                Add(sessionId, kept.Address, request, outcome: null);
             }
         }
         _leftBehind.Clear();
@@ -112,17 +112,17 @@ internal sealed class AuditTrail(Action<string>? write, ClientTable clients)
         }
     }
 
-    private void Add(long sessionId, string address, PendingRequest request, Answer? answer)
+    private void Add(long sessionId, string address, PendingRequest request, WriteResult? outcome)
     {
         if (write is not null && IsAudited(request))
         {
-            WriteLines(sessionId, address, request.Op, Write.BodyOf(request.Write!), answer);
+            WriteLines(sessionId, address, request.Op, Write.BodyOf(request.Write!), outcome);
         }
     }
 
-    private void WriteLines(long sessionId, string address, OpCode op, ReadOnlyMemory<byte> body, Answer? answer)
+    private void WriteLines(long sessionId, string address, OpCode op, ReadOnlyMemory<byte> body, WriteResult? outcome)
     {
-        foreach (string line in AuditLines.OfRequest(sessionId, clients.IdentitiesOf(sessionId), address, op, body, answer))
+        foreach (string line in AuditLines.OfRequest(sessionId, clients.IdentitiesOf(sessionId), address, op, body, outcome))
         {
             write!(line);
         }

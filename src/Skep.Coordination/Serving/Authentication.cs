@@ -26,22 +26,22 @@ internal sealed class Authentication(
                 if (connection.IsReadOnly)
                 {
                     connection.OwnIdentities = [.. connection.OwnIdentities.Append(identity).Distinct()];
-                    Answer(connection, header, ErrorCode.Ok);
+                    Respond(connection, header, ErrorCode.Ok);
                     break;
                 }
                 requests.AddWrite(connection, header.Xid, OpCode.Auth, Encode(identity), nowMs);
                 break;
             case "ip" or "x509":
                 // Both identities come from the connection itself.
-                Answer(connection, header, ErrorCode.Ok);
+                Respond(connection, header, ErrorCode.Ok);
                 break;
             case "skep" when proof is "reads=linearizable" or "reads=sequential":
                 connection.IsLinearizable = proof == "reads=linearizable";
-                Answer(connection, header, ErrorCode.Ok);
+                Respond(connection, header, ErrorCode.Ok);
                 break;
             default:
-                Answer(connection, header, ErrorCode.AuthFailed);
-                closer.TurnAwayUnproved(connection, packet.Scheme);
+                Respond(connection, header, ErrorCode.AuthFailed);
+                closer.RejectFailedAuth(connection, packet.Scheme);
                 break;
         }
     }
@@ -55,7 +55,7 @@ internal sealed class Authentication(
         if (options.PasswordOf is null)
         {
             // As in ZooKeeper without configured users: the client continues unauthenticated.
-            AnswerSasl(connection, header, null, nowMs);
+            RespondToSasl(connection, header, null, nowMs);
             return;
         }
         string? nonce = connection.SaslNonce;
@@ -71,15 +71,15 @@ internal sealed class Authentication(
                 Span<byte> random = stackalloc byte[NonceBytes];
                 options.Fill(random);
                 connection.SaslNonce = Convert.ToBase64String(random);
-                AnswerSasl(connection, header, DigestMd5.Challenge(connection.SaslNonce), nowMs);
+                RespondToSasl(connection, header, DigestMd5.Challenge(connection.SaslNonce), nowMs);
                 return;
             }
-            (string user, byte[] proof) = DigestMd5.Answer(token.Token.GetValueOrDefault().Span, nonce, options.PasswordOf);
+            (string user, byte[] proof) = DigestMd5.Verify(token.Token.GetValueOrDefault().Span, nonce, options.PasswordOf);
             var identity = new AclId("sasl", user);
             if (connection.IsReadOnly)
             {
                 connection.OwnIdentities = [.. connection.OwnIdentities.Append(identity).Distinct()];
-                AnswerSasl(connection, header, proof, nowMs);
+                RespondToSasl(connection, header, proof, nowMs);
                 return;
             }
             requests.AddWrite(connection, header.Xid, OpCode.Auth, Encode(identity), nowMs, proof);
@@ -88,18 +88,18 @@ internal sealed class Authentication(
         {
             connection.Reply(
                 header.Xid, 0, ErrorCode.AuthFailed, new SaslToken(null), static (SaslToken t, ref JuteWriter w) => t.Write(ref w));
-            closer.TurnAwayBySasl(connection, e.Message);
+            closer.RejectFailedSasl(connection, e.Message);
         }
     }
 
-    private void Answer(Connection connection, RequestHeader header, ErrorCode err)
+    private void Respond(Connection connection, RequestHeader header, ErrorCode err)
     {
         connection.Reply(header.Xid, 0, err);
         outbox.Wake(connection);
     }
 
     // Queued as a read whose body is the response, so that responses stay in order.
-    private void AnswerSasl(Connection connection, RequestHeader header, byte[]? token, long nowMs) =>
+    private void RespondToSasl(Connection connection, RequestHeader header, byte[]? token, long nowMs) =>
         requests.AddRead(connection, header.Xid, OpCode.Sasl, Encode(new SaslToken(token)), nowMs);
 
     /// <summary>user:password as ACLs have it: user:base64(SHA-1(user:password)).</summary>

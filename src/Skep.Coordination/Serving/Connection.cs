@@ -37,7 +37,7 @@ internal interface IClientLink
 /// <summary>One client's connection: its pending requests in order, and its output. Protected by its member's lock.</summary>
 /// <param name="peer">Its identities before authentication: its address and certificate.</param>
 /// <param name="ofMember">The member's statistics, which include it.</param>
-internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFigures ofMember)
+internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberStats ofMember)
 {
     /// <summary>Requests of one connection that may wait.</summary>
     public const int MaxPending = 1_000;
@@ -76,7 +76,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
     public bool IsLinearizable { get; set; }
 
     /// <summary>The connect request. ZooKeeper 3.4 clients get a response without the field that later versions added.</summary>
-    public ConnectRequest Asked { get; set; }
+    public ConnectRequest ConnectRequest { get; set; }
 
     /// <summary>The last SASL challenge, valid for one response; null if there is none.</summary>
     public string? SaslNonce { get; set; }
@@ -112,7 +112,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
     public bool IsToBeWoken { get; set; }
 
     /// <summary>Statistics for the four-letter words.</summary>
-    public ConnectionFigures Figures { get; } = new(ofMember);
+    public ConnectionStats Stats { get; } = new(ofMember);
 
     /// <summary>Bytes that wait to be sent.</summary>
     public int OutLength => _outLength;
@@ -162,7 +162,7 @@ internal sealed class Connection(IClientLink link, ConnectionPeer peer, MemberFi
         new ReplyHeader(xid, zxid, (int)err).Write(ref writer);
         body(state, ref writer);
         BinaryPrimitives.WriteInt32BigEndian(_out.AsSpan(start), _outLength - start - 4);
-        Figures.Send();
+        Stats.Send();
     }
 
     /// <summary>Responds with only a header.</summary>

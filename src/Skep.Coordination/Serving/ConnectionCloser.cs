@@ -7,7 +7,7 @@ namespace Skep.Coordination.Serving;
 /// <param name="audit">Keeps their writes until the outcome is known.</param>
 /// <param name="outbox">Wakes connections, and writes log messages.</param>
 internal sealed class ConnectionCloser(
-    MemberOptions options, ClientTable clients, Watches.WatchTable watches, AuditTrail audit, MemberFigures figures, Outbox outbox)
+    MemberOptions options, ClientTable clients, Watches.WatchTable watches, AuditTrail audit, MemberStats stats, Outbox outbox)
 {
     /// <summary>How long a client may take to get a session.</summary>
     public const int HandshakeMs = 15_000;
@@ -46,13 +46,13 @@ internal sealed class ConnectionCloser(
     /// <summary>Closes a connection that sent a malformed frame.</summary>
     /// <param name="left">The bytes, from the beginning of the frame.</param>
     /// <param name="why">What was wrong with them.</param>
-    public void TurnAwayBadFrame(Connection connection, in ReadOnlySequence<byte> left, string why)
+    public void RejectBadFrame(Connection connection, in ReadOnlySequence<byte> left, string why)
     {
-        figures.BadFrames++;
+        stats.BadFrames++;
         Span<byte> length = stackalloc byte[4];
         bool hasLength = left.Length >= length.Length;
         left.Slice(0, hasLength ? length.Length : 0).CopyTo(length);
-        Spoken spoken = connection.State == ConnectionState.New && hasLength ? FirstByte.Tells(length[0]) : Spoken.Frames;
+        Spoken spoken = connection.State == ConnectionState.New && hasLength ? FirstByte.Detect(length[0]) : Spoken.Frames;
         (string wrong, string remedy) = spoken switch
         {
             Spoken.Tls =>
@@ -65,26 +65,26 @@ internal sealed class ConnectionCloser(
                     + "jute.maxbuffer on the clients"),
             _ => (why, "use a client of ZooKeeper 3.4 or later"),
         };
-        TurnAway(connection, wrong, remedy);
+        Reject(connection, wrong, remedy);
     }
 
     /// <summary>Closes the connection of a client that has seen a later zxid than this cluster has.</summary>
-    public void TurnAwayOfAnotherCluster(Connection connection, long lastZxid) => TurnAway(
+    public void RejectOfAnotherCluster(Connection connection, long lastZxid) => Reject(
         connection,
-        $"it has seen zxid 0x{connection.Asked.LastZxidSeen:x}, but the last zxid here is 0x{lastZxid:x}: it was a client of "
+        $"it has seen zxid 0x{connection.ConnectRequest.LastZxidSeen:x}, but the last zxid here is 0x{lastZxid:x}: it was a client of "
         + "another cluster, or of this one before a backup was restored",
         "restart the client to open a new session");
 
     /// <summary>Closes a connection that has no session after <see cref="HandshakeMs"/>.</summary>
-    public void TurnAwayWithoutSession(Connection connection)
+    public void RejectWithoutSession(Connection connection)
     {
         if (connection.State == ConnectionState.New)
         {
-            TurnAway(connection, $"it did not request a session within {HandshakeMs / 1_000} s", "close unused connections");
+            Reject(connection, $"it did not request a session within {HandshakeMs / 1_000} s", "close unused connections");
         }
         else
         {
-            TurnAway(
+            Reject(
                 connection,
                 $"its session was not committed by a quorum of managers within {HandshakeMs / 1_000} s",
                 "check that a majority of the managers are running and can reach each other");
@@ -92,15 +92,15 @@ internal sealed class ConnectionCloser(
     }
 
     /// <summary>Closes the connection of a client that reads so little that more than <see cref="MaxOutBytes"/> wait for it.</summary>
-    public void TurnAwayNotReading(Connection connection) => TurnAway(
+    public void RejectNotReading(Connection connection) => Reject(
         connection,
         $"it has {MaxOutBytes / 1024 / 1024} MiB of unread responses and events",
         "check whether the client hangs, or set fewer watches");
 
     /// <summary>Closes a connection whose authentication attempt is not acceptable.</summary>
-    public void TurnAwayUnproved(Connection connection, string scheme)
+    public void RejectFailedAuth(Connection connection, string scheme)
     {
-        figures.ProofsFailed++;
+        stats.AuthFailures++;
         (string wrong, string remedy) = scheme != "digest"
             ? ("it uses an unknown authentication scheme", "use digest, SASL or a certificate")
             : connection.Peer.MayProveByPassword
@@ -108,23 +108,23 @@ internal sealed class ConnectionCloser(
             : (
                 "it sent a password over an unencrypted connection",
                 "connect with TLS, or start swarmd with --coordination-insecure on a trusted network");
-        TurnAway(connection, wrong, remedy);
+        Reject(connection, wrong, remedy);
     }
 
     /// <summary>Closes a connection whose SASL authentication failed.</summary>
-    public void TurnAwayBySasl(Connection connection, string why)
+    public void RejectFailedSasl(Connection connection, string why)
     {
-        figures.ProofsFailed++;
-        TurnAway(
+        stats.AuthFailures++;
+        Reject(
             connection,
             $"SASL authentication failed: {why}",
             "check its user name and password, and the --coordination-sasl-users file");
     }
 
-    private void TurnAway(Connection connection, string wrong, string remedy)
+    private void Reject(Connection connection, string wrong, string remedy)
     {
         ConnectionPeer peer = connection.Peer;
-        outbox.AddNotice(_ => Refusals.Tell(peer.Address, peer.Endpoint, wrong, remedy));
+        outbox.AddNotice(_ => Refusals.Report(peer.Address, peer.Endpoint, wrong, remedy));
         Close(connection);
     }
 }

@@ -7,7 +7,7 @@ namespace Skep.Coordination.Serving;
 /// has lost the leader, so that the client finds another member before its session expires.
 /// </summary>
 internal sealed class ConnectionUpkeep(
-    ClientTable clients, RequestPipeline requests, LeaderContact contact, ConnectionCloser closer, MemberFigures figures, Outbox outbox)
+    ClientTable clients, RequestPipeline requests, LeaderContact contact, ConnectionCloser closer, MemberStats stats, Outbox outbox)
 {
     /// <summary>Thousands of connections that only ping are checked this often, not at each tick.</summary>
     private const int IdleEveryMs = 1_000;
@@ -25,21 +25,21 @@ internal sealed class ConnectionUpkeep(
     }
 
     /// <summary>Checks the connections that are due.</summary>
-    /// <param name="isCutOff">Whether this member is partitioned from the group, and may serve read-only sessions.</param>
-    public void Tick(bool isCutOff, long nowMs)
+    /// <param name="isPartitioned">Whether this member is partitioned from the group, and may serve read-only sessions.</param>
+    public void Tick(bool isPartitioned, long nowMs)
     {
         // After a pause between ticks, contact with the leader cannot have been confirmed, so it is checked first.
         bool hasPaused = nowMs - _tickedMs > IdleEveryMs;
         _tickedMs = nowMs;
-        if (figures.Outstanding > 0 || clients.HasAttaching || nowMs - contact.LastMs > MemberOptions.MinTimeoutMs / 3
+        if (stats.Outstanding > 0 || clients.HasAttaching || nowMs - contact.LastMs > MemberOptions.MinTimeoutMs / 3
             || nowMs - _lookedMs >= IdleEveryMs)
         {
             _lookedMs = nowMs;
-            Look(isCutOff, hasPaused, nowMs);
+            Look(isPartitioned, hasPaused, nowMs);
         }
     }
 
-    private void Look(bool isCutOff, bool hasPaused, long nowMs)
+    private void Look(bool isPartitioned, bool hasPaused, long nowMs)
     {
         List<Connection>? over = null;
         foreach (Connection connection in clients.All)
@@ -48,7 +48,7 @@ internal sealed class ConnectionUpkeep(
             bool isOver = connection.State switch
             {
                 ConnectionState.New or ConnectionState.Attaching => nowMs - connection.BegunMs > ConnectionCloser.HandshakeMs,
-                ConnectionState.Open when connection.IsReadOnly => !isCutOff || nowMs - connection.HeardMs > connection.TimeoutMs,
+                ConnectionState.Open when connection.IsReadOnly => !isPartitioned || nowMs - connection.HeardMs > connection.TimeoutMs,
                 ConnectionState.Open => !hasPaused && nowMs - contact.LastMs > connection.TimeoutMs / 3,
                 _ => false,
             };
@@ -56,7 +56,7 @@ internal sealed class ConnectionUpkeep(
             {
                 (over ??= []).Add(connection);
             }
-            else if (connection.Pending.Count >= Connection.MaxPending || figures.OutstandingSizeBytes >= Connection.MaxPendingBytes / 2)
+            else if (connection.Pending.Count >= Connection.MaxPending || stats.OutstandingSizeBytes >= Connection.MaxPendingBytes / 2)
             {
                 // There may be capacity for its requests again, since those of other connections have completed.
                 outbox.Wake(connection);
@@ -66,7 +66,7 @@ internal sealed class ConnectionUpkeep(
         {
             if (connection.State < ConnectionState.Open)
             {
-                closer.TurnAwayWithoutSession(connection);
+                closer.RejectWithoutSession(connection);
             }
             else
             {

@@ -8,13 +8,13 @@ internal static class Ensemble
 {
     /// <summary>The members' lines, each with its client address.</summary>
     /// <param name="members">The members' lines; parts about clients are ignored.</param>
-    /// <param name="told">The current list. The other members' client addresses are taken from it.</param>
+    /// <param name="current">The current list. The other members' client addresses are taken from it.</param>
     /// <param name="own">This member's address in the group.</param>
     /// <param name="client">Where this member serves clients; null if it does not.</param>
-    public static string Tell(string members, string told, string own, string? client)
+    public static string Format(string members, string current, string own, string? client)
     {
         var served = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (string line in told.Split('\n'))
+        foreach (string line in current.Split('\n'))
         {
             if (line.IndexOf(';', StringComparison.Ordinal) is > 0 and int end)
             {
@@ -30,11 +30,12 @@ internal static class Ensemble
     }
 
     /// <summary>Whether the lines list this client address for a member.</summary>
-    public static bool Tells(string told, string own, string client) =>
-        told.Split('\n').Any(line => AddressIn(line) == own && line.EndsWith(";" + client, StringComparison.Ordinal));
+    public static bool Lists(string current, string own, string client) =>
+        current.Split('\n').Any(line => AddressIn(line) == own && line.EndsWith(";" + client, StringComparison.Ordinal));
 
     /// <summary>The client addresses in the lines.</summary>
-    public static List<string> ClientAddresses(string told) => [.. told.Split('\n').SelectMany(static line => line.Split(';', 2).Skip(1))];
+    public static List<string> ClientAddresses(string current) =>
+        [.. current.Split('\n').SelectMany(static line => line.Split(';', 2).Skip(1))];
 
     // Of server.1=[::1]:4242:0:participant it is [::1]:4242; "" where the line has none.
     private static string AddressIn(string line)

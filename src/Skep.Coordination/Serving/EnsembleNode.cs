@@ -52,9 +52,9 @@ internal sealed class EnsembleNode(
         {
             return;
         }
-        string told = Read(replica.Tree);
-        string wanted = Ensemble.Tell(leads ? now.Members : told, told, consensus.OwnAddress, now.Client);
-        if (wanted == told)
+        string current = Read(replica.Tree);
+        string wanted = Ensemble.Format(leads ? now.Members : current, current, consensus.OwnAddress, now.Client);
+        if (wanted == current)
         {
             _upToDateFor = now;
             return;
@@ -107,7 +107,7 @@ internal sealed class EnsembleNode(
         {
             if (read.Connection.IsLinearizable)
             {
-                outbox.AskLeader(read);
+                outbox.RequestReadIndex(read);
             }
             else
             {
@@ -117,12 +117,12 @@ internal sealed class EnsembleNode(
     }
 
     private bool HasOwnAddress() =>
-        options.ClientAddress() is not { } client || Ensemble.Tells(Read(replica.Tree), consensus.OwnAddress, client);
+        options.ClientAddress() is not { } client || Ensemble.Lists(Read(replica.Tree), consensus.OwnAddress, client);
 
     /// <summary>The members' lines in a tree.</summary>
     public static string Read(ZnodeTree tree)
     {
-        tree.GetData(Caller.Own, ConfigPath, out GetDataResponse answer);
-        return Encoding.UTF8.GetString(answer.Data.GetValueOrDefault().Span).Split(VersionLine)[0];
+        tree.GetData(Caller.Own, ConfigPath, out GetDataResponse outcome);
+        return Encoding.UTF8.GetString(outcome.Data.GetValueOrDefault().Span).Split(VersionLine)[0];
     }
 }

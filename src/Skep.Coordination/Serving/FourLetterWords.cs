@@ -29,7 +29,7 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
         return isWord;
     }
 
-    public byte[] Answer(string word, MemberView view) => Encoding.UTF8.GetBytes(
+    public byte[] Handle(string word, MemberView view) => Encoding.UTF8.GetBytes(
         !All.Contains(word) || !allowed.Contains(word)
             ? $"{word} is not executed because it is not in the whitelist.\n"
             : Text(word, view));
@@ -42,7 +42,7 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
             case "ruok":
                 return "imok";
             case "isro":
-                return v.IsCutOff ? "ro" : "rw";
+                return v.IsPartitioned ? "ro" : "rw";
             case "conf":
                 return settings();
             case "envi":
@@ -54,11 +54,11 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
             case "mntr":
                 text.Append(CultureInfo.InvariantCulture, $"zk_version\t{Version}\nzk_server_state\t{Mode(v)}\n");
                 text.Append(v.IsAlone ? "" : $"zk_peer_state\t{PeerState(v)}\n");
-                foreach ((string name, _, Func<MemberView, double?> read) in NamedFigures.All)
+                foreach ((string name, _, Func<MemberView, double?> read) in NamedStats.All)
                 {
-                    if (read(v) is { } figure)
+                    if (read(v) is { } value)
                     {
-                        text.Append(CultureInfo.InvariantCulture, $"zk_{name}\t{figure:0.####}\n");
+                        text.Append(CultureInfo.InvariantCulture, $"zk_{name}\t{value:0.####}\n");
                     }
                 }
                 return text.ToString();
@@ -102,12 +102,12 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
                 }
                 return text.Append('\n').ToString();
             case "srst":
-                v.Figures.Reset();
+                v.Stats.Reset();
                 return "Server stats reset.\n";
             default:
                 foreach (Connection c in v.Connections)
                 {
-                    c.Figures.Reset();
+                    c.Stats.Reset();
                 }
                 return "Connection stats reset.\n";
         }
@@ -116,7 +116,7 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
     private static string Mode(MemberView v) => v.GroupStatus switch
     {
         { Leads: true } => v.GroupStatus.Members > 1 ? "leader" : "standalone",
-        _ when v.IsCutOff => "read-only",
+        _ when v.IsPartitioned => "read-only",
         { Observes: true } => "observer",
         _ => "follower",
     };
@@ -144,11 +144,11 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
         }
         text.Append(
             CultureInfo.InvariantCulture,
-            $"Latency min/avg/max: {v.Figures.Latencies.MinMs}/{v.Figures.Latencies.AverageMs:0.####}/{v.Figures.Latencies.MaxMs}\n");
+            $"Latency min/avg/max: {v.Stats.Latencies.MinMs}/{v.Stats.Latencies.AverageMs:0.####}/{v.Stats.Latencies.MaxMs}\n");
         text.Append(
             CultureInfo.InvariantCulture,
-            $"Received: {v.Figures.Received}\nSent: {v.Figures.Sent}\nConnections: {v.Connections.Count}\nOutstanding: "
-            + $"{v.Figures.Outstanding}\n");
+            $"Received: {v.Stats.Received}\nSent: {v.Stats.Sent}\nConnections: {v.Connections.Count}\nOutstanding: "
+            + $"{v.Stats.Outstanding}\n");
         text.Append(CultureInfo.InvariantCulture, $"Zxid: 0x{v.Tree.LastZxid:x}\nMode: {Mode(v)}\nNode count: {v.Tree.Count}\n");
         return text.ToString();
     }
@@ -158,11 +158,11 @@ internal sealed class FourLetterWords(IReadOnlySet<string> allowed, Func<string>
         var text = new StringBuilder();
         text.Append(
             CultureInfo.InvariantCulture,
-            $" /{c.Peer.Endpoint}[1](queued={c.Pending.Count},recved={c.Figures.Received},sent={c.Figures.Sent}");
+            $" /{c.Peer.Endpoint}[1](queued={c.Pending.Count},recved={c.Stats.Received},sent={c.Stats.Sent}");
         if (whole is not null && c.SessionId != 0)
         {
-            (OpCode op, int xid, long zxid, long latencyMs, long atMs) = c.Figures.Last;
-            Latencies all = c.Figures.Latencies;
+            (OpCode op, int xid, long zxid, long latencyMs, long atMs) = c.Stats.Last;
+            Latencies all = c.Stats.Latencies;
             text.Append(
                 CultureInfo.InvariantCulture,
                 $",sid=0x{c.SessionId:x},lop={Short(op)},est={whole.ClockBeganMs + c.BegunMs},to={c.TimeoutMs},lcxid=0x"

@@ -6,7 +6,7 @@ namespace Skep.Coordination.Serving;
 
 /// <summary>The leader's work for the whole group: it expires sessions, and removes empty containers and expired TTL nodes.</summary>
 internal sealed class LeaderDuties(
-    MemberOptions options, Replica replica, SessionExpiry expiry, MemberFigures figures, Outbox outbox)
+    MemberOptions options, Replica replica, SessionExpiry expiry, MemberStats stats, Outbox outbox)
 {
     private const int RemovalEveryMs = 10_000;
     private const int MaxRemovedAtOnce = 1_000;
@@ -32,7 +32,7 @@ internal sealed class LeaderDuties(
         {
             if (replica.Tree.Sessions.TryGetValue(sessionId, out Session? session))
             {
-                figures.ExpiredSessions++;
+                stats.ExpiredSessions++;
 
                 // The write may be lost; then it is sent again at this deadline.
                 expiry.Set(sessionId, RequestPipeline.MaxResendMs, nowMs);

@@ -38,7 +38,7 @@ internal sealed class Member : IOutcomes
     // Work to do after the lock is released.
     private readonly Outbox _outbox;
 
-    private readonly MemberFigures _figures = new();
+    private readonly MemberStats _stats = new();
     private readonly FourLetterWords _words;
     private readonly long _begunMs;
 
@@ -78,19 +78,19 @@ internal sealed class Member : IOutcomes
         _outbox = new Outbox(consensus, _writes, options.Log, ReadIndexDone);
         _clients = new ClientTable(_replica);
         _audit = new AuditTrail(options.Audit, _clients);
-        _closer = new ConnectionCloser(options, _clients, _watches, _audit, _figures, _outbox);
-        _notifier = new WatchNotifier(_watches, _clients, _closer, _figures, _outbox);
+        _closer = new ConnectionCloser(options, _clients, _watches, _audit, _stats, _outbox);
+        _notifier = new WatchNotifier(_watches, _clients, _closer, _stats, _outbox);
         var reads = new ReadRequests(_replica, _clients, _watches, _notifier, _closer);
         _requests = new RequestPipeline(options, _replica, reads, _audit, _closer, _outbox);
         _sessions = new SessionStart(options, _replica, _clients, _closer, _outbox);
         _authentication = new Authentication(options, _requests, _closer, _outbox);
         _contact = new LeaderContact(_begunMs);
-        _duties = new LeaderDuties(options, _replica, _expiry, _figures, _outbox);
-        _upkeep = new ConnectionUpkeep(_clients, _requests, _contact, _closer, _figures, _outbox);
+        _duties = new LeaderDuties(options, _replica, _expiry, _stats, _outbox);
+        _upkeep = new ConnectionUpkeep(_clients, _requests, _contact, _closer, _stats, _outbox);
         _ownNode = new OwnNodeGuard(_replica, _clients, _requests, _audit, _outbox);
         _ensemble = new EnsembleNode(options, consensus, _replica, _requests, _outbox);
         _raises = new SequenceRaises(consensus, _outbox);
-        _quotas = new QuotaNotices(_figures, _outbox);
+        _quotas = new QuotaNotices(_stats, _outbox);
     }
 
     /// <summary>Logs why clients are rejected.</summary>
@@ -167,7 +167,7 @@ internal sealed class Member : IOutcomes
     /// <summary>Accepts a connection.</summary>
     public Connection Accept(IClientLink link, ConnectionPeer peer)
     {
-        var connection = new Connection(link, peer, _figures) { BegunMs = _options.NowMs(), IsLinearizable = _options.LinearizableReads };
+        var connection = new Connection(link, peer, _stats) { BegunMs = _options.NowMs(), IsLinearizable = _options.LinearizableReads };
         lock (_gate)
         {
             _clients.Add(connection);
@@ -200,7 +200,7 @@ internal sealed class Member : IOutcomes
     {
         lock (_gate)
         {
-            _figures.ConnectionsRefused++;
+            _stats.ConnectionsRefused++;
         }
     }
 
@@ -229,13 +229,13 @@ internal sealed class Member : IOutcomes
                 while (connection is { State: < ConnectionState.Closing, IsOutFull: false }
                     && TryTake(connection, ref bytes, out ReadOnlyMemory<byte> frame))
                 {
-                    connection.Figures.Receive();
+                    connection.Stats.Receive();
                     Handle(connection, frame, nowMs);
                 }
             }
             catch (JuteFormatException e)
             {
-                _closer.TurnAwayBadFrame(connection, bytes, e.Message);
+                _closer.RejectBadFrame(connection, bytes, e.Message);
             }
             if (connection is { State: ConnectionState.Open, IsReadOnly: false })
             {
@@ -264,7 +264,7 @@ internal sealed class Member : IOutcomes
             }
             if (status != _status)
             {
-                _figures.LeadersLost += status.LeaderId == 0 && _status.LeaderId != 0 ? 1 : 0;
+                _stats.LeadersLost += status.LeaderId == 0 && _status.LeaderId != 0 ? 1 : 0;
                 _status = status;
                 _upkeep.LeaderChanged(nowMs);
                 _ensemble.LeaderChanged();
@@ -289,8 +289,8 @@ internal sealed class Member : IOutcomes
                 _ensemble.Update(status.Leads, nowMs);
             }
             _ensemble.ReleaseOverdue(nowMs);
-            _upkeep.Tick(IsCutOff(nowMs), nowMs);
-            _requests.AskLeaderAgain();
+            _upkeep.Tick(IsPartitioned(nowMs), nowMs);
+            _requests.RetryReadIndex();
             isSnapshotDue = _raises.TakeSnapshotDue(nowMs);
             toSend = _outbox.Take();
         }
@@ -319,12 +319,12 @@ internal sealed class Member : IOutcomes
                 }
                 break;
             case SequenceRaises.QuestionKind:
-                _consensus.SendAside(from, new[] { SequenceRaises.AnswerKind });
+                _consensus.SendAside(from, new[] { SequenceRaises.ResponseKind });
                 break;
-            case SequenceRaises.AnswerKind:
+            case SequenceRaises.ResponseKind:
                 lock (_gate)
                 {
-                    _raises.Answered(from, _options.NowMs());
+                    _raises.Confirm(from, _options.NowMs());
                 }
                 break;
             default:
@@ -354,19 +354,19 @@ internal sealed class Member : IOutcomes
         }
     }
 
-    void IOutcomes.Answered(long sessionId, int epoch, long number, in Answer answer)
+    void IOutcomes.Completed(long sessionId, int epoch, long number, in WriteResult outcome)
     {
-        if (answer.Op == OpCode.RaiseSequence)
+        if (outcome.Op == OpCode.RaiseSequence)
         {
             _raises.Applied(_options.NowMs());
         }
         if (_clients.OfSession(sessionId) is { State: ConnectionState.Open } connection && connection.Epoch == epoch)
         {
-            _requests.Applied(connection, number, answer);
+            _requests.Applied(connection, number, outcome);
         }
         else
         {
-            _audit.AddLeftBehind(sessionId, epoch, number, answer);
+            _audit.AddLeftBehind(sessionId, epoch, number, outcome);
         }
     }
 
@@ -382,7 +382,7 @@ internal sealed class Member : IOutcomes
 
     void IOutcomes.Changed(Change change) => _notifier.Changed(change);
 
-    void IOutcomes.WentOver(in OverQuota over)
+    void IOutcomes.ExceededQuota(in OverQuota over)
     {
         // Every member applies the write; the leader logs it for all.
         if (_status.Leads)
@@ -391,12 +391,12 @@ internal sealed class Member : IOutcomes
         }
     }
 
-    private bool IsCutOff(long nowMs) => _consensus.GroupStatus.LeaderId == 0 && _contact.IsCutOff(nowMs);
+    private bool IsPartitioned(long nowMs) => _consensus.GroupStatus.LeaderId == 0 && _contact.IsPartitioned(nowMs);
 
     private MemberView View()
     {
         long nowMs = _options.NowMs();
-        return new(_replica.Tree, _watches, _clients.All, _consensus.GroupStatus, _figures, IsCutOff(nowMs), _options.WallMs() - nowMs)
+        return new(_replica.Tree, _watches, _clients.All, _consensus.GroupStatus, _stats, IsPartitioned(nowMs), _options.WallMs() - nowMs)
         {
             Learners = _consensus.Learners,
             UptimeMs = nowMs - _begunMs,
@@ -411,7 +411,7 @@ internal sealed class Member : IOutcomes
         if (connection.State == ConnectionState.New && bytes.Length >= 4 && FourLetterWords.TryRead(bytes, out string word))
         {
             bytes = bytes.Slice(4);
-            connection.Send(_words.Answer(word, View()));
+            connection.Send(_words.Handle(word, View()));
             _closer.Close(connection);
             return false;
         }
@@ -432,7 +432,7 @@ internal sealed class Member : IOutcomes
             {
                 throw new JuteFormatException("a request arrived before the session was established");
             }
-            _sessions.Begin(connection, ConnectRequest.Read(ref reader), IsCutOff(nowMs), nowMs);
+            _sessions.Begin(connection, ConnectRequest.Read(ref reader), IsPartitioned(nowMs), nowMs);
             return;
         }
         var header = RequestHeader.Read(ref reader);
@@ -444,7 +444,7 @@ internal sealed class Member : IOutcomes
                 // Its response overtakes the pending requests, so it has no zxid: a client that recorded that zxid as seen while its
                 // setWatches is pending would miss earlier events.
                 connection.Reply(PingXid, connection.Pending.Count == 0 ? _replica.Tree.LastZxid : 0, ErrorCode.Ok);
-                connection.Figures.Answer(op, PingXid, _replica.Tree.LastZxid, nowMs, nowMs);
+                connection.Stats.RecordResponse(op, PingXid, _replica.Tree.LastZxid, nowMs, nowMs);
                 _outbox.Wake(connection);
                 break;
             case OpCode.Auth:
@@ -493,9 +493,9 @@ internal sealed class Member : IOutcomes
         {
             _requests.Refuse(connection, header, ErrorCode.MarshallingError, nowMs);
         }
-        else if (op == OpCode.RaiseSequence && _raises.Check(body, nowMs) is { } answer)
+        else if (op == OpCode.RaiseSequence && _raises.Check(body, nowMs) is { } outcome)
         {
-            _requests.Refuse(connection, header, answer, nowMs);
+            _requests.Refuse(connection, header, outcome, nowMs);
         }
         else if (!_ownNode.TryRefuse(connection, header, body, nowMs))
         {

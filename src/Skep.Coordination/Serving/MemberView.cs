@@ -7,15 +7,15 @@ namespace Skep.Coordination.Serving;
 /// <summary>What four-letter words and metrics read of a member; only to be used while its lock is held.</summary>
 /// <param name="Connections">Its clients, including the one that makes the request.</param>
 /// <param name="GroupStatus">Its part in the group.</param>
-/// <param name="IsCutOff">Whether it is partitioned from the group, and read-only.</param>
+/// <param name="IsPartitioned">Whether it is partitioned from the group, and read-only.</param>
 /// <param name="ClockBeganMs">The time of day, in ms since 1970, at which the clock of its connections was 0.</param>
 internal sealed record MemberView(
     ZnodeTree Tree,
     WatchTable Watches,
     IReadOnlyCollection<Connection> Connections,
     GroupStatus GroupStatus,
-    MemberFigures Figures,
-    bool IsCutOff,
+    MemberStats Stats,
+    bool IsPartitioned,
     long ClockBeganMs)
 {
     /// <summary>The other members, where this one leads.</summary>

@@ -35,7 +35,7 @@ internal sealed class Outbox(IConsensus consensus, WriteQueue writes, ILogger lo
     }
 
     /// <summary>A linearizable read, for which the leader's commit index is requested (ReadIndex).</summary>
-    public void AskLeader(WaitingRequest read) => _filling.Reads.Add(read);
+    public void RequestReadIndex(WaitingRequest read) => _filling.Reads.Add(read);
 
     /// <summary>A message to another member.</summary>
     public void AddMessage(ulong member, byte[] message) => _filling.Messages.Add((member, message));
@@ -72,7 +72,7 @@ internal sealed class Outbox(IConsensus consensus, WriteQueue writes, ILogger lo
         }
         if (contents.Reads.Count > 0)
         {
-            AskLeader(contents.Reads);
+            RequestReadIndex(contents.Reads);
         }
         foreach (Connection connection in contents.Clients)
         {
@@ -94,7 +94,7 @@ internal sealed class Outbox(IConsensus consensus, WriteQueue writes, ILogger lo
     }
 
     // A method of its own: the closure would be allocated at the beginning of Send, for every request.
-    private void AskLeader(List<WaitingRequest> reads) => consensus.ReadIndex(done => readIndexDone(reads, done));
+    private void RequestReadIndex(List<WaitingRequest> reads) => consensus.ReadIndex(done => readIndexDone(reads, done));
 
     /// <summary>The work queued while the lock was held once.</summary>
     internal sealed class Contents

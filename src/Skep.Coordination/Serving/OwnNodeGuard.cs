@@ -45,9 +45,9 @@ internal sealed class OwnNodeGuard(Replica replica, ClientTable clients, Request
             // ZooKeeper's response when one operation of a multi fails: earlier ones are rolled back, and later ones are not tried.
             ErrorCode[] errors = [.. ops.Select(
                 (_, i) => i < at ? ErrorCode.Ok : i == at ? ErrorCode.NoAuth : ErrorCode.RuntimeInconsistency)];
-            var answer = new ArrayBufferWriter<byte>();
-            JuteFrame.Put(answer, new MultiResponse([.. errors.Select(MultiResult.Failed)]));
-            requests.AddRead(connection, header.Xid, op, answer.WrittenMemory, nowMs);
+            var outcome = new ArrayBufferWriter<byte>();
+            JuteFrame.Put(outcome, new MultiResponse([.. errors.Select(MultiResult.Failed)]));
+            requests.AddRead(connection, header.Xid, op, outcome.WrittenMemory, nowMs);
         }
         else
         {

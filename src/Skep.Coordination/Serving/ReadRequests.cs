@@ -18,7 +18,7 @@ internal sealed class ReadRequests(
             or OpCode.MultiRead or OpCode.GetEphemerals or OpCode.GetAllChildrenNumber or OpCode.SetWatches or OpCode.SetWatches2;
 
     /// <summary>Executes a request, and responds.</summary>
-    public void Answer(Connection connection, int xid, OpCode op, ReadOnlyMemory<byte> body)
+    public void Handle(Connection connection, int xid, OpCode op, ReadOnlyMemory<byte> body)
     {
         try
         {
@@ -167,7 +167,7 @@ internal sealed class ReadRequests(
     {
         foreach (WatchEvent missed in CatchUp.Apply(Tree, watches, connection.SessionId, request))
         {
-            notifier.Tell(connection, missed);
+            notifier.Notify(connection, missed);
         }
         connection.Reply(xid, Tree.LastZxid, ErrorCode.Ok);
     }

@@ -14,52 +14,52 @@ internal sealed partial class Refusals(ILogger log, Func<long> nowMs)
     /// <summary>The most lines per minute for all addresses: with IPv6, one client can have millions.</summary>
     private const int MaxReported = 100;
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Address, string Remedy), (long ToldMs, long Untold)> _told = [];
+    private readonly Dictionary<(string Address, string Remedy), (long ReportedMs, long Suppressed)> _reported = [];
 
     /// <summary>Logs one rejection.</summary>
     /// <param name="address">Its IP address.</param>
     /// <param name="endpoint">Its address and port.</param>
     /// <param name="wrong">What was wrong, and what was expected.</param>
     /// <param name="remedy">How to fix it; the same text for the same fault.</param>
-    public void Tell(string address, string endpoint, string wrong, string remedy)
+    public void Report(string address, string endpoint, string wrong, string remedy)
     {
-        (long ToldMs, long Untold) last;
+        (long ReportedMs, long Suppressed) last;
         lock (_gate)
         {
             long now = nowMs();
-            bool isKnown = _told.TryGetValue((address, remedy), out last);
-            if (isKnown && now - last.ToldMs < PeriodMs)
+            bool isKnown = _reported.TryGetValue((address, remedy), out last);
+            if (isKnown && now - last.ReportedMs < PeriodMs)
             {
-                _told[(address, remedy)] = (last.ToldMs, last.Untold + 1);
+                _reported[(address, remedy)] = (last.ReportedMs, last.Suppressed + 1);
                 return;
             }
-            if (!isKnown && !HasRoom(now))
+            if (!isKnown && !HasCapacity(now))
             {
                 return;
             }
-            _told[(address, remedy)] = (now, 0);
+            _reported[(address, remedy)] = (now, 0);
         }
-        LogTurnedAway(log, endpoint, wrong, remedy, last.Untold == 0 ? "" : $" ({last.Untold} more since the last message)");
+        LogRejected(log, endpoint, wrong, remedy, last.Suppressed == 0 ? "" : $" ({last.Suppressed} more since the last message)");
     }
 
-    private bool HasRoom(long now)
+    private bool HasCapacity(long now)
     {
-        if (_told.Count >= MaxReported)
+        if (_reported.Count >= MaxReported)
         {
-            foreach (((string, string) key, (long toldMs, _)) in _told)
+            foreach (((string, string) key, (long reportedMs, _)) in _reported)
             {
-                if (now - toldMs >= PeriodMs)
+                if (now - reportedMs >= PeriodMs)
                 {
-                    _told.Remove(key);
+                    _reported.Remove(key);
                 }
             }
         }
-        return _told.Count < MaxReported;
+        return _reported.Count < MaxReported;
     }
 
     [LoggerMessage(
         EventId = 2404,
         Level = LogLevel.Warning,
-        Message = "The coordination client at {Endpoint} was rejected: {Wrong}; {Remedy}{Untold}")]
-    private static partial void LogTurnedAway(ILogger logger, string endpoint, string wrong, string remedy, string untold);
+        Message = "The coordination client at {Endpoint} was rejected: {Wrong}; {Remedy}{Suppressed}")]
+    private static partial void LogRejected(ILogger logger, string endpoint, string wrong, string remedy, string suppressed);
 }

@@ -44,16 +44,16 @@ internal sealed class RequestPipeline(
             op == OpCode.Sync || (connection is { IsLinearizable: true, IsReadOnly: false } && ReadRequests.IsOfTree(op));
         if (!needsReadIndex && connection.Pending.Count == 0)
         {
-            reads.Answer(connection, xid, op, body);
+            reads.Handle(connection, xid, op, body);
             outbox.Wake(connection);
-            connection.Figures.Answer(op, xid, replica.Tree.LastZxid, nowMs, nowMs);
+            connection.Stats.RecordResponse(op, xid, replica.Tree.LastZxid, nowMs, nowMs);
             return;
         }
         PendingRequest request = Enqueue(
             connection, new PendingRequest { Xid = xid, Op = op, Body = body.ToArray(), IsHeld = needsReadIndex, CameMs = nowMs });
         if (needsReadIndex)
         {
-            outbox.AskLeader(new WaitingRequest(connection, request));
+            outbox.RequestReadIndex(new WaitingRequest(connection, request));
         }
     }
 
@@ -90,20 +90,20 @@ internal sealed class RequestPipeline(
     }
 
     /// <summary>Retries the reads without a response from the leader.</summary>
-    public void AskLeaderAgain()
+    public void RetryReadIndex()
     {
         foreach (WaitingRequest read in _unanswered)
         {
             if (read.Connection.State == ConnectionState.Open)
             {
-                outbox.AskLeader(read);
+                outbox.RequestReadIndex(read);
             }
         }
         _unanswered.Clear();
     }
 
     /// <summary>Responds to a client's applied write, which is its first pending request.</summary>
-    public void Applied(Connection connection, long number, in Answer answer)
+    public void Applied(Connection connection, long number, in WriteResult outcome)
     {
         if (!connection.Pending.TryPeek(out PendingRequest? first) || first.Number != number)
         {
@@ -113,19 +113,19 @@ internal sealed class RequestPipeline(
         }
         connection.Dequeue();
         long nowMs = options.NowMs();
-        audit.Add(connection, first, answer);
+        audit.Add(connection, first, outcome);
         connection.SentMs = nowMs;
         connection.ResendAfterMs = connection.Pending.Count == 0 ? 0 : MinResendMs;
         if (first.Proof is not null)
         {
             connection.Reply(
-                first.Xid, answer.Zxid, answer.Err, new SaslToken(first.Proof), static (SaslToken t, ref JuteWriter w) => t.Write(ref w));
+                first.Xid, outcome.Zxid, outcome.Err, new SaslToken(first.Proof), static (SaslToken t, ref JuteWriter w) => t.Write(ref w));
         }
         else
         {
-            connection.Reply(first.Xid, answer.Zxid, answer.Err, answer, static (Answer a, ref JuteWriter w) => a.WriteBody(ref w));
+            connection.Reply(first.Xid, outcome.Zxid, outcome.Err, outcome, static (WriteResult a, ref JuteWriter w) => a.WriteBody(ref w));
         }
-        connection.Figures.Answer(first.Op, first.Xid, answer.Zxid, first.CameMs, nowMs);
+        connection.Stats.RecordResponse(first.Op, first.Xid, outcome.Zxid, first.CameMs, nowMs);
         outbox.Wake(connection);
         Advance(connection);
     }
@@ -176,9 +176,9 @@ internal sealed class RequestPipeline(
             }
             else
             {
-                reads.Answer(connection, first.Xid, first.Op, first.Body);
+                reads.Handle(connection, first.Xid, first.Op, first.Body);
             }
-            connection.Figures.Answer(first.Op, first.Xid, replica.Tree.LastZxid, first.CameMs, options.NowMs());
+            connection.Stats.RecordResponse(first.Op, first.Xid, replica.Tree.LastZxid, first.CameMs, options.NowMs());
             outbox.Wake(connection);
         }
         if (connection.UnsentWrites == 0)

@@ -15,10 +15,10 @@ internal sealed class SequenceRaises(IConsensus consensus, Outbox outbox)
     public const byte QuestionKind = 4;
 
     /// <summary>The first byte of the response of a member that does.</summary>
-    public const byte AnswerKind = 5;
+    public const byte ResponseKind = 5;
 
     /// <summary>How long a response is valid: the member may be restarted as another build.</summary>
-    private const int AnswerHoldsMs = 10_000;
+    private const int ConfirmationValidMs = 10_000;
 
     /// <summary>The snapshot is taken this long after the last raise: an import makes thousands.</summary>
     private const int SnapshotAfterMs = 1_000;
@@ -26,7 +26,7 @@ internal sealed class SequenceRaises(IConsensus consensus, Outbox outbox)
     /// <summary>And at least this long after the snapshot before it: any client can send the request, and the tree may be large.</summary>
     private const int SnapshotEveryMs = 60_000;
 
-    private readonly Dictionary<ulong, long> _answeredMs = [];
+    private readonly Dictionary<ulong, long> _confirmedMs = [];
     private long? _raisedMs;
     private long _snapshotMs = long.MinValue / 2;
 
@@ -40,7 +40,7 @@ internal sealed class SequenceRaises(IConsensus consensus, Outbox outbox)
         bool isUnknown = false;
         foreach (ulong member in consensus.Others)
         {
-            if (!_answeredMs.TryGetValue(member, out long answeredMs) || nowMs - answeredMs > AnswerHoldsMs)
+            if (!_confirmedMs.TryGetValue(member, out long confirmedMs) || nowMs - confirmedMs > ConfirmationValidMs)
             {
                 isUnknown = true;
                 outbox.AddMessage(member, [QuestionKind]);
@@ -52,7 +52,7 @@ internal sealed class SequenceRaises(IConsensus consensus, Outbox outbox)
     }
 
     /// <summary>A member has confirmed that it supports the request.</summary>
-    public void Answered(ulong member, long nowMs) => _answeredMs[member] = nowMs;
+    public void Confirm(ulong member, long nowMs) => _confirmedMs[member] = nowMs;
 
     /// <summary>A sequence was raised.</summary>
     public void Applied(long nowMs) => _raisedMs = nowMs;

@@ -16,14 +16,14 @@ internal sealed class SessionStart(
     private const int PasswordBytes = 16;
 
     /// <summary>Handles a connect request, and responds immediately or once it is committed.</summary>
-    /// <param name="isCutOff">Whether this member is partitioned from the group.</param>
-    public void Begin(Connection connection, ConnectRequest asked, bool isCutOff, long nowMs)
+    /// <param name="isPartitioned">Whether this member is partitioned from the group.</param>
+    public void Begin(Connection connection, ConnectRequest request, bool isPartitioned, long nowMs)
     {
-        connection.Asked = asked with { Password = null };
-        connection.TimeoutMs = Math.Clamp(asked.TimeoutMs, MemberOptions.MinTimeoutMs, MemberOptions.MaxTimeoutMs);
-        if (asked.ReadOnly == true && isCutOff)
+        connection.ConnectRequest = request with { Password = null };
+        connection.TimeoutMs = Math.Clamp(request.TimeoutMs, MemberOptions.MinTimeoutMs, MemberOptions.MaxTimeoutMs);
+        if (request.ReadOnly == true && isPartitioned)
         {
-            BeginReadOnly(connection, asked);
+            BeginReadOnly(connection, request);
             return;
         }
         connection.State = ConnectionState.Attaching;
@@ -32,7 +32,7 @@ internal sealed class SessionStart(
         connection.ResendAfterMs = RequestPipeline.MinResendMs;
         clients.AddAttaching(connection);
         var claim = new SessionClaim(connection.Token, connection.TimeoutMs, connection.Peer.Identities);
-        if (asked.SessionId == 0)
+        if (request.SessionId == 0)
         {
             byte[] password = new byte[PasswordBytes];
             options.Fill(password);
@@ -40,7 +40,7 @@ internal sealed class SessionStart(
         }
         else
         {
-            connection.AttachWrite = Write.Attach(asked.SessionId, asked.Password.GetValueOrDefault(), claim);
+            connection.AttachWrite = Write.Attach(request.SessionId, request.Password.GetValueOrDefault(), claim);
         }
         outbox.AddWrite(connection.AttachWrite);
     }
@@ -56,49 +56,49 @@ internal sealed class SessionStart(
         {
             // A timeout of 0 means that the session has expired.
             connection.TimeoutMs = 0;
-            Answer(connection, new byte[PasswordBytes]);
+            Respond(connection, new byte[PasswordBytes]);
             closer.Close(connection);
             return false;
         }
-        if (connection.Asked.LastZxidSeen > replica.Tree.LastZxid)
+        if (connection.ConnectRequest.LastZxidSeen > replica.Tree.LastZxid)
         {
-            closer.TurnAwayOfAnotherCluster(connection, replica.Tree.LastZxid);
+            closer.RejectOfAnotherCluster(connection, replica.Tree.LastZxid);
             return false;
         }
         connection.SessionId = sessionId;
         connection.Epoch = session.Epoch;
         connection.State = ConnectionState.Open;
         clients.SetSession(connection);
-        Answer(connection, session.Password);
+        Respond(connection, session.Password);
         return true;
     }
 
     // For a client that prefers stale reads to none. The session ends when this member finds a leader again.
-    private void BeginReadOnly(Connection connection, ConnectRequest asked)
+    private void BeginReadOnly(Connection connection, ConnectRequest request)
     {
-        bool isKnown = replica.Tree.Sessions.TryGetValue(asked.SessionId, out Session? session)
-            && CryptographicOperations.FixedTimeEquals(asked.Password.GetValueOrDefault().Span, session.Password);
+        bool isKnown = replica.Tree.Sessions.TryGetValue(request.SessionId, out Session? session)
+            && CryptographicOperations.FixedTimeEquals(request.Password.GetValueOrDefault().Span, session.Password);
 
         // A client never reads an older tree than it has read: another member may have a later one for it.
-        if (asked.LastZxidSeen > replica.Tree.LastZxid
-            || (asked.SessionId != 0 && (!isKnown || clients.OfSession(asked.SessionId) is not null)))
+        if (request.LastZxidSeen > replica.Tree.LastZxid
+            || (request.SessionId != 0 && (!isKnown || clients.OfSession(request.SessionId) is not null)))
         {
             closer.Close(connection);
             return;
         }
         connection.IsReadOnly = true;
-        connection.SessionId = isKnown ? asked.SessionId : RandomNumber();
+        connection.SessionId = isKnown ? request.SessionId : RandomNumber();
         connection.State = ConnectionState.Open;
         clients.SetSession(connection);
-        Answer(connection, isKnown ? session!.Password : new byte[PasswordBytes]);
+        Respond(connection, isKnown ? session!.Password : new byte[PasswordBytes]);
     }
 
-    private void Answer(Connection connection, byte[] password)
+    private void Respond(Connection connection, byte[] password)
     {
-        bool? isReadOnly = connection.Asked.ReadOnly is null ? null : connection.IsReadOnly;
+        bool? isReadOnly = connection.ConnectRequest.ReadOnly is null ? null : connection.IsReadOnly;
         connection.Send(JuteFrame.Make(output => JuteFrame.Put(output, new ConnectResponse(
             0, connection.TimeoutMs, connection.TimeoutMs == 0 ? 0 : connection.SessionId, password, isReadOnly))));
-        connection.Figures.Send();
+        connection.Stats.Send();
         outbox.Wake(connection);
     }
 

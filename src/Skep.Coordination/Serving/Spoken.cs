@@ -23,7 +23,7 @@ internal static class FirstByte
 {
     private const byte TlsHandshake = 0x16;
 
-    public static Spoken Tells(byte first) => first switch
+    public static Spoken Detect(byte first) => first switch
     {
         0 => Spoken.Frames,
         TlsHandshake => Spoken.Tls,

@@ -6,7 +6,7 @@ namespace Skep.Coordination.Serving;
 
 /// <summary>Sends watch events to clients.</summary>
 internal sealed class WatchNotifier(
-    WatchTable watches, ClientTable clients, ConnectionCloser closer, MemberFigures figures, Outbox outbox)
+    WatchTable watches, ClientTable clients, ConnectionCloser closer, MemberStats stats, Outbox outbox)
 {
     /// <summary>The xid of events.</summary>
     private const int EventXid = -1;
@@ -25,13 +25,13 @@ internal sealed class WatchNotifier(
         {
             if (clients.OfSession(fired.SessionId) is { } connection)
             {
-                Tell(connection, fired);
+                Notify(connection, fired);
             }
         }
     }
 
     /// <summary>Sends one event to one client.</summary>
-    public void Tell(Connection connection, WatchEvent fired)
+    public void Notify(Connection connection, WatchEvent fired)
     {
         connection.Reply(
             EventXid,
@@ -39,11 +39,11 @@ internal sealed class WatchNotifier(
             ErrorCode.Ok,
             fired,
             static (WatchEvent e, ref JuteWriter w) => new WatcherEvent(e.Type, Connected, e.Path).Write(ref w));
-        figures.WatchesFired++;
+        stats.WatchesFired++;
         outbox.Wake(connection);
         if (connection.OutLength > ConnectionCloser.MaxOutBytes)
         {
-            closer.TurnAwayNotReading(connection);
+            closer.RejectNotReading(connection);
         }
     }
 }

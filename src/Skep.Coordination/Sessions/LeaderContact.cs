@@ -15,7 +15,7 @@ internal sealed class LeaderContact(long nowMs)
     /// <summary>The first byte of the leader's confirmation of a report.</summary>
     public const byte ConfirmationKind = 3;
 
-    private const int CutOffAfterMs = 2_000;
+    private const int PartitionedAfterMs = 2_000;
 
     /// <summary>The maximum interval between reports: several fit into a third of the minimum session timeout.</summary>
     private const int ReportEveryMs = 400;
@@ -49,7 +49,7 @@ internal sealed class LeaderContact(long nowMs)
     public void Confirm(long nowMs) => LastMs = nowMs;
 
     /// <summary>Whether this member, which knows no leader, has been without one for so long that it offers read-only sessions.</summary>
-    public bool IsCutOff(long nowMs) => nowMs - Math.Max(_leaderKnownMs, LastMs) > CutOffAfterMs;
+    public bool IsPartitioned(long nowMs) => nowMs - Math.Max(_leaderKnownMs, LastMs) > PartitionedAfterMs;
 
     /// <summary>The leader has changed. It knows nothing of earlier reports, so one is sent immediately.</summary>
     public void LeaderChanged() => _reportedMs = long.MinValue / 2;

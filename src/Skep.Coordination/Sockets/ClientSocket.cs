@@ -14,7 +14,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
     /// <summary>The most consecutive reads from one busy client before the thread serves others.</summary>
     private const int MaxInARow = 4;
 
-    private const int AtRest = 0;
+    private const int Idle = 0;
     private const int Sending = 1;
     private const int Again = 2;
     private static readonly TimeSpan LastWordTimeout = TimeSpan.FromSeconds(5);
@@ -25,7 +25,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
     private readonly Connection _connection;
     private readonly TaskCompletionSource _closing = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _capacity;
     private int _sending;
     private bool _isReceiving;
     private bool _isOneOfFew;
@@ -49,7 +49,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
         {
             await Task.WhenAny(ReceiveAsync(), _closing.Task).Unwrap();
 
-            // The last answers are still sent, but a client that does not read them is not waited for.
+            // The last responses are still sent, but a client that does not read them is not waited for.
             await _over.Task.WaitAsync(LastWordTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
@@ -65,13 +65,13 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
 
     void IClientLink.Wake(bool here)
     {
-        TellRoom();
+        SignalCapacity();
         if (_connection.State >= ConnectionState.Closing)
         {
             _closing.TrySetResult();
         }
         // The thread that handles this client's requests sends the responses itself.
-        if (!Volatile.Read(ref _isReceiving) && Interlocked.Exchange(ref _sending, Again) == AtRest)
+        if (!Volatile.Read(ref _isReceiving) && Interlocked.Exchange(ref _sending, Again) == Idle)
         {
             if (here)
             {
@@ -97,22 +97,22 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
             {
                 if (received.IsEmpty && (received.IsLittle || _socket.Available == 0))
                 {
-                    received.Rest();
-                    if (received.Room.IsEmpty)
+                    received.Shrink();
+                    if (received.FreeSpace.IsEmpty)
                     {
                         ValueTask<int> waiting = _stream.ReadAsync(Memory<byte>.Empty);
                         inARow = waiting.IsCompleted ? inARow : 0;
                         await waiting;
                     }
                 }
-                received.MakeRoom();
+                received.EnsureCapacity();
                 if (++inARow > MaxInARow)
                 {
                     // This may be the thread on which all other clients' bytes arrive.
                     inARow = 0;
                     await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
                 }
-                ValueTask<int> reading = _stream.ReadAsync(received.Room);
+                ValueTask<int> reading = _stream.ReadAsync(received.FreeSpace);
                 inARow = reading.IsCompleted ? inARow : 0;
                 int count = await reading;
                 if (count == 0)
@@ -134,7 +134,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
                     {
                         return;
                     }
-                    await UntilRoomAsync();
+                    await WaitForCapacityAsync();
                 }
             }
         }
@@ -161,31 +161,31 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
         Volatile.Write(ref _isReceiving, true);
         bool isFull = _member.Receive(_connection, ref bytes);
         Volatile.Write(ref _isReceiving, false);
-        if (Interlocked.Exchange(ref _sending, Again) == AtRest)
+        if (Interlocked.Exchange(ref _sending, Again) == Idle)
         {
             _ = SendAsync();
         }
         return (bytes.Length, isFull);
     }
 
-    private async Task UntilRoomAsync()
+    private async Task WaitForCapacityAsync()
     {
         while (_member.IsFull(_connection))
         {
-            var room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            Volatile.Write(ref _room, room);
+            var capacity = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            Volatile.Write(ref _capacity, capacity);
             if (_member.IsFull(_connection))
             {
-                await room.Task;
+                await capacity.Task;
             }
         }
     }
 
-    private void TellRoom()
+    private void SignalCapacity()
     {
-        if (Volatile.Read(ref _room) is not null)
+        if (Volatile.Read(ref _capacity) is not null)
         {
-            Interlocked.Exchange(ref _room, null)?.TrySetResult();
+            Interlocked.Exchange(ref _capacity, null)?.TrySetResult();
         }
     }
 
@@ -198,9 +198,9 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
                 Interlocked.Exchange(ref _sending, Sending);
                 while (_member.TakeOutput(_connection) is { Length: > 0 } output)
                 {
-                    TellRoom();
+                    SignalCapacity();
 
-                    // Large answers would hold up the other clients that are served on the same thread.
+                    // Large responses would hold up the other clients that are served on the same thread.
                     _isOneOfFew &= output.Length < LargeResponseBytes;
                     try
                     {
@@ -217,7 +217,7 @@ internal sealed class ClientSocket : IClientLink, IThreadPoolWorkItem
                     return;
                 }
             }
-            while (Interlocked.CompareExchange(ref _sending, AtRest, Sending) != Sending);
+            while (Interlocked.CompareExchange(ref _sending, Idle, Sending) != Sending);
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
         {

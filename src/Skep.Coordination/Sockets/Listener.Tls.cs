@@ -13,7 +13,7 @@ internal sealed partial class Listener
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Runs the TLS handshake, and adds the identity from the client's certificate.</summary>
-    /// <exception cref="TurnedAwayException">The client does not use TLS, or the handshake fails.</exception>
+    /// <exception cref="ClientRejectedException">The client does not use TLS, or the handshake fails.</exception>
     private async Task<Stream> SecureAsync(
         Socket socket, Stream stream, Func<IPAddress, SslServerAuthenticationOptions> tls, List<AclId> identities, CancellationToken ct)
     {
@@ -28,9 +28,9 @@ internal sealed partial class Listener
                 // The client connected and hung up, as health checks do.
                 throw new IOException("the client closed the connection without sending data");
             }
-            if (FirstByte.Tells(first[0]) != Spoken.Tls)
+            if (FirstByte.Detect(first[0]) != Spoken.Tls)
             {
-                throw new TurnedAwayException(
+                throw new ClientRejectedException(
                     "it uses plaintext, but this port requires TLS",
                     "enable TLS in the client (in Java zookeeper.client.secure=true, in kazoo use_ssl=True)");
             }
@@ -38,7 +38,7 @@ internal sealed partial class Listener
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {
-            throw new TurnedAwayException(
+            throw new ClientRejectedException(
                 $"its TLS handshake did not finish within {HandshakeTimeout.TotalSeconds:0} s", "check the network for packet loss", e);
         }
         catch (AuthenticationException e)
@@ -56,23 +56,23 @@ internal sealed partial class Listener
         return secured;
     }
 
-    private static TurnedAwayException Refused(AuthenticationException e)
+    private static ClientRejectedException Refused(AuthenticationException e)
     {
         Exception cause = e.GetBaseException();
         // OpenSSL's message: error:0A000418:SSL routines::tlsv1 alert unknown ca
-        string said = cause.Message[(cause.Message.LastIndexOf("::", StringComparison.Ordinal) is var at and >= 0 ? at + 2 : 0)..].Trim();
+        string detail = cause.Message[(cause.Message.LastIndexOf("::", StringComparison.Ordinal) is var at and >= 0 ? at + 2 : 0)..].Trim();
         return cause == e
-            ? new TurnedAwayException(
+            ? new ClientRejectedException(
                 // If the validation callback just returns false, .NET's message mentions only the callback.
                 "its certificate was rejected: "
                 + (e.Message.Contains("Callback", StringComparison.Ordinal) ? "it is not signed by a trusted CA" : e.Message),
                 "use a valid client certificate, or none", e)
-            : said.Contains("alert", StringComparison.Ordinal)
-            ? new TurnedAwayException(
-                $"it aborted the TLS handshake ({said})",
+            : detail.Contains("alert", StringComparison.Ordinal)
+            ? new ClientRejectedException(
+                $"it aborted the TLS handshake ({detail})",
                 "add the server certificate's CA to the client's trust store, and connect to a name or address that "
                 + "the certificate lists",
                 e)
-            : new TurnedAwayException($"its TLS handshake failed ({said})", "use TLS 1.2 or 1.3", e);
+            : new ClientRejectedException($"its TLS handshake failed ({detail})", "use TLS 1.2 or 1.3", e);
     }
 }

@@ -46,7 +46,7 @@ internal sealed partial class Listener : IAsyncDisposable
         if (Refusal(address) is ({ } wrong, { } remedy))
         {
             _member.Refused();
-            _member.Refusals.Tell($"{address}", endpoint, wrong, remedy);
+            _member.Refusals.Report($"{address}", endpoint, wrong, remedy);
             return;
         }
         try
@@ -61,9 +61,9 @@ internal sealed partial class Listener : IAsyncDisposable
             var peer = new ConnectionPeer(address.ToString(), endpoint, identities, mayProve);
             await new ClientSocket(_member, socket, stream, peer, isOneOfFew: Volatile.Read(ref _count) <= FewConnections).RunAsync();
         }
-        catch (TurnedAwayException e)
+        catch (ClientRejectedException e)
         {
-            _member.Refusals.Tell($"{address}", endpoint, e.Message, e.Remedy);
+            _member.Refusals.Report($"{address}", endpoint, e.Message, e.Remedy);
         }
         finally
         {

@@ -24,7 +24,7 @@ internal struct ReceiveBuffer(bool hasLittle)
     public readonly ReadOnlySequence<byte> Unread => new(_buffer, _begin, _end - _begin);
 
     /// <summary>The free space for the next read; empty when idle without space for a ping.</summary>
-    public readonly Memory<byte> Room => _buffer.AsMemory(_end);
+    public readonly Memory<byte> FreeSpace => _buffer.AsMemory(_end);
 
     /// <summary>Whether everything that came is handled.</summary>
     public readonly bool IsEmpty => _begin == _end;
@@ -36,14 +36,14 @@ internal struct ReceiveBuffer(bool hasLittle)
     public readonly bool IsPinging => _isPinging;
 
     /// <summary>Shrinks the buffer when it is empty and nothing more has arrived.</summary>
-    public void Rest()
+    public void Shrink()
     {
         Return();
         (_buffer, _begin, _end) = (_isPinging ? _little : [], 0, 0);
     }
 
     /// <summary>Makes space for more: an unfinished frame moves to the front, into a larger buffer where it needs one.</summary>
-    public void MakeRoom()
+    public void EnsureCapacity()
     {
         int length = _end - _begin;
         if (_begin == 0 && (IsLittle ? length == 0 && _buffer.Length > 0 : _buffer.Length - length > LargeBytes / 4))
@@ -60,7 +60,7 @@ internal struct ReceiveBuffer(bool hasLittle)
         (_begin, _end) = (0, length);
     }
 
-    /// <summary>Adds the bytes that were read into <see cref="Room"/>.</summary>
+    /// <summary>Adds the bytes that were read into <see cref="FreeSpace"/>.</summary>
     /// <returns>Whether the read filled the small buffer, so that more may be waiting.</returns>
     public bool Add(int count)
     {

@@ -10,7 +10,7 @@ internal readonly record struct BlobPlace(int Slab, int Offset)
 }
 
 /// <summary>
-/// The names and data of nodes, packed into large arrays (slabs). The garbage collector sees one object per slab, so its pauses do not grow
+/// The names and data of nodes, stored in large arrays (slabs). The garbage collector sees one object per slab, so its pauses do not grow
 /// with the tree. Slabs are append-only, so that snapshots may read them. When half of a slab is dead, <see cref="Clean"/> moves the rest
 /// to another, a little with every write. One thread writes, and spans are valid only until the next write.
 /// </summary>

@@ -45,8 +45,8 @@ internal sealed partial class ZnodeTree
         {
             return ErrorCode.Ok;
         }
-        QuotaFigures limits = FiguresOf(Find(QuotaPath + quota + Limits));
-        QuotaFigures used = FiguresOf(stats);
+        QuotaStats limits = StatsOf(Find(QuotaPath + quota + Limits));
+        QuotaStats used = StatsOf(stats);
         return IsAllowed(quota, "count", used.Count, moreNodes, limits.Count, limits.CountHardLimit)
             && IsAllowed(quota, "bytes", used.Bytes, moreBytes, limits.Bytes, limits.ByteHardLimit)
             ? ErrorCode.Ok
@@ -77,7 +77,7 @@ internal sealed partial class ZnodeTree
         }
         if (QuotaOf(path) is string quota && Find(QuotaPath + quota + Stats) is not 0 and int stats)
         {
-            QuotaFigures used = FiguresOf(stats);
+            QuotaStats used = StatsOf(stats);
             SetStats(stats, used with { Count = unchecked(used.Count + moreNodes), Bytes = unchecked(used.Bytes + moreBytes) });
         }
     }
@@ -100,7 +100,7 @@ internal sealed partial class ZnodeTree
         }
     }
 
-    private QuotaFigures Measure(int top)
+    private QuotaStats Measure(int top)
     {
         (long count, long bytes) = (0, 0);
         var todo = new Stack<int>(top == 0 ? [] : [top]);
@@ -113,16 +113,16 @@ internal sealed partial class ZnodeTree
                 todo.Push(child);
             }
         }
-        return QuotaFigures.None with { Count = count, Bytes = bytes };
+        return QuotaStats.None with { Count = count, Bytes = bytes };
     }
 
-    private QuotaFigures FiguresOf(int id) => id == 0 ? QuotaFigures.None : QuotaFigures.Parse(_nodes.DataOf(id).GetValueOrDefault().Span);
+    private QuotaStats StatsOf(int id) => id == 0 ? QuotaStats.None : QuotaStats.Parse(_nodes.DataOf(id).GetValueOrDefault().Span);
 
     // No version, time or event: as in ZooKeeper, this is the server's own statistic, not a write.
-    private void SetStats(int id, QuotaFigures figures)
+    private void SetStats(int id, QuotaStats usage)
     {
         Node before = _nodes[id];
-        ReplaceData(id, figures.ToStats());
+        ReplaceData(id, usage.ToStats());
         _undo?.Push(() => PutDataBack(id, before));
     }
 

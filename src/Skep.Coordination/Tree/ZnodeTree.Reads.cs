@@ -19,16 +19,16 @@ internal sealed partial class ZnodeTree
         return id == 0 ? ErrorCode.NoNode : ErrorCode.Ok;
     }
 
-    public ErrorCode GetData(Caller caller, string path, out GetDataResponse answer)
+    public ErrorCode GetData(Caller caller, string path, out GetDataResponse outcome)
     {
         ErrorCode err = Look(caller, path, Permissions.Read, out int id);
-        answer = err == ErrorCode.Ok ? new GetDataResponse(_nodes.DataOf(id), StatOf(id)) : default;
+        outcome = err == ErrorCode.Ok ? new GetDataResponse(_nodes.DataOf(id), StatOf(id)) : default;
         return err;
     }
 
-    public ErrorCode GetChildren(Caller caller, string path, out GetChildren2Response answer, int max = int.MaxValue)
+    public ErrorCode GetChildren(Caller caller, string path, out GetChildren2Response outcome, int max = int.MaxValue)
     {
-        answer = new GetChildren2Response([], default);
+        outcome = new GetChildren2Response([], default);
         ErrorCode err = Look(caller, path, Permissions.Read, out int id);
         if (err != ErrorCode.Ok)
         {
@@ -40,19 +40,19 @@ internal sealed partial class ZnodeTree
         {
             children[at++] = Encoding.UTF8.GetString(_nodes.NameOf(child));
         }
-        answer = new GetChildren2Response(children, StatOf(id));
+        outcome = new GetChildren2Response(children, StatOf(id));
         return err;
     }
 
-    public ErrorCode GetAcl(Caller caller, string path, out GetAclResponse answer)
+    public ErrorCode GetAcl(Caller caller, string path, out GetAclResponse outcome)
     {
-        answer = new GetAclResponse([], default);
+        outcome = new GetAclResponse([], default);
         ErrorCode err = Look(caller, path, Permissions.Read | Permissions.Admin, out int id);
         if (err == ErrorCode.Ok)
         {
             Acl[] acl = _acls[_nodes[id].AclId];
             bool whole = AccessRules.Allows(acl, Permissions.Admin, caller.Identities);
-            answer = new GetAclResponse(whole ? acl : AccessRules.Redacted(acl), StatOf(id));
+            outcome = new GetAclResponse(whole ? acl : AccessRules.Redacted(acl), StatOf(id));
         }
         return err;
     }

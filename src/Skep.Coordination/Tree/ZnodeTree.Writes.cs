@@ -89,9 +89,9 @@ internal sealed partial class ZnodeTree
 
     private ErrorCode Create(Caller caller, MultiOp op, long zxid, long timeMs, ref MultiResult result)
     {
-        bool asksTtl = op.Flags is 5 or 6;
-        bool ttlFits = asksTtl && op.TtlMs is > 0 and <= Node.MaxTtlMs;
-        if (op.Flags is < 0 or > 6 || (op.Type == OpCode.CreateTtl ? !ttlFits : asksTtl)
+        bool wantsTtl = op.Flags is 5 or 6;
+        bool ttlFits = wantsTtl && op.TtlMs is > 0 and <= Node.MaxTtlMs;
+        if (op.Flags is < 0 or > 6 || (op.Type == OpCode.CreateTtl ? !ttlFits : wantsTtl)
             || ZnodePath.Parent(op.Path) is not string parentPath)
         {
             return ErrorCode.BadArguments;

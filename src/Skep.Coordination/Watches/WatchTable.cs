@@ -93,7 +93,7 @@ internal sealed class WatchTable
 
     private WatchKinds At(string path, long sessionId) => _byPath.GetValueOrDefault(path)?.GetValueOrDefault(sessionId) ?? WatchKinds.None;
 
-    private void FireAt(string path, WatchKinds kinds, int type, string told, List<WatchEvent> events)
+    private void FireAt(string path, WatchKinds kinds, int type, string eventPath, List<WatchEvent> events)
     {
         if (!_byPath.TryGetValue(path, out Dictionary<long, WatchKinds>? watchers))
         {
@@ -106,7 +106,7 @@ internal sealed class WatchTable
             {
                 continue;
             }
-            events.Add(new WatchEvent(session, type, told));
+            events.Add(new WatchEvent(session, type, eventPath));
             if ((has & kinds & Once) != WatchKinds.None)
             {
                 (over ??= []).Add(session);

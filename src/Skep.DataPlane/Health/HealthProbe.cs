@@ -28,7 +28,7 @@ internal sealed class HealthProbe : IDisposable
         try
         {
             return check.Kind == HealthCheckKind.Http
-                ? await AskAsync(at, check, either.Token)
+                ? await RequestAsync(at, check, either.Token)
                 : await ConnectAsync(at, either.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
@@ -50,11 +50,11 @@ internal sealed class HealthProbe : IDisposable
         return null;
     }
 
-    private async Task<string?> AskAsync(IPEndPoint at, HealthCheckConfig check, CancellationToken ct)
+    private async Task<string?> RequestAsync(IPEndPoint at, HealthCheckConfig check, CancellationToken ct)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{at}{check.Path}"));
         request.Headers.Host = check.Host.Length > 0 ? check.Host : null;
-        using HttpResponseMessage answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
-        return (int)answer.StatusCode is >= 200 and < 400 ? null : $"http://{at}{check.Path} returned {(int)answer.StatusCode}";
+        using HttpResponseMessage reply = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
+        return (int)reply.StatusCode is >= 200 and < 400 ? null : $"http://{at}{check.Path} returned {(int)reply.StatusCode}";
     }
 }

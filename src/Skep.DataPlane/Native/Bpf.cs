@@ -136,9 +136,9 @@ internal static unsafe class Bpf
         {
             Put(attribute, 0, (uint)descriptor, (uint)info.Length);
             BinaryPrimitives.WriteUInt64LittleEndian(attribute[8..], (ulong)p);
-            bool told = Call(ObjectInfo, attribute) >= 0;
+            bool isKnown = Call(ObjectInfo, attribute) >= 0;
             _ = Libc.Close(descriptor);
-            return told;
+            return isKnown;
         }
     }
 

@@ -39,14 +39,14 @@ internal static unsafe class NetDevice
     public static int Index(int socket, string name)
     {
         Span<byte> request = stackalloc byte[RequestBytes];
-        Ask(socket, GetIndex, name, request, $"there is no network device '{name}' (ip link lists all devices)");
+        Query(socket, GetIndex, name, request, $"there is no network device '{name}' (ip link lists all devices)");
         return BinaryPrimitives.ReadInt32LittleEndian(request[NameBytes..]);
     }
 
     public static MacAddress Mac(int socket, string name)
     {
         Span<byte> request = stackalloc byte[RequestBytes];
-        Ask(socket, GetHardwareAddress, name, request, $"the address of '{name}' cannot be read");
+        Query(socket, GetHardwareAddress, name, request, $"the address of '{name}' cannot be read");
         return MacAddress.Read(request[(NameBytes + 2)..]);
     }
 
@@ -54,14 +54,14 @@ internal static unsafe class NetDevice
     public static int Mtu(int socket, string name)
     {
         Span<byte> request = stackalloc byte[RequestBytes];
-        Ask(socket, GetMtu, name, request, $"the MTU of '{name}' cannot be read");
+        Query(socket, GetMtu, name, request, $"the MTU of '{name}' cannot be read");
         return BinaryPrimitives.ReadInt32LittleEndian(request[NameBytes..]);
     }
 
     public static bool IsUp(int socket, string name)
     {
         Span<byte> request = stackalloc byte[RequestBytes];
-        Ask(socket, GetFlags, name, request, $"the flags of '{name}' cannot be read");
+        Query(socket, GetFlags, name, request, $"the flags of '{name}' cannot be read");
         return (request[NameBytes] & Up) != 0;
     }
 
@@ -77,7 +77,7 @@ internal static unsafe class NetDevice
     public static void BringUp(int socket, string name)
     {
         Span<byte> request = stackalloc byte[RequestBytes];
-        Ask(socket, GetFlags, name, request, $"the flags of '{name}' cannot be read");
+        Query(socket, GetFlags, name, request, $"the flags of '{name}' cannot be read");
         request[NameBytes] |= (byte)Up;
         Call(socket, SetFlags, request, $"'{name}' cannot be brought up");
     }
@@ -119,7 +119,7 @@ internal static unsafe class NetDevice
         BinaryPrimitives.WriteUInt32BigEndian(request[(NameBytes + 4)..], bits);
     }
 
-    private static void Ask(int socket, nuint what, string name, Span<byte> request, string otherwise)
+    private static void Query(int socket, nuint what, string name, Span<byte> request, string otherwise)
     {
         WriteName(request, name);
         Call(socket, what, request, otherwise);

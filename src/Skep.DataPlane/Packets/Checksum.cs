@@ -69,7 +69,7 @@ public static class Checksum
     /// <summary>Whether the checksum of an IPv4 header without options is valid.</summary>
     /// <param name="header">Its 20 bytes.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static bool IsRight(ReadOnlySpan<byte> header)
+    internal static bool IsValid(ReadOnlySpan<byte> header)
     {
         ref byte start = ref MemoryMarshal.GetReference(header[..IpParser.V4Bytes]);
         ulong a = Unsafe.ReadUnaligned<ulong>(ref start), b = Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref start, 8));

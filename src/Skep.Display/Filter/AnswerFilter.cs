@@ -12,7 +12,7 @@ namespace Skep.Display.Filter;
 public sealed class AnswerFilter(bool isBigEndian, ServerFacts facts, SelectionTransfers transfers)
 {
     private const int MessageBytes = 32;
-    private const byte Answer = 1;
+    private const byte Reply = 1;
     private const byte SelectionClear = 29;
     private const byte SelectionRequest = 30;
     private const byte SelectionNotify = 31;
@@ -57,7 +57,7 @@ public sealed class AnswerFilter(bool isBigEndian, ServerFacts facts, SelectionT
         byte kind = (byte)(_head[0] & ~SentEvent);
         switch (kind)
         {
-            case Answer or GenericEvent:
+            case Reply or GenericEvent:
                 _rest = 4L * _order.Read32(_head.AsSpan(4));
                 break;
             case SelectionRequest:

@@ -9,22 +9,22 @@ public sealed class SelectionTransfers
     private const int MaxTransfers = 64;
 
     private readonly Lock _gate = new();
-    private readonly Queue<(uint Window, uint Property)> _asked = new();
+    private readonly Queue<(uint Window, uint Property)> _requested = new();
 
     /// <summary>Another program has asked for data.</summary>
     public void Add(uint window, uint property)
     {
         lock (_gate)
         {
-            if (_asked.Contains((window, property)))
+            if (_requested.Contains((window, property)))
             {
                 return;
             }
 
-            _asked.Enqueue((window, property));
-            if (_asked.Count > MaxTransfers)
+            _requested.Enqueue((window, property));
+            if (_requested.Count > MaxTransfers)
             {
-                _asked.Dequeue();
+                _requested.Dequeue();
             }
         }
     }
@@ -33,7 +33,7 @@ public sealed class SelectionTransfers
     {
         lock (_gate)
         {
-            return _asked.Contains((window, property));
+            return _requested.Contains((window, property));
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class Allocator(string idPrefix, Random random)
     private readonly Dictionary<string, OpenOffer> _offers = new(StringComparer.Ordinal);
     private long _lastOffer;
     private long _lastEpoch;
-    private bool _asksEveryAgent;
+    private bool _checksEveryAgent;
 
     public IReadOnlyList<Agent> Agents => _agents;
 
@@ -56,7 +56,7 @@ internal sealed class Allocator(string idPrefix, Random random)
     }
 
     /// <summary>Drops all filters of a client.</summary>
-    public void Revive(Client client) => (client.Epoch, _asksEveryAgent) = (++_lastEpoch, true);
+    public void Revive(Client client) => (client.Epoch, _checksEveryAgent) = (++_lastEpoch, true);
 
     /// <summary>Ends an offer. What it held is free for others, unless the agent's free resources shrink before the next round.</summary>
     public void Close(OpenOffer offer)
@@ -71,7 +71,7 @@ internal sealed class Allocator(string idPrefix, Random random)
     /// <param name="left">What it did not use.</param>
     /// <param name="refuseMs">How long it declines those resources.</param>
     /// <param name="hasLaunched">Whether it launched a task.</param>
-    public static void NoteAnswer(Client client, Agent agent, Bundle left, long refuseMs, bool hasLaunched, long nowMs)
+    public static void RecordResponse(Client client, Agent agent, Bundle left, long refuseMs, bool hasLaunched, long nowMs)
     {
         if (hasLaunched)
         {
@@ -88,7 +88,7 @@ internal sealed class Allocator(string idPrefix, Random random)
         List<OpenOffer> rescinded = TakeBack(roles, nowMs), made = [];
         foreach (Client client in _clients.OfType<Client>())
         {
-            _asksEveryAgent |= client.WantsOffers && !client.WantedOffers;
+            _checksEveryAgent |= client.WantsOffers && !client.WantedOffers;
             client.WantedOffers = client.WantsOffers;
         }
         Round? round = null;
@@ -96,7 +96,7 @@ internal sealed class Allocator(string idPrefix, Random random)
         for (int i = 0; i < _agents.Count; i++)
         {
             Agent agent = _agents[(first + i) % _agents.Count];
-            if (_asksEveryAgent || agent.QuietUntilMs <= nowMs)
+            if (_checksEveryAgent || agent.QuietUntilMs <= nowMs)
             {
                 round ??= new Round(roles, _agents, _clients.OfType<Client>(), nowMs);
                 while (round.Next(agent) is ({ } client, { } resources))
@@ -105,7 +105,7 @@ internal sealed class Allocator(string idPrefix, Random random)
                 }
             }
         }
-        _asksEveryAgent = false;
+        _checksEveryAgent = false;
         return (rescinded, made);
     }
 
@@ -132,10 +132,10 @@ internal sealed class Allocator(string idPrefix, Random random)
                 Quantities taken = offer.Resources.Unreserved.Quantities;
                 if (offer.EndsAtMs <= nowMs)
                 {
-                    NoteAnswer(offer.Client, agent, offer.Resources, OfferLifeMs, hasLaunched: false, nowMs);
+                    RecordResponse(offer.Client, agent, offer.Resources, OfferLifeMs, hasLaunched: false, nowMs);
                     ended.Add(offer);
                 }
-                else if (free?.Contains(offer.Resources) == false || !Round.RoomOn(agent, offer.Client.Role, roles).Contains(taken))
+                else if (free?.Contains(offer.Resources) == false || !Round.HeadroomOn(agent, offer.Client.Role, roles).Contains(taken))
                 {
                     ended.Add(offer);
                 }

@@ -38,16 +38,16 @@ internal sealed class Round
     }
 
     /// <summary>How much a role may get of an agent, reservations aside. Where a service waits, only what is kept for it.</summary>
-    public static Quantities RoomOn(Agent agent, string role, RoleLedger roles) =>
+    public static Quantities HeadroomOn(Agent agent, string role, RoleLedger roles) =>
         agent.IsAwaited ? roles.CapacityFor(role).Min(roles.StillKept(role)) : roles.CapacityFor(role);
 
     /// <summary>What a client would be offered of an agent, apart from its filters; null if that is too little.</summary>
-    public static Bundle? OfferOf(Agent agent, Client client, Quantities room)
+    public static Bundle? OfferOf(Agent agent, Client client, Quantities headroom)
     {
         Bundle offer = agent.Unoffered;
-        if (offer.Reserved.Count > 0 || !room.Contains(offer.Unreserved.Quantities))
+        if (offer.Reserved.Count > 0 || !headroom.Contains(offer.Unreserved.Quantities))
         {
-            offer = Cut(offer, client.Role, room);
+            offer = Limit(offer, client.Role, headroom);
         }
         return IsEnough(offer) && (client.TakesGpus || agent.Total.Gpus == 0) ? offer : null;
     }
@@ -78,8 +78,8 @@ internal sealed class Round
         offer.Whole.Quantities is var q && (q.NanoCpus >= MinOffer.NanoCpus || q.MemoryBytes >= MinOffer.MemoryBytes);
 
     // A role that may have no more CPU is offered no memory either, and the reverse.
-    private static Bundle Cut(Bundle offer, string role, Quantities room) => offer.With(
-        room.Contains(MinOffer) ? offer.Unreserved with { Quantities = offer.Unreserved.Quantities.Min(room) } : default,
+    private static Bundle Limit(Bundle offer, string role, Quantities headroom) => offer.With(
+        headroom.Contains(MinOffer) ? offer.Unreserved with { Quantities = offer.Unreserved.Quantities.Min(headroom) } : default,
         key => RolePaths.IsWithin(role, key.Role));
 
     private bool Wants(Client client)
@@ -89,17 +89,17 @@ internal sealed class Round
         {
             return false;
         }
-        Quantities room = RoomOn(_agent, client.Role, _roles);
-        if (!room.Contains(_agent.Unoffered.Unreserved.Quantities))
+        Quantities headroom = HeadroomOn(_agent, client.Role, _roles);
+        if (!headroom.Contains(_agent.Unoffered.Unreserved.Quantities))
         {
             // Its headroom may grow through changes on other agents.
             _agent.QuietUntilMs = Math.Min(_agent.QuietUntilMs, _nowMs + Allocator.IntervalMs);
-            if (!room.Contains(MinOffer) && _agent.Unoffered.Reserved.Count == 0)
+            if (!headroom.Contains(MinOffer) && _agent.Unoffered.Reserved.Count == 0)
             {
                 return false;
             }
         }
-        if (OfferOf(_agent, client, room) is not { } offer || IsKeptBack(client, offer))
+        if (OfferOf(_agent, client, headroom) is not { } offer || IsKeptBack(client, offer))
         {
             return false;
         }

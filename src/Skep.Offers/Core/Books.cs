@@ -69,12 +69,12 @@ internal sealed class Books(MasterOptions options, SharedFleet fleet, Random ran
         foreach (OpenOffer offer in offers.ToList())
         {
             Allocator.Close(offer);
-            TellRescinded(offer);
+            SendRescind(offer);
         }
         NeedsRound = true;
     }
 
-    public void TellRescinded(OpenOffer offer) => Frameworks[offer.Client.FrameworkId].Send(
+    public void SendRescind(OpenOffer offer) => Frameworks[offer.Client.FrameworkId].Send(
         new Event { Type = Event.Types.Type.Rescind, Rescind = new() { OfferId = MesosId.Of(offer.Id) } });
 
     /// <summary>An update that the master makes about a task that it does not have.</summary>

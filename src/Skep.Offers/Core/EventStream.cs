@@ -17,21 +17,21 @@ internal sealed class EventStream(string id, Action wake)
     private readonly Channel<(IMessage Event, int Bytes)> _events = Channel.CreateUnbounded<(IMessage, int)>(new() { SingleReader = true });
     private long _bytes;
     private volatile bool _isEnded;
-    private volatile bool _isCutOff;
+    private volatile bool _isAborted;
 
     public string Id => id;
 
     /// <summary>Whether it accepts no more events.</summary>
     public bool IsEnded => _isEnded;
 
-    public bool HasRoom => !_isEnded && Volatile.Read(ref _bytes) < CrowdedBytes;
+    public bool HasCapacity => !_isEnded && Volatile.Read(ref _bytes) < CrowdedBytes;
 
     public void Send(IMessage message)
     {
         int bytes = message.CalculateSize();
         if (Interlocked.Add(ref _bytes, bytes) > MaxBytes)
         {
-            CutOff();
+            Abort();
         }
         _events.Writer.TryWrite((message, bytes));
     }
@@ -44,20 +44,20 @@ internal sealed class EventStream(string id, Action wake)
     }
 
     /// <summary>Ends the stream, and drops the events that wait.</summary>
-    public void CutOff()
+    public void Abort()
     {
-        _isCutOff = true;
+        _isAborted = true;
         End();
         wake();
     }
 
     /// <summary>Waits for an event; false once the stream has ended and none is left.</summary>
-    public async Task<bool> WaitAsync(CancellationToken ct) => await _events.Reader.WaitToReadAsync(ct) && !_isCutOff;
+    public async Task<bool> WaitAsync(CancellationToken ct) => await _events.Reader.WaitToReadAsync(ct) && !_isAborted;
 
     /// <summary>The next event; null if none waits.</summary>
     public IMessage? Take()
     {
-        if (_isCutOff || !_events.Reader.TryRead(out (IMessage Event, int Bytes) next))
+        if (_isAborted || !_events.Reader.TryRead(out (IMessage Event, int Bytes) next))
         {
             return null;
         }

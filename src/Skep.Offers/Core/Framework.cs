@@ -52,7 +52,7 @@ internal sealed class Framework(StoredFramework stored, FrameworkInfo info)
     public Queue<OpenOffer> Unsent { get; set; } = new();
 
     /// <summary>Tasks that it has requested reconciliation for.</summary>
-    public Queue<TaskOnAgent> Asked { get; } = new();
+    public Queue<TaskOnAgent> Reconciling { get; } = new();
 
     /// <summary>The number of its newest task, which is that task's slot.</summary>
     public ulong LastSlot { get; set; }
@@ -78,7 +78,7 @@ internal sealed class LiveTask(Framework framework, TaskRecord record)
     public (Bundle OnNode, Quantities ForShare) Counted { get; set; } = (Bundle.Empty, default);
 
     /// <summary>The last state that the framework has acknowledged, or that the master has sent.</summary>
-    public RunState Told { get; set; } = RunState.TaskStaging;
+    public RunState Delivered { get; set; } = RunState.TaskStaging;
 
     /// <summary>Whether an earlier leader launched it. Which of its updates were acknowledged is then unknown.</summary>
     public bool IsRecovered { get; init; }

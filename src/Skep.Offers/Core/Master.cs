@@ -22,7 +22,7 @@ internal sealed class Master
     private readonly NodeKeeper _nodes;
     private readonly Subscriptions _subscriptions;
     private readonly Updates _updates;
-    private readonly OfferAnswers _answers;
+    private readonly OfferCalls _offerCalls;
     private readonly OperatorChanges _operators;
     private readonly DateTimeOffset _electedAt;
 
@@ -35,7 +35,7 @@ internal sealed class Master
         _nodes = new(books, _tasks, _reservations);
         _subscriptions = new(books, _tasks);
         _updates = new(books, _tasks);
-        _answers = new(books, _tasks, _reservations);
+        _offerCalls = new(books, _tasks, _reservations);
         _operators = new(books, _subscriptions, _tasks, _reservations);
         Offering = new(books);
         Load(stored);
@@ -65,10 +65,10 @@ internal sealed class Master
         switch (call.Type)
         {
             case Kind.Accept:
-                _answers.Accept(framework, call.Accept, caller);
+                _offerCalls.Accept(framework, call.Accept, caller);
                 break;
             case Kind.Decline:
-                _answers.Decline(framework, call.Decline);
+                _offerCalls.Decline(framework, call.Decline);
                 break;
             case Kind.Acknowledge:
                 _updates.Acknowledge(framework, call.Acknowledge);

@@ -7,7 +7,7 @@ using Skep.Offers.Tasks;
 
 namespace Skep.Offers.Core;
 
-/// <summary>Makes the messages that both events and answers have.</summary>
+/// <summary>Makes the messages that both events and responses have.</summary>
 internal static class Messages
 {
     /// <summary>The release of Mesos whose API this is. Clients split it into three integers.</summary>

@@ -27,12 +27,12 @@ internal sealed class Offering(Books books)
         {
             foreach ((string role, Client client) in framework.Clients)
             {
-                client.WantsOffers = framework is { Stream.HasRoom: true, Unsent.Count: 0 } && !framework.Suppressed.Contains(role);
+                client.WantsOffers = framework is { Stream.HasCapacity: true, Unsent.Count: 0 } && !framework.Suppressed.Contains(role);
                 client.Used = framework.Used.GetValueOrDefault(role);
             }
         }
         (List<OpenOffer> rescinded, List<OpenOffer> made) = books.Allocator.Allocate(Count(), books.NowMs);
-        rescinded.ForEach(books.TellRescinded);
+        rescinded.ForEach(books.SendRescind);
         foreach (IGrouping<string, OpenOffer> offers in made.GroupBy(static offer => offer.Client.FrameworkId))
         {
             Framework framework = books.Frameworks[offers.Key];
@@ -44,7 +44,7 @@ internal sealed class Offering(Books books)
     /// <summary>Sends the offers that wait for a framework, as far as its stream has capacity.</summary>
     public void Deliver(Framework framework)
     {
-        while (framework.Unsent.Count > 0 && framework.Stream is { HasRoom: true })
+        while (framework.Unsent.Count > 0 && framework.Stream is { HasCapacity: true })
         {
             var offers = new Event.Types.Offers();
             while (offers.Offers_.Count < MaxOffersInEvent && framework.Unsent.TryDequeue(out OpenOffer? offer))
@@ -76,7 +76,7 @@ internal sealed class Offering(Books books)
     /// <summary>Explains which offers a framework gets, and why.</summary>
     public IEnumerable<string> Explain(Framework framework)
     {
-        if (framework.Stream is not { HasRoom: true })
+        if (framework.Stream is not { HasCapacity: true })
         {
             return [WhyNotSubscribed(framework)];
         }
@@ -149,7 +149,7 @@ internal sealed class Offering(Books books)
         _ when agent.Offers.Exists(offer => offer.Client == client) => "offered to it",
         _ when agent.Total == default => "down, paused or drained",
         { Total.Gpus: > 0 } when !client.TakesGpus => "with GPUs, which need the capability GPU_RESOURCES",
-        _ when Round.OfferOf(agent, client, Round.RoomOn(agent, client.Role, roles)) is { } offer =>
+        _ when Round.OfferOf(agent, client, Round.HeadroomOn(agent, client.Role, roles)) is { } offer =>
             (agent.Refusals.KeepsBackUntilMs(client, offer, books.NowMs) > 0 ? "declined by it" : "about to be offered")
             + (offer.Unreserved.Equals(agent.Unoffered.Unreserved) ? "" : ", reduced to its role's remaining quota"),
         { IsAwaited: true } => "held for a pending service",

@@ -248,7 +248,7 @@ internal sealed class Subscriptions(Books books, TaskKeeper tasks)
         }
         framework.Stream?.End();
         framework.Stream = null;
-        framework.Asked.Clear();
+        framework.Reconciling.Clear();
         framework.Unsent.Clear();
         books.Rescind(framework.Offers);
     }

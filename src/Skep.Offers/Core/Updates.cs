@@ -25,17 +25,17 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
     /// <summary>Sends what waits for a framework, as far as its stream has capacity.</summary>
     public void Deliver(Framework framework)
     {
-        while (framework.Stream is { HasRoom: true } && framework.Due.TryDequeue(out LiveTask? task))
+        while (framework.Stream is { HasCapacity: true } && framework.Due.TryDequeue(out LiveTask? task))
         {
             task.IsDue = false;
             if (!task.IsRetired)
             {
-                Tell(task);
+                SendUpdate(task);
             }
         }
-        while (framework.Stream is { HasRoom: true } && framework.Asked.TryDequeue(out TaskOnAgent? asked))
+        while (framework.Stream is { HasCapacity: true } && framework.Reconciling.TryDequeue(out TaskOnAgent? requested))
         {
-            framework.Send(Reconciled(framework, asked));
+            framework.Send(Reconciled(framework, requested));
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
     {
         if (framework.Tasks.GetValueOrDefault(call.TaskId.Value) is { Unacknowledged: { } sent } task && sent.Uuid == call.Uuid)
         {
-            Told(task, sent.State);
+            Delivered(task, sent.State);
         }
     }
 
@@ -63,11 +63,11 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
             ? named
             : framework.Tasks.Values.Select(static t => new TaskOnAgent { TaskId = t.Record.Info.TaskId }))
         {
-            framework.Asked.Enqueue(task);
+            framework.Reconciling.Enqueue(task);
         }
-        if (framework.Asked.Count > MaxRequested)
+        if (framework.Reconciling.Count > MaxRequested)
         {
-            framework.Stream?.CutOff();
+            framework.Stream?.Abort();
         }
     }
 
@@ -87,20 +87,20 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
     // A framework gets each state of a task that has run, also where the node has reported only the last one.
     private static RunState NextState(LiveTask task, RunState state) =>
         task.IsRecovered || !TaskStatuses.HasRun(task.Record.Stored) ? state
-        : task.Told == TaskStaging ? TaskStarting
-        : task.Told == TaskStarting ? TaskRunning
+        : task.Delivered == TaskStaging ? TaskStarting
+        : task.Delivered == TaskStarting ? TaskRunning
         : state;
 
-    private void Tell(LiveTask task)
+    private void SendUpdate(LiveTask task)
     {
         RunState found = TaskStatuses.StateOf(task.Record), state = found.As(task.Framework.Info);
         if (state.IsFromMaster())
         {
             // A task counts as lost only once the store says so; else the next leader might let it continue.
-            if (state != task.Told && state.IsEnd() == found.IsEnd())
+            if (state != task.Delivered && state.IsEnd() == found.IsEnd())
             {
                 task.Framework.Send(Describe(task, state));
-                Told(task, state);
+                Delivered(task, state);
             }
         }
         else if (task.Unacknowledged is not null)
@@ -110,7 +110,7 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
                 Send(task, Math.Min(task.ResendPauseMs * 2, MaxPauseMs));
             }
         }
-        else if (state != task.Told && state != TaskStaging)
+        else if (state != task.Delivered && state != TaskStaging)
         {
             Span<byte> uuid = stackalloc byte[UuidBytes];
             books.Random.NextBytes(uuid);
@@ -127,9 +127,9 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
         _resends.Enqueue(task, task.ResendAtMs);
     }
 
-    private void Told(LiveTask task, RunState state)
+    private void Delivered(LiveTask task, RunState state)
     {
-        (task.Told, task.Unacknowledged) = (state, null);
+        (task.Delivered, task.Unacknowledged) = (state, null);
         if (state.IsEnd())
         {
             tasks.Retire(task);
@@ -140,9 +140,9 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
     private StatusUpdate Describe(LiveTask task, RunState state) => TaskStatuses.Describe(task.Record, state, tasks.AddressOf(task.Record));
 
     // The store has every task that was launched, so a new leader can respond immediately.
-    private StatusUpdate Reconciled(Framework framework, TaskOnAgent asked)
+    private StatusUpdate Reconciled(Framework framework, TaskOnAgent requested)
     {
-        if (framework.Tasks.TryGetValue(asked.TaskId.Value, out LiveTask? task))
+        if (framework.Tasks.TryGetValue(requested.TaskId.Value, out LiveTask? task))
         {
             // As in Tell, only the store makes a task lost.
             TaskRecord record = framework.Info.Has(Capability.PartitionAware) ? task.Record : task.Record with { IsOnDownNode = false };
@@ -150,13 +150,13 @@ internal sealed class Updates(Books books, TaskKeeper tasks)
             (status.Source, status.Reason) = (StatusSource.SourceMaster, StatusReason.ReasonReconciliation);
             return status;
         }
-        RunState state = books.Nodes.GetValueOrDefault(asked.AgentId?.Value ?? "") switch
+        RunState state = books.Nodes.GetValueOrDefault(requested.AgentId?.Value ?? "") switch
         {
             null => TaskUnknown,
             { Facts.IsDown: true } => TaskUnreachable,
             _ => TaskGone,
         };
         return books.OwnUpdate(
-            asked.TaskId, asked.AgentId, state.As(framework.Info), StatusReason.ReasonReconciliation, "the task is unknown");
+            requested.TaskId, requested.AgentId, state.As(framework.Info), StatusReason.ReasonReconciliation, "the task is unknown");
     }
 }

@@ -18,7 +18,7 @@ internal sealed class Watchers
         _streams.RemoveAll(static s => s.IsEnded);
         if (_streams.Count == Max)
         {
-            _streams[0].CutOff();
+            _streams[0].Abort();
         }
         _streams.Add(stream);
     }

@@ -6,7 +6,7 @@ using Skep.Offers.Core;
 
 namespace Skep.Offers.Http;
 
-/// <summary>Reads the bodies of calls, and writes answers and streams of events.</summary>
+/// <summary>Reads the bodies of calls, and writes responses and streams of events.</summary>
 internal static class Bodies
 {
     public const int LargestRequestBytes = 4 * 1024 * 1024;
@@ -54,7 +54,7 @@ internal static class Bodies
         }
         catch (BadHttpRequestException e)
         {
-            throw new CallRefusedException(e.StatusCode, e.StatusCode == 413 ? $"a call is limited to {LargestRequestBytes} bytes" : e.Message);
+            throw new CallRefusedException(e.StatusCode, e.StatusCode == 413 ? $"the limit is {LargestRequestBytes} bytes" : e.Message);
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed class MasterSite
         (_scheduler, _operators) = (new(loop, logins, time), new(loop, logins, time));
     }
 
-    public async Task AnswerAsync(HttpContext http)
+    public async Task HandleAsync(HttpContext http)
     {
         try
         {
@@ -74,14 +74,14 @@ internal sealed class MasterSite
         }
         return path switch
         {
-            ["api", "v1", "scheduler", ..] => _scheduler.AnswerAsync(http),
+            ["api", "v1", "scheduler", ..] => _scheduler.HandleAsync(http),
             ["api", "v1", "executor", ..] =>
                 throw new CallRefusedException(501, "Skep does not run custom executors: give tasks a command"),
-            ["api", "v1", ..] => _operators.AnswerAsync(http),
+            ["api", "v1", ..] => _operators.HandleAsync(http),
             [var message, ..] when message.StartsWith("mesos.", StringComparison.Ordinal) => throw new CallRefusedException(
                 501, "Skep does not support the v0 protocol of libmesos: use a framework that uses the v1 HTTP API"),
             ["teardown", ..] => _operators.TeardownAsync(http),
-            _ => _operators.AnswerOldAsync(http, path.FirstOrDefault() ?? ""),
+            _ => _operators.HandleLegacyAsync(http, path.FirstOrDefault() ?? ""),
         };
     }
 }

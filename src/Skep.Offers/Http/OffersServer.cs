@@ -35,7 +35,7 @@ internal sealed class OffersServer : IAsyncDisposable
             kestrel.Listen(options.Listen!, listen => Listen(listen, options.Tls));
         });
         _app = builder.Build();
-        _app.Run(site.AnswerAsync);
+        _app.Run(site.HandleAsync);
     }
 
     public Task StartAsync() => _app.StartAsync();

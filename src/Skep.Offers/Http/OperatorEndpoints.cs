@@ -23,7 +23,7 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
     public static Task VersionAsync(HttpContext http) =>
         Bodies.WriteAsync(http, MesosCodec.Json, new OperatorResponse.Types.VersionInfo { Version = Messages.MesosVersion });
 
-    public async Task AnswerAsync(HttpContext http)
+    public async Task HandleAsync(HttpContext http)
     {
         Caller caller = await ReaderAsync(http);
         OperatorCall call = await Bodies.ReadAsync<OperatorCall>(http);
@@ -42,7 +42,7 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
         }
         else
         {
-            await AnswerAsync(http, codec, caller, state => codec.Write(OperatorAnswers.Of(call.Type, state)));
+            await HandleAsync(http, codec, caller, state => codec.Write(OperatorResponses.Of(call.Type, state)));
         }
     }
 
@@ -60,9 +60,9 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
         await ChangeAsync(http, call, caller);
     }
 
-    public async Task AnswerOldAsync(HttpContext http, string name)
+    public async Task HandleLegacyAsync(HttpContext http, string name)
     {
-        Action<OldAnswers> write = OldAnswers.Find(name)
+        Action<LegacyResponses> write = LegacyResponses.Find(name)
             ?? throw new CallRefusedException(404, "there is no such endpoint: frameworks post to /api/v1/scheduler, operators to /api/v1");
         Caller caller = await ReaderAsync(http);
 
@@ -73,12 +73,12 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
             throw new CallRefusedException(405, "expected GET; changes are calls of POST /api/v1");
         }
         IQueryCollection query = http.Request.Query;
-        await AnswerAsync(http, MesosCodec.Json, caller, state =>
+        await HandleAsync(http, MesosCodec.Json, caller, state =>
         {
             var buffer = new ArrayBufferWriter<byte>();
             using (var json = new Utf8JsonWriter(buffer))
             {
-                write(new OldAnswers(json, state, key => query[key]));
+                write(new LegacyResponses(json, state, key => query[key]));
             }
             return buffer.WrittenMemory;
         });
@@ -89,7 +89,7 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
             ? caller
             : throw new CallRefusedException(403, $"{caller.Name} has no role: swarmctl user role {caller.Name} viewer");
 
-    private async Task AnswerAsync(HttpContext http, MesosCodec codec, Caller caller, Func<MasterSnapshot, ReadOnlyMemory<byte>> write)
+    private async Task HandleAsync(HttpContext http, MesosCodec codec, Caller caller, Func<MasterSnapshot, ReadOnlyMemory<byte>> write)
     {
         MasterSnapshot state = await loop.SnapshotAsync();
         ReadOnlyMemory<byte> body = await OneAtATime.StartNew(() => write(state.For(caller)), http.RequestAborted);
@@ -98,7 +98,7 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
 
     private async Task ChangeAsync(HttpContext http, OperatorCall call, Caller caller)
     {
-        http.Response.StatusCode = await loop.AskAsync(master => master.Handle(call, caller));
+        http.Response.StatusCode = await loop.InvokeAsync(master => master.Handle(call, caller));
         loop.ForgetSnapshot();
     }
 
@@ -108,7 +108,7 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
         var stream = new EventStream("", static () => { });
         try
         {
-            MasterSnapshot state = await loop.AskAsync(master =>
+            MasterSnapshot state = await loop.InvokeAsync(master =>
             {
                 stream.Send(Heartbeat);
                 master.Books.Watchers.Add(stream);
@@ -119,7 +119,7 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
                 Type = OperatorEvent.Types.Type.Subscribed,
                 Subscribed = new()
                 {
-                    GetState = await OneAtATime.StartNew(() => OperatorAnswers.StateOf(state), http.RequestAborted),
+                    GetState = await OneAtATime.StartNew(() => OperatorResponses.StateOf(state), http.RequestAborted),
                     HeartbeatIntervalSeconds = Messages.HeartbeatInterval.TotalSeconds,
                 },
             };
@@ -127,7 +127,7 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
         }
         finally
         {
-            stream.CutOff();
+            stream.Abort();
         }
 
         async Task<IMessage> BeatAsync() => (await logins.CallerAsync(http)).SeesAll

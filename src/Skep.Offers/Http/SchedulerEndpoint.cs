@@ -17,7 +17,7 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
 
     private static readonly Event Heartbeat = new() { Type = Event.Types.Type.Heartbeat };
 
-    public async Task AnswerAsync(HttpContext http)
+    public async Task HandleAsync(HttpContext http)
     {
         Caller caller = await logins.CallerAsync(http);
         Call call = await Bodies.ReadAsync<Call>(http);
@@ -32,7 +32,7 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
         }
         else
         {
-            http.Response.StatusCode = await loop.AskAsync(master => master.Handle(call, caller, streamId));
+            http.Response.StatusCode = await loop.InvokeAsync(master => master.Handle(call, caller, streamId));
         }
     }
 
@@ -48,7 +48,7 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
                 "`framework_id` differs from `framework_info.id`",
             { Type: Kind.Acknowledge, Acknowledge.Uuid.Length: not Updates.UuidBytes } => $"`uuid` must have {Updates.UuidBytes} bytes",
             { Type: Kind.Accept, Accept.Operations: var operations }
-                when operations.Count > MaxOperations || operations.SelectMany(OfferAnswers.TasksOf).Count() > MaxTasks =>
+                when operations.Count > MaxOperations || operations.SelectMany(OfferCalls.TasksOf).Count() > MaxTasks =>
                 $"an ACCEPT may have at most {MaxOperations} operations with {MaxTasks} tasks",
             _ when NamedTasks(call).Any(static t => MesosIds.IsTooLong(t.TaskId.Value) || MesosIds.IsTooLong(t.AgentId?.Value ?? "")) =>
                 $"an id may have at most {MesosIds.MaxBytes} bytes",
@@ -91,7 +91,7 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
         var stream = new EventStream(Guid.NewGuid().ToString(), loop.Wake);
         try
         {
-            Framework? framework = await loop.AskAsync(master => master.Subscribe(call, caller, stream));
+            Framework? framework = await loop.InvokeAsync(master => master.Subscribe(call, caller, stream));
             http.Response.Headers[StreamIdHeader] = stream.Id;
             await Bodies.StreamAsync(http, codec, stream, first: null, BeatAsync, time);
 
@@ -107,7 +107,7 @@ internal sealed class SchedulerEndpoint(OffersLoop loop, Logins logins, TimeProv
         }
         finally
         {
-            stream.CutOff();
+            stream.Abort();
         }
     }
 }

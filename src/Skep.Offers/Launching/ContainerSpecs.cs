@@ -49,7 +49,7 @@ internal static class ContainerSpecs
         {
             Apply(container, parameter);
         }
-        CheckRights(container, launcher);
+        CheckPermissions(container, launcher);
         Connect(task, docker, ports, launcher);
     }
 
@@ -87,7 +87,7 @@ internal static class ContainerSpecs
     }
 
     // Only a number proves that a user is not root: an image can give any name the id 0.
-    private static void CheckRights(ContainerSpec container, Launcher launcher)
+    private static void CheckPermissions(ContainerSpec container, Launcher launcher)
     {
         if (!int.TryParse(container.User.Split(':')[0], NumberStyles.None, CultureInfo.InvariantCulture, out int id) || id == 0)
         {

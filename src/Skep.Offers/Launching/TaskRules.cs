@@ -32,7 +32,7 @@ internal static class TaskRules
     private static string? Fault(TaskInfo task, string agentId) => MesosIds.Fault(task.TaskId.Value) ?? task switch
     {
         _ when task.CalculateSize() > LargestTaskBytes => $"it has {task.CalculateSize()} bytes; at most {LargestTaskBytes} are allowed",
-        _ when task.AgentId.Value != agentId => $"it names the agent '{UserText.Short(task.AgentId.Value)}', but the offer is for {agentId}",
+        _ when task.AgentId.Value != agentId => $"it names the agent '{UserText.Short(task.AgentId.Value)}', but the offer is on {agentId}",
         { Executor: not null } => "Skep does not run custom executors: give the task a command instead",
         { Command: null } => "it has no command",
         { Command.Uris.Count: > 0 } => "Skep does not fetch uris: use an image that has the files, or fetch them in the command",

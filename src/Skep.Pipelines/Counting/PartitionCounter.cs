@@ -10,7 +10,7 @@ namespace Skep.Pipelines.Counting;
 public sealed class PartitionCounter
 {
     private readonly CountingRules _rules;
-    private readonly BatchUnpacker _unpack;
+    private readonly BatchUnpacker _decompress;
     private readonly long _windowMs;
     private readonly long _graceMs;
     private RecordCounter _counter = null!;
@@ -22,10 +22,10 @@ public sealed class PartitionCounter
 
     /// <summary>Resumes from a committed position.</summary>
     /// <param name="place">The committed position.</param>
-    /// <param name="unpack">Decompresses batches.</param>
-    public PartitionCounter(CountingRules rules, int partition, Place place, BatchUnpacker unpack)
+    /// <param name="decompress">Decompresses batches.</param>
+    public PartitionCounter(CountingRules rules, int partition, Place place, BatchUnpacker decompress)
     {
-        (_rules, _unpack, Partition) = (rules, unpack, partition);
+        (_rules, _decompress, Partition) = (rules, decompress, partition);
         (_windowMs, _graceMs) = ((long)rules.Window.TotalMilliseconds, (long)rules.Grace.TotalMilliseconds);
         Begin(place);
     }
@@ -89,7 +89,7 @@ public sealed class PartitionCounter
     /// <param name="nowMs">The time, in milliseconds since 1970.</param>
     /// <param name="othersAfter">How far the other partitions are.</param>
     /// <returns>Whether <see cref="After"/> has changed without a window's end.</returns>
-    public bool Rest(long nowMs, long othersAfter)
+    public bool AdvanceIdle(long nowMs, long othersAfter)
     {
         if (IsOpen)
         {
@@ -149,7 +149,7 @@ public sealed class PartitionCounter
             return;
         }
 
-        RecordFate fault = RecordFate.Damaged;
+        RecordFate fault = RecordFate.Corrupt;
         try
         {
             if (batch.Compression > KafkaCompression.Zstd)
@@ -190,7 +190,7 @@ public sealed class PartitionCounter
         batches = length < batches.Length ? batches[(int)length..] : default;
         if (lastOffset >= Next && !EndsBefore(Next, timeMs, nowMs))
         {
-            Skip(lastOffset + 1, RecordFate.Damaged);
+            Skip(lastOffset + 1, RecordFate.Corrupt);
         }
 
         return true;
@@ -207,7 +207,7 @@ public sealed class PartitionCounter
     // Always true, but for an exception: the batch was read to its end, or to that of the window.
     private bool TakeRecords(in RecordBatch batch, long nowMs)
     {
-        ReadOnlySpan<byte> content = batch.Compression == KafkaCompression.None ? batch.Payload : _unpack(batch).Span;
+        ReadOnlySpan<byte> content = batch.Compression == KafkaCompression.None ? batch.Payload : _decompress(batch).Span;
         var records = new RecordReader(content);
         while (records.MoveNext())
         {

@@ -24,7 +24,7 @@ public enum RecordFate
     UnknownCodec,
 
     /// <summary>Its batch is corrupt.</summary>
-    Damaged,
+    Corrupt,
 
     /// <summary>The topic had deleted it before it was counted.</summary>
     Deleted,
@@ -43,7 +43,7 @@ public sealed class RecordTally
         (RecordFate.NoField, "no_field", "without the field"),
         (RecordFate.KeyTooLong, "key_too_long", "with a value that is too long"),
         (RecordFate.UnknownCodec, "unknown_codec", "compressed by an unknown codec"),
-        (RecordFate.Damaged, "damaged", "in a corrupt batch"),
+        (RecordFate.Corrupt, "damaged", "in a corrupt batch"),
         (RecordFate.Deleted, "deleted", "deleted before they were counted"),
     ];
 

@@ -66,9 +66,9 @@ public static class DefinitionReader
     private static string NameOf(Dictionary<string, DefinitionLine> given, string? defaultName)
     {
         string name = given.TryGetValue("name", out DefinitionLine line) ? line.Value : defaultName ?? "";
-        bool isRight = name.Length is > 0 and <= MaxNameLength && char.IsAsciiLetterOrDigit(name[^1])
+        bool isValid = name.Length is > 0 and <= MaxNameLength && char.IsAsciiLetterOrDigit(name[^1])
             && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
-        return isRight ? name : throw new DefinitionException(
+        return isValid ? name : throw new DefinitionException(
             $"{(line.Number > 0 ? $"line {line.Number}: " : "")}\"{name}\" is not a valid pipeline name: expected at most "
             + $"{MaxNameLength} letters, digits, - and _, with a letter or digit at the end; set one with name = visitors");
     }

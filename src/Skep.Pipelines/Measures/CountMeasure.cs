@@ -26,5 +26,5 @@ public sealed class CountMeasure : Measure
         return bytes;
     }
 
-    public override void WriteAnswer(Utf8JsonWriter writer) => writer.WriteNumber("count", Count);
+    public override void WriteResult(Utf8JsonWriter writer) => writer.WriteNumber("count", Count);
 }

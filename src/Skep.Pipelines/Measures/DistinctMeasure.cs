@@ -14,5 +14,5 @@ public sealed class DistinctMeasure(HyperLogLog sketch) : Measure
 
     public override byte[] ToBytes() => sketch.ToBytes();
 
-    public override void WriteAnswer(Utf8JsonWriter writer) => SketchJson.Write(writer, sketch.Estimate(), "distinct");
+    public override void WriteResult(Utf8JsonWriter writer) => SketchJson.Write(writer, sketch.Estimate(), "distinct");
 }

@@ -16,5 +16,5 @@ public sealed class FrequencyMeasure(IReadOnlyList<string> keys) : Measure
 
     public override byte[] ToBytes() => Sketch.ToBytes();
 
-    public override void WriteAnswer(Utf8JsonWriter writer) => SketchJson.Write(writer, Sketch, keys);
+    public override void WriteResult(Utf8JsonWriter writer) => SketchJson.Write(writer, Sketch, keys);
 }

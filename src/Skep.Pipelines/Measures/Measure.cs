@@ -18,5 +18,5 @@ public abstract class Measure
     public abstract byte[] ToBytes();
 
     /// <summary>Writes the result with its bounds, as fields of the object that is open.</summary>
-    public abstract void WriteAnswer(Utf8JsonWriter writer);
+    public abstract void WriteResult(Utf8JsonWriter writer);
 }

@@ -37,7 +37,7 @@ public sealed class TopMeasure(HeavyHitters sketch, int count) : Measure
 
     public override byte[] ToBytes() => sketch.ToBytes();
 
-    public override void WriteAnswer(Utf8JsonWriter writer) => SketchJson.Write(writer, sketch, count);
+    public override void WriteResult(Utf8JsonWriter writer) => SketchJson.Write(writer, sketch, count);
 
     // About ten times as many keys as the result has.
     private static int CapacityFor(int count) => Math.Max(MinCapacity, 10 * count);

@@ -29,7 +29,7 @@ public sealed record WindowResult(long Start, Measure Measure, RecordTally Tally
             writer.WriteString("pipeline", definition.Name);
             writer.WriteString("start", PipelineDefinition.TimeText(Start));
             writer.WriteString("end", PipelineDefinition.TimeText(Start + (long)definition.Window.TotalMilliseconds));
-            Measure.WriteAnswer(writer);
+            Measure.WriteResult(writer);
             Tally.Write(writer);
             writer.WriteNumber("late", Tally.Late);
             writer.WriteNumber("early", Tally.Early);

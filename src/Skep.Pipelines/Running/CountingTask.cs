@@ -8,9 +8,9 @@ namespace Skep.Pipelines.Running;
 /// commits where the next one begins. Wherever it is killed, its successor repeats the same count.
 /// </summary>
 /// <param name="slot">The slot of the service, from 1 on.</param>
-/// <param name="unpack">Decompresses batches.</param>
+/// <param name="decompress">Decompresses batches.</param>
 public sealed class CountingTask(
-    PipelineDefinition definition, int slot, IPipelineStreams streams, BatchUnpacker unpack, TimeProvider time)
+    PipelineDefinition definition, int slot, IPipelineStreams streams, BatchUnpacker decompress, TimeProvider time)
 {
     private static readonly TimeSpan LookForPartitions = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LookAtOthers = TimeSpan.FromMilliseconds(500);
@@ -134,7 +134,7 @@ public sealed class CountingTask(
                     counter.EndOverdue(NowMs);
                 }
             }
-            else if (time.GetUtcNow() - partition.QuietSince >= definition.Grace && counter.Rest(NowMs, _places!.Latest))
+            else if (time.GetUtcNow() - partition.QuietSince >= definition.Grace && counter.AdvanceIdle(NowMs, _places!.Latest))
             {
                 moved.Add(partition);
             }
@@ -213,7 +213,7 @@ public sealed class CountingTask(
         };
     }
 
-    private PartitionCounter New(int partition, Place place) => new(definition.Rules, partition, place, unpack);
+    private PartitionCounter New(int partition, Place place) => new(definition.Rules, partition, place, decompress);
 
     private sealed class Counted(PartitionCounter counter)
     {

@@ -6,8 +6,8 @@ using Skep.Pipelines.Merging;
 namespace Skep.Pipelines.Running;
 
 /// <summary>Merges the parts of each window when all partitions have ended it, and writes the result.</summary>
-/// <param name="unpack">Decompresses batches.</param>
-public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams streams, BatchUnpacker unpack)
+/// <param name="decompress">Decompresses batches.</param>
+public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams streams, BatchUnpacker decompress)
 {
     // Results are written together until they have this many bytes.
     private const int MaxBytes = 1024 * 1024;
@@ -63,7 +63,7 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
         while (RecordBatch.TryRead(batches, out RecordBatch batch))
         {
             batches = batches[batch.Bytes.Length..];
-            var records = new RecordReader(batch.Compression == KafkaCompression.None ? batch.Payload : unpack(batch).Span);
+            var records = new RecordReader(batch.Compression == KafkaCompression.None ? batch.Payload : decompress(batch).Span);
             while (records.MoveNext())
             {
                 long offset = batch.BaseOffset + records.Current.OffsetDelta;

@@ -47,10 +47,10 @@ internal sealed class Progress(CoreOptions options, ulong next, long nowMs)
     public long HeardMs { get; set; } = nowMs;
 
     /// <summary>The latest heartbeat round it acknowledged.</summary>
-    public ulong AnsweredRound { get; set; }
+    public ulong AckedRound { get; set; }
 
     /// <summary>The leader's clock when it sent the latest message that was acknowledged; null before the first.</summary>
-    public long? AnsweredSentMs { get; set; }
+    public long? AckedSentMs { get; set; }
 
     /// <summary>When the last response to in-flight messages arrived, or the wait for one started.</summary>
     public long WaitingSinceMs { get; set; }

@@ -73,11 +73,11 @@ internal sealed partial class RaftCore
             Send(new Message { Type = MessageType.VoteResponse, From = Id, To = Id, Term = Term }, _termWrite);
         }
 
-        AskForVotes();
+        RequestVotes();
         Count();
     }
 
-    private void AskForVotes()
+    private void RequestVotes()
     {
         _lastBroadcastMs = _nowMs;
         foreach (ulong id in _log.Configuration.MemberIds())

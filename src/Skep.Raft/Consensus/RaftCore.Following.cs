@@ -32,7 +32,7 @@ internal sealed partial class RaftCore
                 break;
             case MessageType.Heartbeat:
                 Commit = Math.Max(Commit, Math.Min(m.Commit, _log.LastIndex));
-                Send(Answer(m, MessageType.HeartbeatResponse), _termWrite);
+                Send(ResponseTo(m, MessageType.HeartbeatResponse), _termWrite);
                 break;
             default:
                 HandleSnapshot(m);
@@ -58,7 +58,7 @@ internal sealed partial class RaftCore
         else if (_log.TermAt(m.Index) != m.LogTerm)
         {
             (ulong hint, ulong hintTerm) = _log.LastNotAbove(Math.Min(m.Index, _log.LastIndex), m.LogTerm);
-            Send(Answer(m, MessageType.AppendResponse) with
+            Send(ResponseTo(m, MessageType.AppendResponse) with
             {
                 Index = m.Index,
                 Reject = true,
@@ -125,9 +125,9 @@ internal sealed partial class RaftCore
     /// <summary>Reports how far this member holds the leader's log, once that is on disk.</summary>
     private void Acknowledge(Message m, ulong index) =>
         Send(
-            Answer(m, MessageType.AppendResponse) with { Index = index },
+            ResponseTo(m, MessageType.AppendResponse) with { Index = index },
             HasFault(CoreFaults.AcknowledgeBeforeSync) ? 0 : CurrentWrite);
 
-    private Message Answer(Message m, MessageType type) =>
+    private Message ResponseTo(Message m, MessageType type) =>
         new() { Type = type, From = Id, To = m.From, Term = Term, Round = m.Round, SentMs = m.SentMs };
 }

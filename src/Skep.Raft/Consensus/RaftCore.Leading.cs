@@ -60,7 +60,7 @@ internal sealed partial class RaftCore
         Role = Role.Leader;
         Leader = Id;
         _heartbeatRound = 0;
-        _isLeaseGivenUp = false;
+        _isLeaseRevoked = false;
         _lastBroadcastMs = _nowMs;
         _progress.Clear();
         TrackMembers();
@@ -107,7 +107,7 @@ internal sealed partial class RaftCore
     /// Whether the group is idle, so that heartbeats are further apart: all members have all entries, know that they are
     /// committed, and have promised to wait for the leader that long.
     /// </summary>
-    public bool IsIdle => _wasIdlePromiseAsked && _pendingReads.Count == 0 && IsSettled;
+    public bool IsIdle => _wasIdlePromiseRequested && _pendingReads.Count == 0 && IsSettled;
 
     /// <summary>Whether all members have all entries, and know that they are committed.</summary>
     private bool IsSettled
@@ -149,15 +149,15 @@ internal sealed partial class RaftCore
             }
         }
 
-        _wasIdlePromiseAsked = isSettled;
+        _wasIdlePromiseRequested = isSettled;
         SendTimeoutNow();
-        AnswerConfirmedReads();
+        CompleteConfirmedReads();
     }
 
     private Message ToFollower(MessageType type, ulong to)
     {
         // This message requests the shorter promise again.
-        _wasIdlePromiseAsked = false;
+        _wasIdlePromiseRequested = false;
         return new()
         {
             Type = type,
@@ -170,7 +170,7 @@ internal sealed partial class RaftCore
         };
     }
 
-    private void HandleAnswer(Message m)
+    private void HandleResponse(Message m)
     {
         if (!_progress.TryGetValue(m.From, out Progress? progress))
         {
@@ -178,8 +178,8 @@ internal sealed partial class RaftCore
         }
 
         progress.HeardMs = _nowMs;
-        progress.AnsweredRound = Math.Max(progress.AnsweredRound, m.Round);
-        progress.AnsweredSentMs = Math.Max(progress.AnsweredSentMs ?? m.SentMs, m.SentMs);
+        progress.AckedRound = Math.Max(progress.AckedRound, m.Round);
+        progress.AckedSentMs = Math.Max(progress.AckedSentMs ?? m.SentMs, m.SentMs);
         if (m.Type == MessageType.HeartbeatResponse)
         {
             progress.ProbeSent = false;
@@ -199,7 +199,7 @@ internal sealed partial class RaftCore
             Advance(m.From, progress);
         }
 
-        AnswerConfirmedReads();
+        CompleteConfirmedReads();
     }
 
     private void Advance(ulong id, Progress progress)

@@ -144,7 +144,7 @@ internal sealed partial class RaftCore
     private void HandOverAndLeave()
     {
         SendEntries();
-        GiveUpLease();
+        RevokeLease();
         foreach (RaftMember voter in _log.Configuration.Voters)
         {
             if (_progress[voter.Id].Match == _log.LastIndex)

@@ -55,7 +55,7 @@ internal sealed partial class RaftCore
     {
         if (Role == Role.Leader)
         {
-            AskMajorityForReads();
+            ConfirmLeadershipForReads();
             SendEntries();
         }
 

@@ -12,7 +12,7 @@ internal sealed partial class RaftCore
     private ulong _heartbeatRound;
 
     // As leader: whether the lease no longer holds in this term, since another member was sent TimeoutNow.
-    private bool _isLeaseGivenUp;
+    private bool _isLeaseRevoked;
 
     /// <summary>
     /// Requests the index that must be applied before a read that starts now may be served. The result arrives as a
@@ -45,12 +45,12 @@ internal sealed partial class RaftCore
     /// </summary>
     public bool LeaseHolds(long nowMs)
     {
-        if (Role != Role.Leader || !_options.UseLease || _isLeaseGivenUp || Commit < _termStart)
+        if (Role != Role.Leader || !_options.UseLease || _isLeaseRevoked || Commit < _termStart)
         {
             return false;
         }
 
-        long sent = Quorum.Reached(_log.Configuration, id => id == Id ? nowMs : _progress[id].AnsweredSentMs ?? nowMs - _options.LeaseMs);
+        long sent = Quorum.Reached(_log.Configuration, id => id == Id ? nowMs : _progress[id].AckedSentMs ?? nowMs - _options.LeaseMs);
         return nowMs - sent < _options.LeaseMs;
     }
 
@@ -58,11 +58,11 @@ internal sealed partial class RaftCore
     {
         if (Commit >= _termStart && (LeaseHolds(_nowMs) || HasFault(CoreFaults.ReadWithoutLeaseCheck)))
         {
-            AnswerRead(from, context, Commit);
+            CompleteRead(from, context, Commit);
         }
         else if (_pendingReads.Count >= _options.MaxPendingReads)
         {
-            AnswerRead(from, context, null);
+            CompleteRead(from, context, null);
         }
         else
         {
@@ -72,7 +72,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>Confirms the leadership with a quorum, once for all reads since the last output.</summary>
-    private void AskMajorityForReads()
+    private void ConfirmLeadershipForReads()
     {
         if (Role == Role.Leader && _pendingReads.Count > 0 && _pendingReads[^1].Round > _heartbeatRound && Commit >= _termStart)
         {
@@ -94,22 +94,22 @@ internal sealed partial class RaftCore
         }
     }
 
-    private void AnswerConfirmedReads()
+    private void CompleteConfirmedReads()
     {
         if (_pendingReads.Count == 0 || Commit < _termStart)
         {
             return;
         }
 
-        ulong answered = Quorum.Reached(_log.Configuration, id => id == Id ? _heartbeatRound : _progress[id].AnsweredRound);
+        ulong acked = Quorum.Reached(_log.Configuration, id => id == Id ? _heartbeatRound : _progress[id].AckedRound);
         _pendingReads.RemoveAll(read =>
         {
-            if (read.Index == 0 || read.Round > answered)
+            if (read.Index == 0 || read.Round > acked)
             {
                 return false;
             }
 
-            AnswerRead(read.From, read.Context, read.Index);
+            CompleteRead(read.From, read.Context, read.Index);
             return true;
         });
     }
@@ -118,7 +118,7 @@ internal sealed partial class RaftCore
     {
         foreach (PendingRead read in _pendingReads)
         {
-            AnswerRead(read.From, read.Context, null);
+            CompleteRead(read.From, read.Context, null);
         }
 
         _pendingReads.Clear();
@@ -135,7 +135,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    private void AnswerRead(ulong from, ulong context, ulong? index)
+    private void CompleteRead(ulong from, ulong context, ulong? index)
     {
         if (from == Id)
         {

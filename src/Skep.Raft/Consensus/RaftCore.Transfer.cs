@@ -40,12 +40,12 @@ internal sealed partial class RaftCore
 
         _transferTarget = target;
         _transferSinceMs = _nowMs;
-        GiveUpLease();
+        RevokeLease();
         SendTimeoutNow();
         return null;
     }
 
-    private void GiveUpLease() => _isLeaseGivenUp |= !HasFault(CoreFaults.LeaseKeptThroughTransfer);
+    private void RevokeLease() => _isLeaseRevoked |= !HasFault(CoreFaults.LeaseKeptThroughTransfer);
 
     private void SendTimeoutNow()
     {

@@ -47,7 +47,7 @@ internal sealed partial class RaftCore
     private long _lastBroadcastMs;
 
     // As leader: whether the last messages to all members were heartbeats that requested the longer promise of an idle group.
-    private bool _wasIdlePromiseAsked;
+    private bool _wasIdlePromiseRequested;
 
     /// <param name="hardState">As last written; default for a new member.</param>
     /// <param name="snapshot">The latest snapshot on disk; a group begins with one that holds its members.</param>
@@ -138,7 +138,7 @@ internal sealed partial class RaftCore
         }
         else if (Role != Role.Follower && _nowMs - _lastBroadcastMs >= _options.HeartbeatMs)
         {
-            AskForVotes();
+            RequestVotes();
         }
     }
 
@@ -224,7 +224,7 @@ internal sealed partial class RaftCore
                 HandleLeader(m);
                 break;
             case MessageType.AppendResponse or MessageType.HeartbeatResponse when Role == Role.Leader:
-                HandleAnswer(m);
+                HandleResponse(m);
                 break;
             case MessageType.TimeoutNow:
                 HandleTimeoutNow(m);

@@ -26,7 +26,7 @@ internal static partial class GroupMessages
     public static partial void Full(ILogger logger, ulong group, string reason);
 
     [LoggerMessage(6, LogLevel.Information, "raft group {Group}: the disk has free space again, accepting proposals")]
-    public static partial void RoomAgain(ILogger logger, ulong group);
+    public static partial void SpaceAvailable(ILogger logger, ulong group);
 
     [LoggerMessage(7, LogLevel.Critical, "raft group {Group} stops")]
     public static partial void Stopped(ILogger logger, ulong group, Exception error);

@@ -5,41 +5,41 @@ namespace Skep.Raft;
 /// <summary>Tracks a requested leadership transfer, and completes the request. Used only in the group's turns.</summary>
 internal sealed class LeadershipTransfer(RaftCore core)
 {
-    private ReplicaInput.TransferAsked? _asked;
+    private ReplicaInput.TransferRequest? _requested;
 
     /// <summary>Starts the transfer, or fails the request with the core's reason.</summary>
-    public void Begin(ReplicaInput.TransferAsked asked)
+    public void Begin(ReplicaInput.TransferRequest requested)
     {
-        if (core.Transfer(asked.Target) is { } refusal)
+        if (core.Transfer(requested.Target) is { } refusal)
         {
-            asked.Done.TrySetException(new InvalidOperationException(refusal));
+            requested.Done.TrySetException(new InvalidOperationException(refusal));
         }
         else
         {
-            _asked = asked;
+            _requested = requested;
         }
     }
 
     /// <summary>Completes the request once the leader is known.</summary>
-    public void AnswerIfDone()
+    public void CompleteIfDone()
     {
-        if (_asked is not { } asked || core.IsTransferring || (core.Role != Role.Leader && core.Leader == 0))
+        if (_requested is not { } requested || core.IsTransferring || (core.Role != Role.Leader && core.Leader == 0))
         {
             return;
         }
 
-        _asked = null;
-        if (core.Leader == asked.Target)
+        _requested = null;
+        if (core.Leader == requested.Target)
         {
-            asked.Done.TrySetResult();
+            requested.Done.TrySetResult();
         }
         else
         {
-            asked.Done.TrySetException(new InvalidOperationException(
-                $"the leadership transfer to member {asked.Target:x} timed out; member {core.Leader:x} is the leader, try again"));
+            requested.Done.TrySetException(new InvalidOperationException(
+                $"the leadership transfer to member {requested.Target:x} timed out; member {core.Leader:x} is the leader, try again"));
         }
     }
 
     /// <summary>The group has ended here.</summary>
-    public void Fail(Exception why) => _asked?.Done.TrySetException(why);
+    public void Fail(Exception why) => _requested?.Done.TrySetException(why);
 }

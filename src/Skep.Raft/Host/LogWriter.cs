@@ -112,7 +112,7 @@ internal sealed class LogWriter : IAsyncDisposable
                 {
                     Full = null;
                     _untilFull = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                    GroupMessages.RoomAgain(_logger, _group);
+                    GroupMessages.SpaceAvailable(_logger, _group);
                 }
 
                 return;

@@ -24,7 +24,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
 
     // Commands that are in the log and not applied yet, in its order.
     private readonly Queue<(ulong Index, Proposal Proposal)> _inLog = new();
-    private readonly ProposalAnswers _answers = new();
+    private readonly ProposalResults _results = new();
 
     // The core is full or is transferring the leadership, so the batch and the queue wait.
     private bool _isBatchHeld;
@@ -108,7 +108,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
     {
         if (_inLog.TryPeek(out (ulong Index, Proposal Proposal) first) && first.Index == index)
         {
-            _answers.Add(_inLog.Dequeue().Proposal, index);
+            _results.Add(_inLog.Dequeue().Proposal, index);
         }
     }
 
@@ -132,14 +132,14 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
         RefuseBatch(why);
         while (_queue.Reader.TryRead(out Proposal? proposal))
         {
-            _answers.Add(proposal, why);
+            _results.Add(proposal, why);
         }
 
         FailInLog("this member stopped");
     }
 
     /// <summary>Completes the proposals of a turn, at its end.</summary>
-    public void SendAnswers() => _answers.Release();
+    public void CompleteProposals() => _results.Release();
 
     private void FillBatch()
     {
@@ -157,7 +157,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
         {
             if (_batch[i].InTerm != 0 && _batch[i].InTerm != core.Term)
             {
-                _answers.Add(_batch[i], notLeader());
+                _results.Add(_batch[i], notLeader());
                 _batch.RemoveAt(i);
             }
         }
@@ -169,7 +169,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
     {
         foreach (Proposal proposal in _batch)
         {
-            _answers.Add(proposal, error);
+            _results.Add(proposal, error);
         }
 
         _batch.Clear();
@@ -180,7 +180,7 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
     {
         while (_inLog.TryDequeue(out (ulong Index, Proposal Proposal) lost))
         {
-            _answers.Add(lost.Proposal, new ProposalLostException(why));
+            _results.Add(lost.Proposal, new ProposalLostException(why));
         }
     }
 }

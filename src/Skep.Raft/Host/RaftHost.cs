@@ -104,7 +104,7 @@ public sealed class RaftHost : IAsyncDisposable
         RaftLog log = await Task.Run(
             () => RaftLog.Open(options.Directory, engine, MaxQueuedWrites, static t => RaftMeter.SyncSeconds.Record(t.TotalSeconds)),
             ct);
-        if (log.Engine.TornTailWasCut)
+        if (log.Engine.TornTailWasTruncated)
         {
             GroupMessages.TornTail(options.LoggerFactory.CreateLogger<RaftHost>(), log.Engine.Directory);
         }

@@ -17,7 +17,7 @@ public sealed partial class ReplicaGroup
     public async Task<bool> TakeSnapshotAsync(CancellationToken ct = default)
     {
         var done = new TaskCompletionSource<Task<bool>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await AskAsync(new ReplicaInput.SnapshotAsked(done), ct);
+        await RequestAsync(new ReplicaInput.SnapshotRequest(done), ct);
         Task<bool> taking = await done.Task.WaitAsync(ct);
         return await taking.WaitAsync(ct);
     }

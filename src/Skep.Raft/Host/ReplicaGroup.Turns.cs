@@ -24,7 +24,7 @@ public sealed partial class ReplicaGroup
                 TakeSnapshotIfDue();
                 SetNextTick();
                 _board.Update(Interlocked.Exchange(ref _hasTicked, false));
-                _proposals.SendAnswers();
+                _proposals.CompleteProposals();
                 return true;
             }
         }
@@ -38,7 +38,7 @@ public sealed partial class ReplicaGroup
         }
 
         End();
-        _proposals.SendAnswers();
+        _proposals.CompleteProposals();
         return false;
     }
 
@@ -70,10 +70,10 @@ public sealed partial class ReplicaGroup
         long now = NowMs();
         _core.Tick(now);
         _proposals.FailIfLeadershipWasLost();
-        _transfer.AnswerIfDone();
+        _transfer.CompleteIfDone();
         _proposals.Propose(_writer.Full);
-        _reads.Ask(_core, now);
-        _reads.GiveUp(now);
+        _reads.Request(_core, now);
+        _reads.FailOverdue(now);
     }
 
     private void Handle(ReplicaInput input)
@@ -83,23 +83,23 @@ public sealed partial class ReplicaGroup
             case ReplicaInput.Received received:
                 _core.Step(NowMs(), received.Message);
                 break;
-            case ReplicaInput.ReadAsked read:
+            case ReplicaInput.ReadRequest read:
                 _reads.Add(read.Done);
                 break;
-            case ReplicaInput.TransferAsked transfer:
+            case ReplicaInput.TransferRequest transfer:
                 _transfer.Begin(transfer);
                 break;
-            case ReplicaInput.ChangeAsked change when _core.ChangeConfiguration(change.Voters, change.Learners) is { } refusal:
+            case ReplicaInput.ChangeRequest change when _core.ChangeConfiguration(change.Voters, change.Learners) is { } refusal:
                 change.Done.TrySetException(new InvalidOperationException(refusal));
                 break;
-            case ReplicaInput.ChangeAsked change:
+            case ReplicaInput.ChangeRequest change:
                 change.Done.TrySetResult();
                 break;
-            case ReplicaInput.ProgressAsked asked:
-                asked.Done.TrySetResult(_core.MemberProgress());
+            case ReplicaInput.ProgressRequest requested:
+                requested.Done.TrySetResult(_core.MemberProgress());
                 break;
-            case ReplicaInput.SnapshotAsked asked:
-                asked.Done.TrySetResult(TakeSnapshot());
+            case ReplicaInput.SnapshotRequest requested:
+                requested.Done.TrySetResult(TakeSnapshot());
                 break;
             case ReplicaInput.StreamEnded ended:
                 _core.StreamEnded(NowMs(), ended.Member);
@@ -118,7 +118,7 @@ public sealed partial class ReplicaGroup
 
     private async Task DoAsync(CoreOutput output)
     {
-        TellTransportOfMembers();
+        UpdateTransportMembers();
         foreach (Message message in output.Messages)
         {
             if (message.Type == MessageType.Snapshot)
@@ -171,12 +171,13 @@ public sealed partial class ReplicaGroup
         return isAlone ? TickCause.None : _core.IsIdle ? TickCause.Heartbeats : TickCause.Laggards;
     }
 
-    private void TellTransportOfMembers()
+    private void UpdateTransportMembers()
     {
-        if (!ReferenceEquals(_membersTold, _core.Configuration))
+        if (!ReferenceEquals(_transportMembers, _core.Configuration))
         {
-            _membersTold = _core.Configuration;
-            _transport.Learn(_options.GroupId, [.. _membersTold.Voters, .. _membersTold.OutgoingVoters, .. _membersTold.Learners]);
+            _transportMembers = _core.Configuration;
+            _transport.Learn(
+                _options.GroupId, [.. _transportMembers.Voters, .. _transportMembers.OutgoingVoters, .. _transportMembers.Learners]);
         }
     }
 
@@ -215,13 +216,13 @@ public sealed partial class ReplicaGroup
         {
             (input switch
             {
-                ReplicaInput.ReadAsked x => x.Done,
-                ReplicaInput.TransferAsked x => x.Done,
-                ReplicaInput.ChangeAsked x => x.Done,
+                ReplicaInput.ReadRequest x => x.Done,
+                ReplicaInput.TransferRequest x => x.Done,
+                ReplicaInput.ChangeRequest x => x.Done,
                 _ => null,
             })?.TrySetException(why);
-            (input as ReplicaInput.ProgressAsked)?.Done.TrySetException(why);
-            (input as ReplicaInput.SnapshotAsked)?.Done.TrySetException(why);
+            (input as ReplicaInput.ProgressRequest)?.Done.TrySetException(why);
+            (input as ReplicaInput.SnapshotRequest)?.Done.TrySetException(why);
         }
 
         _board.End();

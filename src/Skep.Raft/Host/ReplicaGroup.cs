@@ -40,7 +40,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
 
     // The transport, and the members that it knows.
     private readonly RaftTransport _transport;
-    private RaftConfiguration? _membersTold;
+    private RaftConfiguration? _transportMembers;
 
     // Input for the next turn: messages and requests, bounded; and the few inputs that must not be dropped.
     private readonly Channel<ReplicaInput> _inbox;
@@ -112,7 +112,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
         _writer = new LogWriter(options.GroupId, log, time, logger, OnStored, e => Stop(e));
         _snapshots = new SnapshotTaker(options, log, machine, start, _core.LastIndex, _snapshotGate, OnSnapshotTaken, logger);
         _peerSnapshots = new PeerSnapshots(options.GroupId, log, transport, _snapshotGate, OnSnapshotSent);
-        TellTransportOfMembers();
+        UpdateTransportMembers();
         _work = new SerialWork(TurnAsync);
         _pace = new TickPace(options.HeartbeatMs);
         (_ticker, _ticked) = (ticker, ticker.Add(Tick, _work));
@@ -239,11 +239,12 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     /// (Raft dissertation, 6.4). A follower requests the index from the leader.
     /// </summary>
     /// <exception cref="NotLeaderException">No leader responds; a read might be stale.</exception>
-    public Task ReadIndexAsync(CancellationToken ct = default) => AskAsync(static d => new ReplicaInput.ReadAsked(d), ct);
+    public Task ReadIndexAsync(CancellationToken ct = default) => RequestAsync(static d => new ReplicaInput.ReadRequest(d), ct);
 
     /// <summary>Transfers the leadership to a member, and completes when it is the leader. Proposals wait meanwhile.</summary>
     /// <exception cref="InvalidOperationException">The transfer was rejected, or did not finish within an election timeout.</exception>
-    public Task TransferAsync(ulong member, CancellationToken ct = default) => AskAsync(d => new ReplicaInput.TransferAsked(member, d), ct);
+    public Task TransferAsync(ulong member, CancellationToken ct = default) =>
+        RequestAsync(d => new ReplicaInput.TransferRequest(member, d), ct);
 
     /// <summary>
     /// Changes the members by joint consensus, and completes when the leader has started the change. Use <see cref="WaitForAsync"/> to wait
@@ -254,7 +255,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="InvalidOperationException">The change is invalid, or not possible now.</exception>
     public Task ChangeMembersAsync(IReadOnlyList<RaftMember> voters, IReadOnlyList<RaftMember> learners, CancellationToken ct = default) =>
-        AskAsync(d => new ReplicaInput.ChangeAsked(voters, learners, d), ct);
+        RequestAsync(d => new ReplicaInput.ChangeRequest(voters, learners, d), ct);
 
     /// <summary>
     /// Sends an application message to another member, outside the log; never blocks. Like any message it may be lost, so a sender that
@@ -272,7 +273,7 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     public async Task<IReadOnlyList<ReplicaProgress>> ReadProgressAsync(CancellationToken ct = default)
     {
         var done = new TaskCompletionSource<IReadOnlyList<ReplicaProgress>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await AskAsync(new ReplicaInput.ProgressAsked(done), ct);
+        await RequestAsync(new ReplicaInput.ProgressRequest(done), ct);
         return await done.Task.WaitAsync(ct);
     }
 
@@ -322,14 +323,14 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     Task<bool> IGroupInbox.ReceiveSnapshotAsync(SnapshotMeta snapshot, Func<Stream, Task> copy) =>
         snapshot.Index <= _applier.Applied ? Task.FromResult(false) : _peerSnapshots.ReceiveAsync(snapshot, copy);
 
-    private async Task AskAsync(Func<TaskCompletionSource, ReplicaInput> input, CancellationToken ct)
+    private async Task RequestAsync(Func<TaskCompletionSource, ReplicaInput> input, CancellationToken ct)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await AskAsync(input(done), ct);
+        await RequestAsync(input(done), ct);
         await done.Task.WaitAsync(ct);
     }
 
-    private async Task AskAsync(ReplicaInput input, CancellationToken ct)
+    private async Task RequestAsync(ReplicaInput input, CancellationToken ct)
     {
         try
         {

@@ -7,17 +7,17 @@ internal abstract record ReplicaInput
 {
     public sealed record Received(Message Message) : ReplicaInput;
 
-    public sealed record ReadAsked(TaskCompletionSource Done) : ReplicaInput;
+    public sealed record ReadRequest(TaskCompletionSource Done) : ReplicaInput;
 
-    public sealed record TransferAsked(ulong Target, TaskCompletionSource Done) : ReplicaInput;
+    public sealed record TransferRequest(ulong Target, TaskCompletionSource Done) : ReplicaInput;
 
-    public sealed record ChangeAsked(
+    public sealed record ChangeRequest(
         IReadOnlyList<RaftMember> Voters, IReadOnlyList<RaftMember> Learners, TaskCompletionSource Done) : ReplicaInput;
 
-    public sealed record ProgressAsked(TaskCompletionSource<IReadOnlyList<ReplicaProgress>> Done) : ReplicaInput;
+    public sealed record ProgressRequest(TaskCompletionSource<IReadOnlyList<ReplicaProgress>> Done) : ReplicaInput;
 
     /// <summary>Completed with a task whose result is whether the snapshot was written.</summary>
-    public sealed record SnapshotAsked(TaskCompletionSource<Task<bool>> Done) : ReplicaInput;
+    public sealed record SnapshotRequest(TaskCompletionSource<Task<bool>> Done) : ReplicaInput;
 
     /// <summary>The stream on which a member sends its messages has ended.</summary>
     public sealed record StreamEnded(ulong Member) : ReplicaInput;

@@ -17,7 +17,7 @@ internal sealed class ReplicaReads(long timeoutMs, ulong firstContext, Func<NotL
     private List<TaskCompletionSource> _new = [];
 
     // Reads that wait for the leader's response, by request id.
-    private readonly Dictionary<ulong, (long AskedMs, List<TaskCompletionSource> Readers)> _asked = [];
+    private readonly Dictionary<ulong, (long RequestedMs, List<TaskCompletionSource> Readers)> _requested = [];
     private ulong _context = firstContext;
 
     // Reads that wait until this member has applied an index.
@@ -30,7 +30,7 @@ internal sealed class ReplicaReads(long timeoutMs, ulong firstContext, Func<NotL
     public void Add(TaskCompletionSource reader) => _new.Add(reader);
 
     /// <summary>Makes one request to the core for all reads since the last call.</summary>
-    public void Ask(RaftCore core, long nowMs)
+    public void Request(RaftCore core, long nowMs)
     {
         if (_new.Count == 0)
         {
@@ -39,7 +39,7 @@ internal sealed class ReplicaReads(long timeoutMs, ulong firstContext, Func<NotL
 
         if (core.Read(nowMs, ++_context))
         {
-            _asked[_context] = (nowMs, _new);
+            _requested[_context] = (nowMs, _new);
         }
         else
         {
@@ -53,19 +53,19 @@ internal sealed class ReplicaReads(long timeoutMs, ulong firstContext, Func<NotL
     {
         foreach (ReadState read in reads)
         {
-            if (!_asked.Remove(read.Context, out (long AskedMs, List<TaskCompletionSource> Readers) asked))
+            if (!_requested.Remove(read.Context, out (long RequestedMs, List<TaskCompletionSource> Readers) requested))
             {
                 continue;
             }
 
             if (read.Index is { } index)
             {
-                _admitted.Enqueue(asked.Readers, index);
+                _admitted.Enqueue(requested.Readers, index);
                 _progressMs = nowMs;
             }
             else
             {
-                Fail(asked.Readers, notLeader());
+                Fail(requested.Readers, notLeader());
             }
         }
     }
@@ -88,19 +88,18 @@ internal sealed class ReplicaReads(long timeoutMs, ulong firstContext, Func<NotL
     /// Fails reads whose request or response was lost, so that callers retry. Admitted reads also fail when nothing is admitted or applied
     /// any more, because this member is then partitioned from the leader.
     /// </summary>
-    public void GiveUp(long nowMs)
+    public void FailOverdue(long nowMs)
     {
-        if (_asked.Count == 0 && _admitted.Count == 0)
+        if (_requested.Count == 0 && _admitted.Count == 0)
         {
             return;
         }
 
-        foreach ((
-            ulong context,
-            (long AskedMs, List<TaskCompletionSource> Readers) asked) in _asked.Where(a => nowMs - a.Value.AskedMs > timeoutMs).ToList())
+        foreach ((ulong context, (long RequestedMs, List<TaskCompletionSource> Readers) requested)
+            in _requested.Where(a => nowMs - a.Value.RequestedMs > timeoutMs).ToList())
         {
-            _asked.Remove(context);
-            Fail(asked.Readers, notLeader());
+            _requested.Remove(context);
+            Fail(requested.Readers, notLeader());
         }
 
         if (_admitted.Count > 0 && nowMs - _progressMs > timeoutMs)
@@ -112,9 +111,9 @@ internal sealed class ReplicaReads(long timeoutMs, ulong firstContext, Func<NotL
     public void FailAll(Exception error)
     {
         Fail(_new, error);
-        foreach ((long AskedMs, List<TaskCompletionSource> Readers) asked in _asked.Values)
+        foreach ((long RequestedMs, List<TaskCompletionSource> Readers) requested in _requested.Values)
         {
-            Fail(asked.Readers, error);
+            Fail(requested.Readers, error);
         }
 
         FailAdmitted(error);

@@ -26,8 +26,8 @@ internal sealed record ReplicaStart(HardState HardState, SnapshotMeta? Snapshot,
         // A bootstrap that was interrupted between the two records is repeated.
         if (last == 0 && hard is { Term: <= 1, Vote: 0 } && options.Founders.Count > 0)
         {
-            var founding = new RaftConfiguration(options.Founders, [], []);
-            await log.AppendAsync([new HardState(1, 0, 0).ToRecord(group), LogRecord.Configuration(group, 1, 1, founding.Encode())], ct);
+            var initial = new RaftConfiguration(options.Founders, [], []);
+            await log.AppendAsync([new HardState(1, 0, 0).ToRecord(group), LogRecord.Configuration(group, 1, 1, initial.Encode())], ct);
         }
 
         (ulong snapshotIndex, ulong? configurationAt, HardState state) = log.Engine.Read(

@@ -9,9 +9,9 @@ namespace Skep.Raft;
 /// <param name="turn">Does all pending work; false if this was the last turn.</param>
 internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkItem
 {
-    private const int AtRest = 0;
+    private const int Idle = 0;
     private const int Taken = 1;
-    private const int Asked = 2;
+    private const int Requested = 2;
 
     /// <summary>The most consecutive turns on a caller's thread, which has other work.</summary>
     private const int MaxLent = 4;
@@ -21,7 +21,7 @@ internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkIt
 
     // Whether a turn is waiting for a thread, and the continuation of one that is. The first thread to take either runs it.
     private bool _isQueued;
-    private Action? _rest;
+    private Action? _continuation;
 
     /// <summary>Completes with the last turn.</summary>
     public Task Ended => _ended.Task;
@@ -35,7 +35,7 @@ internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkIt
     /// <summary>Requests a turn that begins after this call.</summary>
     public void Request()
     {
-        if (Interlocked.Exchange(ref _state, Asked) == AtRest)
+        if (Interlocked.Exchange(ref _state, Requested) == Idle)
         {
             // This thread checks that queue first, and is awake.
             Queue(preferLocal: true);
@@ -46,7 +46,7 @@ internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkIt
     /// <param name="maxApplied">See <see cref="MaxApplied"/>.</param>
     public void RunHere(int maxApplied)
     {
-        if (Interlocked.Exchange(ref _state, Asked) == AtRest)
+        if (Interlocked.Exchange(ref _state, Requested) == Idle)
         {
             _ = RunAsync(MaxLent, maxApplied);
         }
@@ -74,7 +74,7 @@ internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkIt
         }
         else
         {
-            Interlocked.Exchange(ref _rest, null)?.Invoke();
+            Interlocked.Exchange(ref _continuation, null)?.Invoke();
         }
     }
 
@@ -91,7 +91,7 @@ internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkIt
                 return;
             }
 
-            if (Interlocked.CompareExchange(ref _state, AtRest, Taken) == Taken)
+            if (Interlocked.CompareExchange(ref _state, Idle, Taken) == Taken)
             {
                 return;
             }
@@ -115,7 +115,7 @@ internal sealed class SerialWork(Func<ValueTask<bool>> turn) : IThreadPoolWorkIt
 
         public void OnCompleted(Action continuation)
         {
-            Volatile.Write(ref work._rest, continuation);
+            Volatile.Write(ref work._continuation, continuation);
             ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
         }
     }

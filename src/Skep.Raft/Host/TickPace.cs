@@ -29,7 +29,7 @@ internal sealed class TickPace(int heartbeatMs)
     private const int LonePeriodMs = 2000;
 
     /// <summary>When idle, a follower's status and its read timeouts are at most this late.</summary>
-    private const int MaxRestMs = 250;
+    private const int MaxIdleMs = 250;
 
     private (ulong Term, ulong Last, ulong Commit) _seen;
     private TickCause _cause;
@@ -43,7 +43,7 @@ internal sealed class TickPace(int heartbeatMs)
     /// <returns>Whether <see cref="NextMs"/> has changed.</returns>
     public bool Observe(bool ticked, TickCause cause, ulong term, ulong last, ulong commit)
     {
-        TickCause? before = Rest;
+        TickCause? before = IdleCause;
         _cause = cause;
         if (_seen != (term, last, commit))
         {
@@ -55,7 +55,7 @@ internal sealed class TickPace(int heartbeatMs)
             _quiet++;
         }
 
-        return before != Rest;
+        return before != IdleCause;
     }
 
     /// <summary>When the next tick is due.</summary>
@@ -65,12 +65,12 @@ internal sealed class TickPace(int heartbeatMs)
     /// <param name="untilElectionMs">How long a member that does not lead still waits before it campaigns.</param>
     public long NextMs(long nowMs, long untilElectionMs)
     {
-        return Rest switch
+        return IdleCause switch
         {
             null => After(nowMs, BusyMs(heartbeatMs)),
             TickCause.None => After(nowMs, LonePeriodMs),
             TickCause.Heartbeats => After(nowMs, 4 * heartbeatMs),
-            TickCause.Leader => Math.Min(After(nowMs, MaxRestMs), nowMs + Math.Max(1, untilElectionMs)),
+            TickCause.Leader => Math.Min(After(nowMs, MaxIdleMs), nowMs + Math.Max(1, untilElectionMs)),
             TickCause.Election => nowMs + Math.Clamp(untilElectionMs, 1, heartbeatMs),
             _ => After(nowMs, Math.Max(1, heartbeatMs / 2)),
         };
@@ -95,7 +95,7 @@ internal sealed class TickPace(int heartbeatMs)
     public static int IdlePromiseMs(int heartbeatMs) => (5 * heartbeatMs) + (heartbeatMs * 3 / 5);
 
     /// <summary>Why an idle group needs ticks; null under load.</summary>
-    private TickCause? Rest => _cause == TickCause.None || _quiet >= QuietTicks ? _cause : null;
+    private TickCause? IdleCause => _cause == TickCause.None || _quiet >= QuietTicks ? _cause : null;
 
     private static long After(long nowMs, int periodMs) => nowMs - (nowMs % periodMs) + periodMs;
 }

@@ -7,7 +7,7 @@ internal sealed partial class LogEngine
     private readonly List<LogRecord> _tail = [];
 
     /// <summary>Whether an incomplete record followed the last valid one, as a crash leaves it.</summary>
-    public bool TornTailWasCut { get; private set; }
+    public bool TornTailWasTruncated { get; private set; }
 
     /// <summary>The number of records found at opening.</summary>
     public long RecoveredRecords { get; private set; }
@@ -112,9 +112,9 @@ internal sealed partial class LogEngine
     private long ReadSegment(Segment segment, long? knownEnd)
     {
         SegmentScan scan = Readable(segment.Path, () => SegmentScan.Read(segment.File, segment.Header, knownEnd));
-        if (scan.Damage is { } damage)
+        if (scan.Corruption is { } corruption)
         {
-            throw new LogCorruptException(segment.Path, damage.OffsetBytes, damage.Reason);
+            throw new LogCorruptException(segment.Path, corruption.OffsetBytes, corruption.Reason);
         }
 
         foreach (FrameHeader frame in scan.Frames)
@@ -139,7 +139,7 @@ internal sealed partial class LogEngine
             }
         }
 
-        TornTailWasCut |= scan.IsTorn;
+        TornTailWasTruncated |= scan.IsTorn;
         EndAt(segment, scan.DurableEndBytes);
         return scan.DurableEndBytes;
     }

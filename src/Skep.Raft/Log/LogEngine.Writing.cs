@@ -45,17 +45,17 @@ internal sealed partial class LogEngine
     /// Begins the next segment with a header that says where the last one ended, the state of all groups, and the given records. The
     /// file gets its name after the sync, so the segment is complete whenever it exists.
     /// </summary>
-    private void OpenSegment(IReadOnlyList<LogRecord> more, long roomBytes) =>
+    private void OpenSegment(IReadOnlyList<LogRecord> more, long capacityBytes) =>
         OpenSegment(
             _writer?.Segment.Sequence ?? 0,
             _writer?.Segment.EndBytes ?? 0,
             [.. _groups.Values.SelectMany(g => g.Restate()), .. more],
-            roomBytes);
+            capacityBytes);
 
-    private void OpenSegment(ulong previousSequence, long previousEndBytes, IReadOnlyList<LogRecord> records, long roomBytes)
+    private void OpenSegment(ulong previousSequence, long previousEndBytes, IReadOnlyList<LogRecord> records, long capacityBytes)
     {
         long initialEnd = LogFormat.HeaderSizeBytes + CommandFrame.SizesOf(records);
-        long sizeBytes = Math.Max(_options.SegmentSizeBytes, (initialEnd + roomBytes + 4095) & ~4095L);
+        long sizeBytes = Math.Max(_options.SegmentSizeBytes, (initialEnd + capacityBytes + 4095) & ~4095L);
         byte[] salt = new byte[LogFormat.SaltSizeBytes];
         _options.FillSalt(salt);
         var header = new FileHeader(FileKind.Segment, previousSequence + 1, previousEndBytes, initialEnd, _options.Keys.CurrentId, salt);

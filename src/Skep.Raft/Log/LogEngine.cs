@@ -127,8 +127,8 @@ internal sealed partial class LogEngine : IDisposable
     {
         switch (records)
         {
-            case [{ Type: RecordType.Truncate } cut]:
-                Truncate(cut.Group, cut.Index);
+            case [{ Type: RecordType.Truncate } truncation]:
+                Truncate(truncation.Group, truncation.Index);
                 break;
             case [{ Type: RecordType.SnapshotMarker } marker]:
                 NoteSnapshot(marker.Group, marker.Index, marker.Term);

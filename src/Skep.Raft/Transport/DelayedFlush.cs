@@ -6,22 +6,22 @@ namespace Skep.Raft.Transport;
 internal readonly struct DelayedFlush : IDisposable
 {
     [ThreadStatic]
-    private static bool _isUnderWay;
+    private static bool _isActive;
 
     private readonly RaftTransport _transport;
 
     public DelayedFlush(RaftTransport transport)
     {
         _transport = transport;
-        _isUnderWay = true;
+        _isActive = true;
     }
 
     /// <summary>Whether messages of this thread wait at present.</summary>
-    public static bool IsUnderWay => _isUnderWay;
+    public static bool IsActive => _isActive;
 
     public void Dispose()
     {
-        _isUnderWay = false;
+        _isActive = false;
         _transport.Flush();
     }
 }

@@ -29,7 +29,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
     private const int MaxOfEach = 2;
 
     /// <summary>A hint that led to another member is skipped for this long: each attempt costs both a handshake.</summary>
-    private const long HintRestMs = 15_000;
+    private const long HintPauseMs = 15_000;
 
     private readonly Dictionary<ulong, IReadOnlyList<RaftMember>> _groups = [];
     private readonly Dictionary<ulong, Peer> _peers = Remembered(self, known.Seen);
@@ -50,7 +50,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
         lock (_gate)
         {
             IEnumerable<string> all = Found(member);
-            if (_peers.GetValueOrDefault(member)?.HintsRestUntilMs is not { } until || nowMs >= until)
+            if (_peers.GetValueOrDefault(member)?.HintsPausedUntilMs is not { } until || nowMs >= until)
             {
                 all = all.Concat(known.Hints);
             }
@@ -113,7 +113,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
             }
 
             Peer peer = PeerOf(member);
-            peer.Told = Before(address, peer.Told);
+            peer.Reported = Before(address, peer.Reported);
             return true;
         }
     }
@@ -125,7 +125,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
         {
             if (known.Hints.Contains(address))
             {
-                PeerOf(member).HintsRestUntilMs = nowMs + HintRestMs;
+                PeerOf(member).HintsPausedUntilMs = nowMs + HintPauseMs;
             }
         }
     }
@@ -134,13 +134,13 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
     /// The addresses to share with peers: this member's own, and those at which it has reached members of its groups since it started.
     /// Hints are omitted: they may be names that are valid only here, and a peer would close the stream over one.
     /// </summary>
-    public IReadOnlyList<RaftMember> ToTell()
+    public IReadOnlyList<RaftMember> ToShare()
     {
         lock (_gate)
         {
             IEnumerable<RaftMember> met = _peers.Where(p => p.Value.IsMet && Configured(p.Key).Any()).Select(
                 static p => new RaftMember(p.Key, p.Value.Seen[0]));
-            return [new(self.Id, _own), .. met.Where(static m => StreamKind.CanBeTold(m.Address))];
+            return [new(self.Id, _own), .. met.Where(static m => StreamKind.IsValidAddress(m.Address))];
         }
     }
 
@@ -153,7 +153,7 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
     private static string[] Before(string latest, string[] others) => [latest, .. others.Where(a => a != latest).Take(MaxOfEach - 1)];
 
     private IEnumerable<string> Found(ulong member) =>
-        _peers.TryGetValue(member, out Peer? peer) ? peer.Seen.Concat(Configured(member)).Concat(peer.Told) : Configured(member);
+        _peers.TryGetValue(member, out Peer? peer) ? peer.Seen.Concat(Configured(member)).Concat(peer.Reported) : Configured(member);
 
     private IEnumerable<string> Configured(ulong member) =>
         _groups.Values.SelectMany(static g => g).Where(m => m.Id == member).Select(static m => m.Address);
@@ -185,12 +185,12 @@ internal sealed class PeerAddresses(RaftMember self, KnownAddresses known)
         public string[] Seen { get; set; } = [];
 
         /// <summary>Where others reached it.</summary>
-        public string[] Told { get; set; } = [];
+        public string[] Reported { get; set; } = [];
 
         /// <summary>Whether that was since this member started; only such addresses are shared.</summary>
         public bool IsMet { get; set; }
 
-        public long? HintsRestUntilMs { get; set; }
+        public long? HintsPausedUntilMs { get; set; }
 
         public long NotedAt { get; set; }
     }

@@ -102,7 +102,7 @@ internal sealed class PeerSender : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (HasRoom(frame.Length))
+            if (HasCapacity(frame.Length))
             {
                 _waiting.Write(frame);
             }
@@ -111,7 +111,7 @@ internal sealed class PeerSender : IAsyncDisposable
 
     private bool TryBegin(ulong group, int size)
     {
-        if (!HasRoom(size))
+        if (!HasCapacity(size))
         {
             return false;
         }
@@ -121,7 +121,7 @@ internal sealed class PeerSender : IAsyncDisposable
         return true;
     }
 
-    private bool HasRoom(int size)
+    private bool HasCapacity(int size)
     {
         if (_isOver || _waiting.WrittenCount + size > MaxWaitingBytes)
         {

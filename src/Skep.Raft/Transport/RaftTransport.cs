@@ -56,7 +56,7 @@ internal sealed class RaftTransport(
     {
         foreach (ulong moved in _addresses.Configure(group, members))
         {
-            SeekAnew(moved);
+            Redial(moved);
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed class RaftTransport(
     public void Move(string address)
     {
         _addresses.Own = address;
-        TellOthers();
+        ShareAddresses();
     }
 
     /// <summary>
@@ -74,7 +74,7 @@ internal sealed class RaftTransport(
     {
         if (message.Type is MessageType.PreVote or MessageType.Vote)
         {
-            _silent.Asked(to, NowMs);
+            _silent.Requested(to, NowMs);
         }
 
         SenderTo(to)?.Send(group, message);
@@ -86,7 +86,7 @@ internal sealed class RaftTransport(
         if (SenderTo(to) is { } sender)
         {
             sender.SendAside(group, bytes);
-            if (!DelayedFlush.IsUnderWay)
+            if (!DelayedFlush.IsActive)
             {
                 sender.Flush();
             }
@@ -120,13 +120,13 @@ internal sealed class RaftTransport(
     private byte[] Opening(byte kind, ulong to)
     {
         byte[] opening = StreamKind.Opening(kind, new RaftMember(self.Id, _addresses.Own));
-        var others = _addresses.ToTell().Where(m => m.Id != self.Id && m.Id != to).ToList();
+        var others = _addresses.ToShare().Where(m => m.Id != self.Id && m.Id != to).ToList();
         return kind == StreamKind.Messages && others.Count > 0 ? [.. opening, .. AddressMessage.Frame(others)] : opening;
     }
 
     private async Task<(Stream Stream, string Address)> DialAsync(ulong member, CancellationToken ct)
     {
-        (Stream Stream, string Address) found = await PeerDialling.RunAsync(member, _addresses, dial, time, ct);
+        (Stream Stream, string Address) found = await PeerDialer.RunAsync(member, _addresses, dial, time, ct);
         See(member, found.Address);
         return found;
     }
@@ -137,17 +137,17 @@ internal sealed class RaftTransport(
         Sighting sighting = _addresses.See(member, address);
         if (sighting == Sighting.Elsewhere)
         {
-            SeekAnew(member);
+            Redial(member);
         }
 
         if (sighting != Sighting.Known)
         {
-            TellOthers(except: member);
+            ShareAddresses(except: member);
         }
     }
 
     /// <summary>A new address of a member is known: dials it immediately if it is not connected.</summary>
-    private void SeekAnew(ulong member)
+    private void Redial(ulong member)
     {
         lock (_gate)
         {
@@ -160,9 +160,9 @@ internal sealed class RaftTransport(
     }
 
     // Peers without a stream get it when one is opened.
-    private void TellOthers(ulong except = 0)
+    private void ShareAddresses(ulong except = 0)
     {
-        byte[] frame = AddressMessage.Frame(_addresses.ToTell());
+        byte[] frame = AddressMessage.Frame(_addresses.ToShare());
         foreach ((ulong id, PeerSender peer) in _peers)
         {
             if (id != except && peer.IsConnected)
@@ -183,7 +183,7 @@ internal sealed class RaftTransport(
             }
             else if (_addresses.Hear(member.Id, member.Address))
             {
-                SeekAnew(member.Id);
+                Redial(member.Id);
             }
         }
     }
@@ -192,7 +192,7 @@ internal sealed class RaftTransport(
     /// <param name="evenIfDelayed">Whether to send also while <see cref="DelayFlush"/> delays it.</param>
     public void Flush(bool evenIfDelayed = false)
     {
-        if (DelayedFlush.IsUnderWay && !evenIfDelayed)
+        if (DelayedFlush.IsActive && !evenIfDelayed)
         {
             return;
         }
@@ -321,7 +321,7 @@ internal sealed class RaftTransport(
     {
         // All messages that have arrived are read together, and each group handles its own in one turn.
         var frames = new FrameReader(stream);
-        var untold = new List<IGroupInbox>();
+        var unhandled = new List<IGroupInbox>();
         while (await frames.ReadAsync(ct) is var (group, payload))
         {
             IGroupInbox? inbox = _groups.GetValueOrDefault(group);
@@ -343,15 +343,15 @@ internal sealed class RaftTransport(
                 }
             }
 
-            if (inbox is not null && !untold.Contains(inbox))
+            if (inbox is not null && !unhandled.Contains(inbox))
             {
-                untold.Add(inbox);
+                unhandled.Add(inbox);
             }
 
             if (!frames.HasMore)
             {
                 _silent.Heard(from);
-                Handle(untold);
+                Handle(unhandled);
             }
         }
     }
@@ -359,11 +359,11 @@ internal sealed class RaftTransport(
     // A member that still has a leader ignores pre-votes, so the sender would consider it frozen. Any frame shows that it is alive.
     private void ShowLife(ulong to) => SenderTo(to)?.SendFrame(AddressMessage.Frame([]));
 
-    private void Handle(List<IGroupInbox> untold)
+    private void Handle(List<IGroupInbox> unhandled)
     {
         using DelayedFlush together = DelayFlush();
-        untold.ForEach(static inbox => inbox.Handle());
-        untold.Clear();
+        unhandled.ForEach(static inbox => inbox.Handle());
+        unhandled.Clear();
     }
 
     private static Message ReadMessage(ulong group, byte[] payload, ulong from)

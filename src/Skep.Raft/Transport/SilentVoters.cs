@@ -9,16 +9,16 @@ internal sealed class SilentVoters
     /// <summary>How long a peer may leave requests for votes pending. A member without a leader repeats them more often.</summary>
     public const int TimeoutMs = 5000;
 
-    private readonly Dictionary<ulong, (long FirstMs, long LastMs)> _asked = [];
+    private readonly Dictionary<ulong, (long FirstMs, long LastMs)> _requested = [];
     private readonly Lock _gate = new();
 
     /// <summary>A vote request was sent to a peer.</summary>
-    public void Asked(ulong peer, long nowMs)
+    public void Requested(ulong peer, long nowMs)
     {
         lock (_gate)
         {
-            bool goesOn = _asked.TryGetValue(peer, out (long FirstMs, long LastMs) before) && nowMs - before.LastMs < TimeoutMs;
-            _asked[peer] = (goesOn ? before.FirstMs : nowMs, nowMs);
+            bool continues = _requested.TryGetValue(peer, out (long FirstMs, long LastMs) before) && nowMs - before.LastMs < TimeoutMs;
+            _requested[peer] = (continues ? before.FirstMs : nowMs, nowMs);
         }
     }
 
@@ -27,7 +27,7 @@ internal sealed class SilentVoters
     {
         lock (_gate)
         {
-            _asked.Remove(peer);
+            _requested.Remove(peer);
         }
     }
 
@@ -36,8 +36,8 @@ internal sealed class SilentVoters
     {
         lock (_gate)
         {
-            return _asked.TryGetValue(peer, out (long FirstMs, long LastMs) asked)
-                && asked.LastMs - asked.FirstMs >= TimeoutMs && nowMs - asked.LastMs < TimeoutMs;
+            return _requested.TryGetValue(peer, out (long FirstMs, long LastMs) requested)
+                && requested.LastMs - requested.FirstMs >= TimeoutMs && nowMs - requested.LastMs < TimeoutMs;
         }
     }
 }

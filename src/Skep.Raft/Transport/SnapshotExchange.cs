@@ -37,14 +37,14 @@ internal sealed class SnapshotExchange(TimeProvider time, ILogger logger)
             await using (stream)
             {
                 await WriteAsync(stream, opening, group, message, file, ct);
-                byte[] answer = new byte[1];
-                await Deadline.KeepAsync(t => stream.ReadExactlyAsync(answer, t), Timeout, time, ct);
-                if (answer[0] == Arrived)
+                byte[] response = new byte[1];
+                await Deadline.KeepAsync(t => stream.ReadExactlyAsync(response, t), Timeout, time, ct);
+                if (response[0] == Arrived)
                 {
                     TransportMessages.SnapshotSent(logger, index, group, to);
                 }
 
-                return answer[0] == Arrived;
+                return response[0] == Arrived;
             }
         }
         catch (Exception e) when (!ct.IsCancellationRequested)

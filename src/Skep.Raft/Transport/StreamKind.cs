@@ -37,7 +37,8 @@ internal static class StreamKind
     }
 
     /// <summary>Whether a peer accepts a string as an address.</summary>
-    public static bool CanBeTold(string address) => address.Length <= byte.MaxValue && !address.AsSpan().ContainsAnyExceptInRange('!', '~');
+    public static bool IsValidAddress(string address) =>
+        address.Length <= byte.MaxValue && !address.AsSpan().ContainsAnyExceptInRange('!', '~');
 
     /// <exception cref="InvalidDataException">It is not a valid address.</exception>
     public static string ReadAddress(ReadOnlySpan<byte> address) => address.ContainsAnyExceptInRange((byte)'!', (byte)'~')

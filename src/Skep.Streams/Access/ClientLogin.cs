@@ -8,7 +8,7 @@ namespace Skep.Streams.Access;
 internal enum LoginResult
 {
     /// <summary>The client must send another message.</summary>
-    GoesOn,
+    Continue,
 
     /// <summary>The client has logged in.</summary>
     Done,
@@ -72,7 +72,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
             (User, _mechanism) = (user, null);
             authenticator.Succeed(user, host);
         }
-        else if (taken.Result != LoginResult.GoesOn)
+        else if (taken.Result != LoginResult.Continue)
         {
             _mechanism = null;
             await authenticator.FailAsync(user, host, taken.Answer, isGuess: taken.Answer == Wrong, ct);
@@ -118,11 +118,11 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         {
             string user = _exchange.Begin(text);
             return (await authenticator.WhyNotAsync(user, host) is { } later ? (LoginResult.Later, later)
-                : (LoginResult.GoesOn, _exchange.Challenge(authenticator.Passwords.ProofOf(user, mechanism))), user);
+                : (LoginResult.Continue, _exchange.Challenge(authenticator.Passwords.ProofOf(user, mechanism))), user);
         }
 
-        string? answer = _exchange.End(text);
-        return (answer is not null && authenticator.Knows(_exchange.User) ? (LoginResult.Done, answer) : (LoginResult.Refused, Wrong),
+        string? response = _exchange.End(text);
+        return (response is not null && authenticator.Knows(_exchange.User) ? (LoginResult.Done, response) : (LoginResult.Refused, Wrong),
             _exchange.User);
     }
 }

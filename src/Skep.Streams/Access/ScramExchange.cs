@@ -9,7 +9,7 @@ namespace Skep.Streams.Access;
 /// <param name="nonce">The server's part of the nonce.</param>
 internal sealed class ScramExchange(int mechanism, string nonce)
 {
-    private string _said = "";
+    private string _authMessage = "";
     private string _binding = "";
     private string _clientNonce = "";
     private PasswordProof _proof = new();
@@ -31,7 +31,7 @@ internal sealed class ScramExchange(int mechanism, string nonce)
             throw new FormatException("expected n,,n=USER,r=NONCE");
         }
 
-        (_binding, _said, _clientNonce) = (message[..bare], message[bare..], given);
+        (_binding, _authMessage, _clientNonce) = (message[..bare], message[bare..], given);
         User = values['n'].Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
         return User;
     }
@@ -41,9 +41,9 @@ internal sealed class ScramExchange(int mechanism, string nonce)
     public string Challenge(PasswordProof proof)
     {
         _proof = proof;
-        string answer = $"r={_clientNonce}{nonce},s={Convert.ToBase64String(_proof.Salt.Span)},i={_proof.Iterations}";
-        _said += "," + answer;
-        return answer;
+        string challenge = $"r={_clientNonce}{nonce},s={Convert.ToBase64String(_proof.Salt.Span)},i={_proof.Iterations}";
+        _authMessage += "," + challenge;
+        return challenge;
     }
 
     /// <summary>Handles the client-final message.</summary>
@@ -62,8 +62,8 @@ internal sealed class ScramExchange(int mechanism, string nonce)
         }
 
         HashAlgorithmName hash = Scram.Mechanisms[mechanism].Hash;
-        byte[] said = Encoding.UTF8.GetBytes($"{_said},{message[..end]}");
-        byte[] key = CryptographicOperations.HmacData(hash, _proof.StoredKey.Span, said);
+        byte[] authMessage = Encoding.UTF8.GetBytes($"{_authMessage},{message[..end]}");
+        byte[] key = CryptographicOperations.HmacData(hash, _proof.StoredKey.Span, authMessage);
         byte[] given = Convert.FromBase64String(values['p']);
         if (given.Length != key.Length)
         {
@@ -76,7 +76,7 @@ internal sealed class ScramExchange(int mechanism, string nonce)
         }
 
         return CryptographicOperations.FixedTimeEquals(CryptographicOperations.HashData(hash, key), _proof.StoredKey.Span)
-            ? "v=" + Convert.ToBase64String(CryptographicOperations.HmacData(hash, _proof.ServerKey.Span, said))
+            ? "v=" + Convert.ToBase64String(CryptographicOperations.HmacData(hash, _proof.ServerKey.Span, authMessage))
             : null;
     }
 

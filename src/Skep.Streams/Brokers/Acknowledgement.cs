@@ -19,11 +19,11 @@ internal abstract class Acknowledgement
     public string? Message { get; private set; }
 
     /// <summary>Completes the wait. Call it once.</summary>
-    public void End(short error = 0, string? message = null)
+    public void Complete(short error = 0, string? message = null)
     {
         (Error, Message) = (error, message);
-        OnEnd();
+        OnComplete();
     }
 
-    protected abstract void OnEnd();
+    protected abstract void OnComplete();
 }

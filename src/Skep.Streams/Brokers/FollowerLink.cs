@@ -19,7 +19,7 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
     private readonly int _broker;
     private readonly long _epoch;
     private readonly ConcurrentQueue<(PartitionId Partition, Replica? Replica, ReplicaRequest Request)> _ready = [];
-    private readonly HashSet<Replica> _asked = [];
+    private readonly HashSet<Replica> _fetched = [];
     private int _pieceBytes = FirstPieceBytes;
 
     /// <param name="find">Finds a partition of this broker.</param>
@@ -42,14 +42,14 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
         }
         finally
         {
-            foreach (Replica replica in _asked)
+            foreach (Replica replica in _fetched)
             {
                 replica.Lose(this);
             }
         }
     }
 
-    public void Answer(Replica replica, ReplicaRequest request)
+    public void Respond(Replica replica, ReplicaRequest request)
     {
         _ready.Enqueue((replica.Id, replica, request));
         Outgoing.Add(this);
@@ -83,8 +83,8 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
             (PartitionId partition, ReplicaRequest request) = PeerMessages.ReadRequest(ref reader, _broker, _epoch, isVersion1);
             if (_find(partition) is { } replica)
             {
-                _asked.Add(replica);
-                replica.Ask(request, this);
+                _fetched.Add(replica);
+                replica.HandleFetch(request, this);
             }
             else
             {
@@ -104,8 +104,8 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
         {
             writer.Room(records - start);
             int length = 0;
-            LeaderAnswer answer = replica?.MakeAnswer(request, writer.Room(_pieceBytes), out length)
-                ?? new LeaderAnswer(new ReplicaAnswer(request, ReplicaResult.OtherEpoch, 0), 0, HasMore: false);
+            LeaderResponse response = replica?.BuildResponse(request, writer.Room(_pieceBytes), out length)
+                ?? new LeaderResponse(new ReplicaResponse(request, ReplicaResult.OtherEpoch, 0), 0, HasMore: false);
             writer.GiveBack(writer.Length - start);
             if (length < 0)
             {
@@ -113,7 +113,7 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
                 continue;
             }
 
-            PeerMessages.Write(writer, partition, answer);
+            PeerMessages.Write(writer, partition, response);
             writer.Int32(length);
             writer.Room(length);
             _pieceBytes = Math.Clamp(2 * length, FirstPieceBytes, PieceBytes);

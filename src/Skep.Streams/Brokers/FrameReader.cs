@@ -56,7 +56,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes) : IDisposable
                 _ = await stream.ReadAsync(Memory<byte>.Empty, ct);
             }
 
-            MakeRoom(length + LengthBytes);
+            EnsureCapacity(length + LengthBytes);
             int read = await stream.ReadAsync(_buffer.AsMemory(_end), ct);
             if (read == 0)
             {
@@ -74,7 +74,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes) : IDisposable
     }
 
     // The buffer for an unusually long frame grows as its bytes arrive; that for a normal one is allocated immediately.
-    private void MakeRoom(int wanted)
+    private void EnsureCapacity(int wanted)
     {
         int there = _end - _begin;
         int size = Math.Max(Math.Min(wanted, Math.Max(2 * there, LargeBytes)), Math.Max(_usual, MinBytes));

@@ -7,7 +7,7 @@ namespace Skep.Streams.Brokers;
 /// <summary>Sends its owner's pending data on the calling thread. Data that arrives during a write goes with the next one.</summary>
 internal abstract class FrameSender(Stream stream) : ISender
 {
-    private const int AtRest = 0;
+    private const int Idle = 0;
     private const int Sending = 1;
     private const int Again = 2;
     private const int LargeBytes = 4 * 1024 * 1024;
@@ -20,7 +20,7 @@ internal abstract class FrameSender(Stream stream) : ISender
 
     public void Send()
     {
-        if (Interlocked.Exchange(ref _state, Again) == AtRest)
+        if (Interlocked.Exchange(ref _state, Again) == Idle)
         {
             _ = SendAsync();
         }
@@ -55,7 +55,7 @@ internal abstract class FrameSender(Stream stream) : ISender
                     }
                 }
             }
-            while (Interlocked.CompareExchange(ref _state, AtRest, Sending) != Sending);
+            while (Interlocked.CompareExchange(ref _state, Idle, Sending) != Sending);
         }
         catch (Exception e)
         {

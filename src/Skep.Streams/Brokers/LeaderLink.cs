@@ -28,7 +28,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
     private readonly ConcurrentDictionary<Replica, bool> _paused = [];
     private readonly CancellationTokenSource _ending = new();
     private readonly Task _running;
-    private volatile Asker? _asker;
+    private volatile FetchSender? _sender;
 
     /// <param name="self">This broker's identity.</param>
     /// <param name="leader">The other broker.</param>
@@ -49,15 +49,15 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 
     public void Remove(Replica replica) => _replicas.TryRemove(replica.Id, out _);
 
-    public void Ask(Replica replica)
+    public void RequestFetch(Replica replica)
     {
         if (replica.IsCopying && _throttle.Wait() is { Ticks: > 0 } wait)
         {
-            _ = AskLaterAsync(replica, wait);
+            _ = FetchLaterAsync(replica, wait);
         }
         else
         {
-            _asker?.Ask(replica);
+            _sender?.RequestFetch(replica);
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
                 _broker.Faults.Unexpected($"the connection to broker {_leader}", e);
             }
 
-            _asker = null;
+            _sender = null;
             // The fault stays active even after that broker has resigned, so that the managers do not make it the leader again.
             if (failures == 0 || !_broker.Metadata.IsAlive(_leader))
             {
@@ -115,17 +115,17 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
     {
         using var frames = new FrameReader(stream, PeerMessages.MaxFrameBytes);
         bool isVersion1 = !(_broker.Metadata.Brokers.GetValueOrDefault(_leader)?.Start.Level >= StreamsLevel.Second);
-        var asker = new Asker(stream, _self, isVersion1)
+        var sender = new FetchSender(stream, _self, isVersion1)
         {
             OnUnexpected = e => _broker.Faults.Unexpected($"the connection to broker {_leader}", e),
         };
-        _asker = asker;
+        _sender = sender;
         _broker.Faults.Resolve(Unreachable, "it is connected again");
         using (Outgoing.Defer())
         {
             foreach (Replica replica in _replicas.Values)
             {
-                asker.Ask(replica);
+                sender.RequestFetch(replica);
             }
         }
 
@@ -142,7 +142,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
         var reader = new KafkaReader(frame);
         while (reader.Left > 0)
         {
-            (PartitionId partition, LeaderAnswer answer) = PeerMessages.ReadAnswer(ref reader, _self.Id, _self.Epoch);
+            (PartitionId partition, LeaderResponse response) = PeerMessages.ReadResponse(ref reader, _self.Id, _self.Epoch);
             ReadOnlyMemory<byte> records = reader.Bytes(isFlexible: false);
             if (!_replicas.TryGetValue(partition, out Replica? replica))
             {
@@ -157,7 +157,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             TimeSpan? pause = MaxPause;
             try
             {
-                pause = replica.Take(answer with { IsUnchecked = isVersion1 }, records.Span);
+                pause = replica.Take(response with { IsUnchecked = isVersion1 }, records.Span);
             }
             catch (Exception e)
             {
@@ -167,12 +167,12 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 
             if (pause is { } time)
             {
-                _ = AskLaterAsync(replica, time);
+                _ = FetchLaterAsync(replica, time);
             }
         }
     }
 
-    private async Task AskLaterAsync(Replica replica, TimeSpan pause)
+    private async Task FetchLaterAsync(Replica replica, TimeSpan pause)
     {
         if (!_paused.TryAdd(replica, true))
         {
@@ -183,38 +183,38 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
         await Task.Delay(pause + TimeSpan.FromMilliseconds(1), _broker.Time);
         _paused.TryRemove(replica, out _);
         using var outgoing = Outgoing.Defer();
-        Ask(replica);
+        RequestFetch(replica);
     }
 
     [LoggerMessage(EventId = 2611, Level = LogLevel.Debug, Message = "The connection to broker {Leader} broke: {Reason}")]
     private static partial void LogBroken(ILogger logger, int leader, string reason);
 
     // Sends the replicas' fetch requests; only a replica's latest request is sent.
-    private sealed class Asker(Stream stream, BrokerIdentity self, bool isVersion1) : FrameSender(stream)
+    private sealed class FetchSender(Stream stream, BrokerIdentity self, bool isVersion1) : FrameSender(stream)
     {
         private readonly Stream _stream = stream;
-        private readonly ConcurrentQueue<Replica> _asking = [];
-        private bool _hasSaidHello;
+        private readonly ConcurrentQueue<Replica> _fetching = [];
+        private bool _hasSentHello;
 
-        public void Ask(Replica replica)
+        public void RequestFetch(Replica replica)
         {
-            _asking.Enqueue(replica);
+            _fetching.Enqueue(replica);
             Outgoing.Add(this);
         }
 
         protected override void Fill(KafkaWriter writer)
         {
             int frame = writer.BeginFrame();
-            if (!_hasSaidHello)
+            if (!_hasSentHello)
             {
-                _hasSaidHello = true;
+                _hasSentHello = true;
                 PeerMessages.WriteHello(writer, self, isVersion1 ? PeerPurpose.Version1 : PeerPurpose.Follow);
                 writer.EndFrame(frame);
                 return;
             }
 
             Replica? last = null;
-            while (_asking.TryDequeue(out Replica? replica))
+            while (_fetching.TryDequeue(out Replica? replica))
             {
                 if (replica != last && replica.NextRequest() is { } request)
                 {

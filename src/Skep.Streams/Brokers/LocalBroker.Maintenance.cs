@@ -103,9 +103,9 @@ internal sealed partial class LocalBroker
         }
     }
 
-    private void NoteDamage()
+    private void NoteCorruption()
     {
-        if (_directory.Damage != DataDamage.None)
+        if (_directory.Corruption != DataCorruption.None)
         {
             _isRecovering = true;
             Faults.Raise(new FaultKey(Kind.CorruptJournal), $"in {Directory}, {_directory.Finding}");
@@ -143,7 +143,7 @@ internal sealed partial class LocalBroker
     {
         if (replica.Tick(Now, mayResign: Metadata.Level >= StreamsLevel.Second) is { } change)
         {
-            var asked = new InSyncChange
+            var requested = new InSyncChange
             {
                 Topic = Wire.Bytes(replica.Id.Topic),
                 Index = replica.Id.Index,
@@ -151,8 +151,8 @@ internal sealed partial class LocalBroker
                 LeaderEpoch = change.LeaderEpoch,
                 Version = change.Version,
             };
-            asked.InSync.AddRange(change.InSync.Select(static m => new BrokerEpoch { Broker = m.Broker, Epoch = m.BrokerEpoch }));
-            Managers.Send(new BrokerMessage { InSync = asked });
+            requested.InSync.AddRange(change.InSync.Select(static m => new BrokerEpoch { Broker = m.Broker, Epoch = m.BrokerEpoch }));
+            Managers.Send(new BrokerMessage { InSync = requested });
         }
 
         if (replica.HasMissing)

@@ -20,7 +20,7 @@ internal sealed partial class LocalBroker
 
     // Delete replicas that were reassigned. States from before this broker's start never get here, and outdated ones are skipped, so no
     // other broker needs these records.
-    private void GiveAway(StreamsMetadata before, StreamsMetadata now)
+    private void DeleteReassigned(StreamsMetadata before, StreamsMetadata now)
     {
         var gone = new List<PartitionId>();
         foreach (PartitionId id in _directory.Logs.Select(static l => l.Id))
@@ -42,11 +42,11 @@ internal sealed partial class LocalBroker
             }
         }
 
-        _hasLeftovers = gone.Count > 0 && !_directory.GiveAway(gone);
+        _hasLeftovers = gone.Count > 0 && !_directory.DeleteReassigned(gone);
         if (gone.Count > 0 && !_hasLeftovers)
         {
             string first = $"{now.Find(gone[0].Topic)!.Name}-{gone[0].Index}";
-            LogGivenAway(_logger, gone.Count, first);
+            LogReassigned(_logger, gone.Count, first);
         }
     }
 
@@ -55,5 +55,5 @@ internal sealed partial class LocalBroker
     [LoggerMessage(
         EventId = 2641, Level = LogLevel.Information,
         Message = "{Count} partitions, including {Partition}, were reassigned to other brokers: deleting the local replicas")]
-    private static partial void LogGivenAway(ILogger logger, int count, string partition);
+    private static partial void LogReassigned(ILogger logger, int count, string partition);
 }

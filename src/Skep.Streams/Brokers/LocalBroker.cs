@@ -46,7 +46,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         Guard = new AccessGuard(() => Metadata.Access, time, logger);
         _throttle = new MoveThrottle(options.MoveBytesPerSecond, () => Now, () => Disk);
         _repair = new RangeRepair(this, _stopping.Token);
-        NoteDamage();
+        NoteCorruption();
         _timers = StartTimers();
     }
 
@@ -74,7 +74,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     public string Directory => _options.Directory;
 
     /// <summary>The size and the free space of the disk, as measured within the last second.</summary>
-    public DiskCapacity Disk => _directory.Space.Room;
+    public DiskCapacity Disk => _directory.Space.Capacity;
 
     /// <summary>The data directory, for the simulation, which runs its journal and checkpoints.</summary>
     public DataDirectory Data => _directory;
@@ -100,14 +100,15 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         Loopback = Loopback.Id,
         Level = StreamsLevel.Supported,
         HasFailed = HasFailed,
-        AllSuspect = _directory.Damage != DataDamage.None,
+        AllSuspect = _directory.Corruption != DataCorruption.None,
 
         // Below the second feature level, the managers know only of logs that are lost.
-        GivenAway = { _directory.GivenAway.All.Union(Damaged).Select(Key) },
-        Suspect = { Damaged.Except(_directory.GivenAway.All).Select(Key) },
+        GivenAway = { _directory.GivenAway.All.Union(CorruptPartitions).Select(Key) },
+        Suspect = { CorruptPartitions.Except(_directory.GivenAway.All).Select(Key) },
     };
 
-    private IEnumerable<PartitionId> Damaged => _directory.Damage == DataDamage.Certain ? _directory.Logs.Select(static l => l.Id) : [];
+    private IEnumerable<PartitionId> CorruptPartitions =>
+        _directory.Corruption == DataCorruption.Certain ? _directory.Logs.Select(static l => l.Id) : [];
 
     /// <summary>Registers with the managers, with the ports that are listened on.</summary>
     public void Start(int clientsPort, int peersPort)
@@ -258,12 +259,12 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             }
         }
 
-        GiveAway(before, metadata);
+        DeleteReassigned(before, metadata);
 
         if (!_hasLooked)
         {
             _hasLooked = true;
-            TellUnknown(metadata);
+            ReportUnknown(metadata);
         }
     }
 
@@ -300,7 +301,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     }
 
     // After a restore from a backup there may be records of topics that are newer than the backup.
-    private void TellUnknown(StreamsMetadata metadata)
+    private void ReportUnknown(StreamsMetadata metadata)
     {
         PartitionId[] unknown = [.. _directory.Logs.Select(static l => l.Id).Where(l => metadata.Find(l.Topic) is null)];
         if (unknown.Length > 0)

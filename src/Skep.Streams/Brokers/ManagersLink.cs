@@ -96,7 +96,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
 
     /// <summary>Forwards a client's request to the managers.</summary>
     /// <returns>The response's body; empty if there is none.</returns>
-    public async Task<ReadOnlyMemory<byte>> AskAsync(KafkaCall call)
+    public async Task<ReadOnlyMemory<byte>> ForwardAsync(KafkaCall call)
     {
         if (_calls.Count >= MaxWaiting)
         {
@@ -111,7 +111,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         {
             // A client that joins a group waits for the other members, and has its own timeout.
             TimeSpan timeout = call.ApiKey is ApiKeys.JoinGroup or ApiKeys.SyncGroup ? MaxRebalanceTime : Timeout;
-            return await pending.Answer.Task.WaitAsync(timeout, _time, _ending.Token);
+            return await pending.Response.Task.WaitAsync(timeout, _time, _ending.Token);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
@@ -146,7 +146,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     {
         await Task.Yield();
         using CancellationTokenRegistration ending = ct.Register(Reconnect);
-        string told = "";
+        string logged = "";
         int timeouts = 0;
         for (int failures = 1; !ct.IsCancellationRequested; failures++)
         {
@@ -154,14 +154,14 @@ internal sealed partial class ManagersLink : IAsyncDisposable
             {
                 // One frozen manager and its forwarders cost two short timeouts. More of them mean that the managers are slow.
                 TimeSpan deadline = Backoff.After(timeouts, MaxSilence, MaxStartTimeout);
-                await ServeAsync(wasGood: failures == 1 && timeouts == 0, deadline, () => (failures, timeouts, told) = (0, 0, ""), ct);
+                await ServeAsync(wasGood: failures == 1 && timeouts == 0, deadline, () => (failures, timeouts, logged) = (0, 0, ""), ct);
             }
             catch (Exception e) when (e is RpcException or IOException or TimeoutException or OperationCanceledException)
             {
                 string reason = e is RpcException rpc ? rpc.Status.Detail : e.Message;
-                if (reason != told && !ct.IsCancellationRequested)
+                if (reason != logged && !ct.IsCancellationRequested)
                 {
-                    LogBroken(_logger, told = reason);
+                    LogBroken(_logger, logged = reason);
                 }
 
                 timeouts += e is TimeoutException ? 1 : 0;
@@ -253,7 +253,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
             }
             else
             {
-                pending.Answer.TrySetResult(default);
+                pending.Response.TrySetResult(default);
             }
         }
     }
@@ -284,7 +284,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
                 ApplyMetadata();
                 if (_calls.TryGetValue(message.Answer.Id, out PendingCall? call))
                 {
-                    call.Answer.TrySetResult(message.Answer.Body.Memory);
+                    call.Response.TrySetResult(message.Answer.Body.Memory);
                 }
 
                 break;
@@ -302,7 +302,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     {
         public KafkaCall Call => call;
 
-        public TaskCompletionSource<ReadOnlyMemory<byte>> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<ReadOnlyMemory<byte>> Response { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>Whether the managers may have received it.</summary>
         public bool IsSent { get; set; }

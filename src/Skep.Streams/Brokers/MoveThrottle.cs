@@ -7,8 +7,8 @@ namespace Skep.Streams.Brokers;
 /// </summary>
 /// <param name="bytesPerSecond">The rate for all of them together.</param>
 /// <param name="clock">The time since the broker's process began.</param>
-/// <param name="room">Returns the disk's capacity.</param>
-internal sealed class MoveThrottle(long bytesPerSecond, Func<TimeSpan> clock, Func<DiskCapacity> room)
+/// <param name="capacity">Returns the disk's capacity.</param>
+internal sealed class MoveThrottle(long bytesPerSecond, Func<TimeSpan> clock, Func<DiskCapacity> capacity)
 {
     // The managers soon find another broker for the replica.
     private static readonly TimeSpan FullPause = TimeSpan.FromSeconds(1);
@@ -29,7 +29,7 @@ internal sealed class MoveThrottle(long bytesPerSecond, Func<TimeSpan> clock, Fu
     /// <summary>How long to wait before the next fetch; zero or less for no wait.</summary>
     public TimeSpan Wait()
     {
-        if (room().IsLow)
+        if (capacity().IsLow)
         {
             return FullPause;
         }

@@ -98,21 +98,21 @@ internal static class PeerMessages
         });
 
     /// <summary>Writes a response without its records, which follow.</summary>
-    public static void Write(KafkaWriter writer, PartitionId partition, in LeaderAnswer answer)
+    public static void Write(KafkaWriter writer, PartitionId partition, in LeaderResponse response)
     {
-        Write(writer, partition, answer.Answer.To, isVersion1: true);
-        writer.Byte((sbyte)answer.Answer.Result);
-        writer.Int64(answer.Answer.HighWatermark);
-        writer.Int32(answer.Answer.Epoch);
-        writer.Int64(answer.Answer.EpochEnd);
-        writer.Int64(answer.LogStart);
-        writer.Boolean(answer.HasMore);
+        Write(writer, partition, response.Response.To, isVersion1: true);
+        writer.Byte((sbyte)response.Response.Result);
+        writer.Int64(response.Response.HighWatermark);
+        writer.Int32(response.Response.Epoch);
+        writer.Int64(response.Response.EpochEnd);
+        writer.Int64(response.LogStart);
+        writer.Boolean(response.HasMore);
     }
 
-    public static (PartitionId Partition, LeaderAnswer Answer) ReadAnswer(ref KafkaReader reader, int broker, long epoch)
+    public static (PartitionId Partition, LeaderResponse Response) ReadResponse(ref KafkaReader reader, int broker, long epoch)
     {
         (PartitionId partition, ReplicaRequest request) = ReadRequest(ref reader, broker, epoch, isVersion1: true);
-        var answer = new ReplicaAnswer(request, (ReplicaResult)reader.Byte(), reader.Int64(), reader.Int32(), reader.Int64());
-        return (partition, new LeaderAnswer(answer, reader.Int64(), reader.Boolean()));
+        var response = new ReplicaResponse(request, (ReplicaResult)reader.Byte(), reader.Int64(), reader.Int32(), reader.Int64());
+        return (partition, new LeaderResponse(response, reader.Int64(), reader.Boolean()));
     }
 }

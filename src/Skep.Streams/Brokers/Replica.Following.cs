@@ -9,13 +9,13 @@ namespace Skep.Streams.Brokers;
 internal interface ILeaderLink
 {
     /// <summary>Called when the replica has a request for the leader.</summary>
-    void Ask(Replica replica);
+    void RequestFetch(Replica replica);
 }
 
 /// <summary>A leader's response, with the fields that a follower's log needs in addition to the replication rules.</summary>
 /// <param name="LogStart">The offset of the leader's first record.</param>
 /// <param name="HasMore">Whether the leader has more records than it sends.</param>
-internal readonly record struct LeaderAnswer(ReplicaAnswer Answer, long LogStart, bool HasMore)
+internal readonly record struct LeaderResponse(ReplicaResponse Response, long LogStart, bool HasMore)
 {
     /// <summary>Whether the leader is of Skep 0.2.0, which verifies nothing, and skips records that its log lacks.</summary>
     public bool IsUnchecked { get; init; }
@@ -46,7 +46,7 @@ internal sealed partial class Replica
         lock (_log.Gate)
         {
             _toLeader = link;
-            AskLeader();
+            FetchFromLeader();
         }
     }
 
@@ -76,18 +76,18 @@ internal sealed partial class Replica
 
     /// <summary>Handles a leader's response.</summary>
     /// <returns>The delay before the next fetch, unless this replica triggers it itself.</returns>
-    public TimeSpan? Take(in LeaderAnswer leader, ReadOnlySpan<byte> records)
+    public TimeSpan? Take(in LeaderResponse leader, ReadOnlySpan<byte> records)
     {
         lock (_log.Gate)
         {
-            ReplicaAnswer answer = leader.Answer;
-            if (_follower is not { } follower || _log.IsBusy || !follower.IsFor(answer, End))
+            ReplicaResponse response = leader.Response;
+            if (_follower is not { } follower || _log.IsBusy || !follower.IsFor(response, End))
             {
                 return null;
             }
 
             (IsCopying, _needsTick) = (false, true);
-            if (answer.Result == ReplicaResult.OtherEpoch)
+            if (response.Result == ReplicaResult.OtherEpoch)
             {
                 // One of the two brokers has stale metadata.
                 return OtherEpochPause;
@@ -100,21 +100,21 @@ internal sealed partial class Replica
                 return null;
             }
 
-            if (answer.Result == ReplicaResult.Diverges)
+            if (response.Result == ReplicaResult.Diverges)
             {
-                _log.Cut(follower.CutAt(answer, End));
+                _log.Truncate(follower.TruncationOffset(response, End));
                 return null;
             }
 
-            (_isMatched, _leaderWatermark) = (true, answer.HighWatermark);
+            (_isMatched, _leaderWatermark) = (true, response.HighWatermark);
             _log.Delete(leader.LogStart);
             TimeSpan? pause = !records.IsEmpty ? Store(leader, records) : leader.HasMore && _log.Space.IsFull ? RefusalPause : null;
-            _log.Commit(answer.HighWatermark);
+            _log.Commit(response.HighWatermark);
             IsCopying = pause is null && leader.HasMore && State is { IsMoving: true } state && !state.InSync.Contains(_self!.Id)
                 && !state.Before.Contains(_self.Id);
             if (pause is null && (leader.HasMore || _log.IsSynced))
             {
-                AskLeader();
+                FetchFromLeader();
             }
 
             return pause;
@@ -122,7 +122,7 @@ internal sealed partial class Replica
     }
 
     // Appends the batches that are intact and continue the log. Returns a pause if it is not all of them.
-    private TimeSpan? Store(in LeaderAnswer leader, ReadOnlySpan<byte> records)
+    private TimeSpan? Store(in LeaderResponse leader, ReadOnlySpan<byte> records)
     {
         _isUsed = true;
         if (!_log.Space.TryTake(records.Length))
@@ -133,7 +133,7 @@ internal sealed partial class Replica
         try
         {
             int length = CountSound(records, out RecordBatch first);
-            if (length > 0 && first.BaseOffset > End && leader.IsUnchecked && first.BaseOffset <= leader.Answer.HighWatermark
+            if (length > 0 && first.BaseOffset > End && leader.IsUnchecked && first.BaseOffset <= leader.Response.HighWatermark
                 && first.BaseOffset - End <= int.MaxValue)
             {
                 Span<byte> placeholder = stackalloc byte[Placeholder.Bytes];
@@ -174,11 +174,11 @@ internal sealed partial class Replica
         return length;
     }
 
-    private void AskLeader()
+    private void FetchFromLeader()
     {
         if (_follower is not null)
         {
-            _toLeader?.Ask(this);
+            _toLeader?.RequestFetch(this);
         }
     }
 }

@@ -7,7 +7,7 @@ namespace Skep.Streams.Brokers;
 internal interface IFollowerLink
 {
     /// <summary>Queues a response for the follower. It is built when the connection can send it.</summary>
-    void Answer(Replica replica, ReplicaRequest request);
+    void Respond(Replica replica, ReplicaRequest request);
 }
 
 internal sealed partial class Replica
@@ -19,39 +19,39 @@ internal sealed partial class Replica
     private readonly Dictionary<int, long> _followerStarts = [];
 
     /// <summary>Handles a follower's fetch request.</summary>
-    public void Ask(ReplicaRequest request, IFollowerLink link)
+    public void HandleFetch(ReplicaRequest request, IFollowerLink link)
     {
         lock (_log.Gate)
         {
             if (_leader is not { } leader)
             {
-                link.Answer(this, request);
+                link.Respond(this, request);
                 return;
             }
 
             // A follower that still has deleted records does not join the in-sync replicas.
             bool hasDeleted = request.LogStart >= Start;
-            ReplicaAnswer answer = hasDeleted || leader.State.InSync.Contains(request.Broker)
+            ReplicaResponse response = hasDeleted || leader.State.InSync.Contains(request.Broker)
                 ? leader.Fetch(request, _clock())
-                : leader.Answer(request);
-            if (answer.Result == ReplicaResult.Records)
+                : leader.Respond(request);
+            if (response.Result == ReplicaResult.Records)
             {
                 _followerStarts[request.Broker] = request.LogStart;
             }
 
             Commit();
-            if (answer.Result == ReplicaResult.Records && (request.End >= End || AwaitsRepair(request)) && hasDeleted)
+            if (response.Result == ReplicaResult.Records && (request.End >= End || AwaitsRepair(request)) && hasDeleted)
             {
                 _followers[request.Broker] = (link, request);
                 return;
             }
 
-            if (answer.Result != ReplicaResult.OtherEpoch)
+            if (response.Result != ReplicaResult.OtherEpoch)
             {
                 _followers.Remove(request.Broker);
             }
 
-            link.Answer(this, request);
+            link.Respond(this, request);
         }
     }
 
@@ -77,11 +77,11 @@ internal sealed partial class Replica
     /// <param name="buffer">Receives the records.</param>
     /// <param name="length">Their bytes. If the next batch is longer than the buffer, minus its length.</param>
     /// <returns>null if another broker leads.</returns>
-    public LeaderAnswer? MakeAnswer(ReplicaRequest request, Span<byte> buffer, out int length)
+    public LeaderResponse? BuildResponse(ReplicaRequest request, Span<byte> buffer, out int length)
     {
         length = 0;
         Reading reading;
-        LeaderAnswer answer;
+        LeaderResponse response;
         lock (_log.Gate)
         {
             if (_leader is not { } leader)
@@ -89,17 +89,17 @@ internal sealed partial class Replica
                 return null;
             }
 
-            ReplicaAnswer said = leader.Answer(request);
-            answer = new LeaderAnswer(
-                said.HighWatermark < HighWatermark ? said with { HighWatermark = HighWatermark } : said, Start, HasMore: false);
-            if (said.Result != ReplicaResult.Records || request.End < Start || request.End >= End)
+            ReplicaResponse result = leader.Respond(request);
+            response = new LeaderResponse(
+                result.HighWatermark < HighWatermark ? result with { HighWatermark = HighWatermark } : result, Start, HasMore: false);
+            if (result.Result != ReplicaResult.Records || request.End < Start || request.End >= End)
             {
-                return answer;
+                return response;
             }
 
             if (request.IsFull)
             {
-                return answer with { HasMore = true };
+                return response with { HasMore = true };
             }
 
             _isUsed = true;
@@ -108,12 +108,12 @@ internal sealed partial class Replica
             {
                 // The follower continues after the range, and looks for its records as this replica does.
                 length = Placeholder.Bytes;
-                return answer with { HasMore = WritePlaceholder(buffer, request.End, missing.To) < End };
+                return response with { HasMore = WritePlaceholder(buffer, request.End, missing.To) < End };
             }
         }
 
         length = Read(reading, buffer, request.WantsVerification, out long next);
-        return answer with { HasMore = next < reading.Limit };
+        return response with { HasMore = next < reading.Limit };
     }
 
     // If a follower of Skep 0.2.0 led with a placeholder, consumers would skip records that another replica has.
@@ -137,7 +137,7 @@ internal sealed partial class Replica
     {
         foreach ((IFollowerLink link, ReplicaRequest request) in _followers.Values)
         {
-            link.Answer(this, request);
+            link.Respond(this, request);
         }
 
         _followers.Clear();
@@ -145,19 +145,19 @@ internal sealed partial class Replica
 
     // Under load, followers learn the high watermark with the next records. When those stop, it is sent separately, since one of them may
     // be the next leader.
-    private void TellFollowers() => AnswerWhere(HighWatermark, static (request, watermark) => request.HighWatermark < watermark);
+    private void NotifyFollowers() => RespondWhere(HighWatermark, static (request, watermark) => request.HighWatermark < watermark);
 
     // A follower that has left the in-sync replicas gets a response without records: if it is alive, it fetches again.
-    private void AskForLife(PartitionState state) => AnswerWhere(state, static (request, now) => !now.InSync.Contains(request.Broker));
+    private void ProbeFollowers(PartitionState state) => RespondWhere(state, static (request, now) => !now.InSync.Contains(request.Broker));
 
-    private void AnswerWhere<T>(T argument, Func<ReplicaRequest, T, bool> isDue)
+    private void RespondWhere<T>(T argument, Func<ReplicaRequest, T, bool> isDue)
     {
         foreach ((int broker, (IFollowerLink link, ReplicaRequest request)) in _followers)
         {
             if (isDue(request, argument))
             {
                 _followers.Remove(broker);
-                link.Answer(this, request);
+                link.Respond(this, request);
             }
         }
     }

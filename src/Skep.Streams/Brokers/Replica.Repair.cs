@@ -137,7 +137,7 @@ internal sealed partial class Replica
             {
                 if (!_isUsed && _log.IsSynced)
                 {
-                    _log.Rest();
+                    _log.CloseFiles();
                 }
 
                 return (0, null);
@@ -161,7 +161,7 @@ internal sealed partial class Replica
     {
         bool isInSync = state.InSync.Contains(_self!.Id), isAdded = state.IsMoving && !state.Before.Contains(_self.Id);
         return _log.Missing.Any(m => m.State == MissingState.Repairing || (m.State == MissingState.Unavailable && isAdded && !isInSync))
-            && (!isInSync || state.InSync.Length > Math.Min(Settings.MinInSync(state.Copies), state.Copies));
+            && (!isInSync || state.InSync.Length > Math.Min(Settings.MinInSync(state.ReplicationFactor), state.ReplicationFactor));
     }
 
     private long SkipMissing(long offset)
@@ -185,7 +185,7 @@ internal sealed partial class Replica
         SendToFollowers();
         if (wasUnfit != IsUnfit)
         {
-            AskLeader();
+            FetchFromLeader();
         }
 
         return result;
@@ -197,6 +197,6 @@ internal sealed partial class Replica
         _needsTick = true;
         EndWhere(_waitingForAll, range.From, static (w, from) => w.End > from, KafkaError.StorageError, CorruptBatch);
         EndWhere(_waitingForDisk, range.From, static (w, from) => w.End > from, KafkaError.StorageError, CorruptBatch);
-        AskLeader();
+        FetchFromLeader();
     }
 }

@@ -109,11 +109,11 @@ internal sealed partial class Replica
             if (!isOtherEpoch)
             {
                 _leader?.Learn(state, _clock());
-                AskForLife(state);
+                ProbeFollowers(state);
                 Commit();
                 if (wasUnfit != IsUnfit)
                 {
-                    AskLeader();
+                    FetchFromLeader();
                 }
 
                 return;
@@ -167,19 +167,19 @@ internal sealed partial class Replica
         {
             if (_leader is not { } leader || _log.IsBusy)
             {
-                result.End(_leader is null ? KafkaError.NotLeader : KafkaError.LeaderNotAvailable);
+                result.Complete(_leader is null ? KafkaError.NotLeader : KafkaError.LeaderNotAvailable);
                 return;
             }
 
             if (!_log.Space.TryTake(batch.Length))
             {
-                result.End(KafkaError.StorageError, "the broker's disk is full: lower the retention, delete a topic or add space");
+                result.Complete(KafkaError.StorageError, "the broker's disk is full: lower the retention, delete a topic or add space");
                 return;
             }
 
             if (acks == -1 && !leader.HasEnoughInSync)
             {
-                result.End(KafkaError.NotEnoughReplicas, WhyTooFew(leader));
+                result.Complete(KafkaError.NotEnoughReplicas, WhyTooFew(leader));
                 return;
             }
 
@@ -188,7 +188,7 @@ internal sealed partial class Replica
             switch (_log.Producers.Check(read, out long known))
             {
                 case SequenceResult.Repeated when _log.MissingAt(known) is not null:
-                    result.End(KafkaError.StorageError, CorruptBatch);
+                    result.Complete(KafkaError.StorageError, CorruptBatch);
                     return;
                 case SequenceResult.Repeated:
                     result.BaseOffset = known;
@@ -196,14 +196,15 @@ internal sealed partial class Replica
                     return;
                 case SequenceResult.OutOfOrder when mayBeDeposed:
                     // The batches in between may have gone to a new leader, and clients treat a sequence gap as fatal.
-                    result.End(KafkaError.LeaderNotAvailable, "this broker is disconnected from the managers, and may not be the leader");
+                    result.Complete(
+                        KafkaError.LeaderNotAvailable, "this broker is disconnected from the managers, and may not be the leader");
                     return;
                 case SequenceResult.OutOfOrder:
-                    result.End(KafkaError.OutOfOrderSequence,
+                    result.Complete(KafkaError.OutOfOrderSequence,
                         $"a batch of producer {read.ProducerId} before sequence {read.BaseSequence} is missing");
                     return;
                 case SequenceResult.OldEpoch:
-                    result.End(KafkaError.InvalidProducerEpoch,
+                    result.Complete(KafkaError.InvalidProducerEpoch,
                         $"producer {read.ProducerId} has a newer epoch than {read.ProducerEpoch}");
                     return;
                 default:
@@ -220,7 +221,7 @@ internal sealed partial class Replica
             catch (IOException e)
             {
                 result.BaseOffset = -1;
-                result.End(KafkaError.StorageError, e.Message);
+                result.Complete(KafkaError.StorageError, e.Message);
                 return;
             }
 
@@ -265,11 +266,11 @@ internal sealed partial class Replica
                 HearFollowers();
                 change = leader.Propose(now);
                 Commit();
-                TellFollowers();
+                NotifyFollowers();
             }
 
             _log.StoreCommitted();
-            _needsTick = change is not null || !IsAtRest;
+            _needsTick = change is not null || !IsIdle;
             return change is not null && IsDue(change, now) ? change : null;
         }
     }
@@ -293,7 +294,7 @@ internal sealed partial class Replica
         lock (_log.Gate)
         {
             _needsTick = true;
-            AskLeader();
+            FetchFromLeader();
         }
     }
 
@@ -311,7 +312,7 @@ internal sealed partial class Replica
             _log.Producers.Expire(nowMs - (long)TimeSpan.FromDays(1).TotalMilliseconds);
             if (!_isUsed && _log.IsAwake && _log.IsSynced)
             {
-                _log.Rest();
+                _log.CloseFiles();
             }
 
             _isUsed = false;
@@ -350,7 +351,7 @@ internal sealed partial class Replica
         {
             if (_leader is null)
             {
-                result.End(KafkaError.NotLeader);
+                result.Complete(KafkaError.NotLeader);
                 return;
             }
 
@@ -370,7 +371,7 @@ internal sealed partial class Replica
     }
 
     // All replicas have everything, and the followers wait for more.
-    private bool IsAtRest => Settings.FlushTime == TimeSpan.MaxValue && (_leader is null
+    private bool IsIdle => Settings.FlushTime == TimeSpan.MaxValue && (_leader is null
         || (_waitingForAll.Count + _waitingForDeletion.Count == 0 && _leader.HighWatermark == End && !_leader.WantsToResign
             && _followers.Count == _leader.State.Replicas.Length - 1 && _leader.State.InSync.Length == _leader.State.Replicas.Length));
 
@@ -381,7 +382,7 @@ internal sealed partial class Replica
     {
         if (acks == 0)
         {
-            result.End();
+            result.Complete();
         }
         else
         {
@@ -400,7 +401,7 @@ internal sealed partial class Replica
         else if (!IsCopying)
         {
             // While it copies, it fetches again after each response.
-            AskLeader();
+            FetchFromLeader();
         }
     }
 
@@ -431,7 +432,7 @@ internal sealed partial class Replica
     {
         while (waiting.TryPeek(out Waiting first) && first.End <= offset)
         {
-            waiting.Dequeue().Result.End();
+            waiting.Dequeue().Result.Complete();
         }
     }
 
@@ -446,7 +447,7 @@ internal sealed partial class Replica
             Waiting waiting = queue.Dequeue();
             if (isOver(waiting, argument))
             {
-                waiting.Result.End(error, message);
+                waiting.Result.Complete(error, message);
             }
             else
             {

@@ -19,8 +19,8 @@ internal sealed class ClientConnection : FrameSender
     private readonly Stream _stream;
     private readonly RequestRouter _router;
     private readonly LoginCalls _login;
-    private readonly Queue<Answer> _answers = [];
-    private TaskCompletionSource? _room;
+    private readonly Queue<PendingResponse> _responses = [];
+    private TaskCompletionSource? _capacity;
     private volatile bool _isClosed;
     private int _idleChecks;
 
@@ -49,13 +49,13 @@ internal sealed class ClientConnection : FrameSender
                 return;
             }
 
-            if (_login.UnderWay is { } login)
+            if (_login.InProgress is { } login)
             {
                 // The next request depends on the client's identity, and in the oldest versions so does its framing.
                 await login.WaitAsync(ct);
             }
 
-            await UntilRoomAsync(ct);
+            await WaitForCapacityAsync(ct);
         }
     }
 
@@ -64,9 +64,9 @@ internal sealed class ClientConnection : FrameSender
     {
         _isClosed = true;
         _stream.Dispose();
-        lock (_answers)
+        lock (_responses)
         {
-            _room?.TrySetResult();
+            _capacity?.TrySetResult();
         }
     }
 
@@ -74,34 +74,34 @@ internal sealed class ClientConnection : FrameSender
     /// <returns>How many calls in a row have found the connection idle.</returns>
     public int CheckIdle()
     {
-        lock (_answers)
+        lock (_responses)
         {
-            return _answers.TryPeek(out Answer? first) && !first.IsDone ? 0 : Interlocked.Increment(ref _idleChecks);
+            return _responses.TryPeek(out PendingResponse? first) && !first.IsDone ? 0 : Interlocked.Increment(ref _idleChecks);
         }
     }
 
     /// <summary>Called when a response is complete.</summary>
-    public void OnAnswer() => Outgoing.Add(this);
+    public void OnResponse() => Outgoing.Add(this);
 
     protected override void Fill(KafkaWriter writer)
     {
         while (writer.Length < MaxWrittenBytes)
         {
-            Answer answer;
-            lock (_answers)
+            PendingResponse response;
+            lock (_responses)
             {
-                if (!_answers.TryPeek(out Answer? first) || !first.IsDone)
+                if (!_responses.TryPeek(out PendingResponse? first) || !first.IsDone)
                 {
                     break;
                 }
 
-                answer = _answers.Dequeue();
+                response = _responses.Dequeue();
                 _idleChecks = 0;
-                _room?.TrySetResult();
+                _capacity?.TrySetResult();
             }
 
-            answer.Write(writer);
-            _router.Responded(answer);
+            response.Write(writer);
+            _router.Responded(response);
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class ClientConnection : FrameSender
         using var outgoing = Outgoing.Defer();
         if (_login.TakesBareMessages)
         {
-            var bare = new Answer(this, 0, SaslAuthenticateRequest.Api, version: 0) { IsBare = true, ReadAt = _router.Now };
+            var bare = new PendingResponse(this, 0, SaslAuthenticateRequest.Api, version: 0) { IsBare = true, ReadAt = _router.Now };
             Add(bare);
             _login.Handle(bare, frame);
             return true;
@@ -141,42 +141,42 @@ internal sealed class ClientConnection : FrameSender
             }
         }
 
-        var answer = new Answer(this, correlationId, api, isKnown ? version : (short)0) { ReadAt = _router.Now };
-        Add(answer);
-        if (!_login.Handle(answer, ref reader))
+        var response = new PendingResponse(this, correlationId, api, isKnown ? version : (short)0) { ReadAt = _router.Now };
+        Add(response);
+        if (!_login.Handle(response, ref reader))
         {
-            _router.Handle(answer, ref reader, frame, isKnown);
+            _router.Handle(response, ref reader, frame, isKnown);
         }
 
         return true;
     }
 
-    private void Add(Answer answer)
+    private void Add(PendingResponse response)
     {
-        lock (_answers)
+        lock (_responses)
         {
-            _answers.Enqueue(answer);
+            _responses.Enqueue(response);
         }
     }
 
-    private async Task UntilRoomAsync(CancellationToken ct)
+    private async Task WaitForCapacityAsync(CancellationToken ct)
     {
         while (true)
         {
-            Task room;
-            lock (_answers)
+            Task capacity;
+            lock (_responses)
             {
-                if (_answers.Count < MaxWaiting || _isClosed)
+                if (_responses.Count < MaxWaiting || _isClosed)
                 {
-                    _room = null;
+                    _capacity = null;
                     return;
                 }
 
-                _room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                room = _room.Task;
+                _capacity = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                capacity = _capacity.Task;
             }
 
-            await room.WaitAsync(ct);
+            await capacity.WaitAsync(ct);
         }
     }
 }

@@ -10,11 +10,11 @@ internal sealed class DescribeCalls(LocalBroker broker)
 {
     private const sbyte TopicResource = 2, BrokerResource = 4;
 
-    public void Handle(Answer answer, DescribeConfigsRequest request) => answer.End(new DescribeConfigsResponse
+    public void Handle(PendingResponse response, DescribeConfigsRequest request) => response.Complete(new DescribeConfigsResponse
     {
         Results = [.. request.Resources.Select(r =>
         {
-            (short error, DescribedConfig[] configs) = Describe(answer.Connection.Caller, r, request);
+            (short error, DescribedConfig[] configs) = Describe(response.Connection.Caller, r, request);
             return new DescribedResource
             {
                 ResourceType = r.ResourceType,
@@ -26,11 +26,11 @@ internal sealed class DescribeCalls(LocalBroker broker)
         })],
     });
 
-    public void Handle(Answer answer, DescribeLogDirsRequest request)
+    public void Handle(PendingResponse response, DescribeLogDirsRequest request)
     {
-        if (!broker.Guard.May(answer.Connection.Caller, StreamsOperation.Describe, StreamsResource.Cluster, Right.ClusterName))
+        if (!broker.Guard.May(response.Connection.Caller, StreamsOperation.Describe, StreamsResource.Cluster, Right.ClusterName))
         {
-            answer.End(new DescribeLogDirsResponse { ErrorCode = KafkaError.ClusterAuthorizationFailed, Results = [] });
+            response.Complete(new DescribeLogDirsResponse { ErrorCode = KafkaError.ClusterAuthorizationFailed, Results = [] });
             return;
         }
 
@@ -40,7 +40,7 @@ internal sealed class DescribeCalls(LocalBroker broker)
                 || request.Topics.Any(t => t.Name == topic.Name && t.Partitions.Contains(r.r.Id.Index))))
             .Select(static r => (r.Topic!, r.r));
         var disk = new DriveInfo(broker.Directory);
-        answer.End(new DescribeLogDirsResponse
+        response.Complete(new DescribeLogDirsResponse
         {
             Results =
             [

@@ -16,10 +16,10 @@ internal sealed class FetchCalls(LocalBroker broker)
     // More is read by the next request.
     private const int MaxBytes = 55 * 1024 * 1024;
 
-    public async Task HandleAsync(Answer answer, FetchRequest request)
+    public async Task HandleAsync(PendingResponse pending, FetchRequest request)
     {
         AccessState access = broker.Metadata.Access;
-        List<Asked> asked = Find(request, answer);
+        List<PartitionFetch> fetches = Find(request, pending);
         TimeSpan end = broker.Now + TimeSpan.FromMilliseconds(Math.Clamp(request.MaxWaitMs, 0, 60_000));
         while (true)
         {
@@ -27,26 +27,26 @@ internal sealed class FetchCalls(LocalBroker broker)
             {
                 // The client may have lost its permission while it waited.
                 access = broker.Metadata.Access;
-                asked = Find(request, answer);
+                fetches = Find(request, pending);
             }
 
             TimeSpan left = end - broker.Now;
             var more = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             void Wake() => more.TrySetResult();
-            Subscribe(asked, Wake);
-            bool isEnough = Read(asked, Math.Clamp(request.MaxBytes, 0, MaxBytes), Math.Max(request.MinBytes, 0));
+            Subscribe(fetches, Wake);
+            bool isEnough = Read(fetches, Math.Clamp(request.MaxBytes, 0, MaxBytes), Math.Max(request.MinBytes, 0));
             if (isEnough || left <= TimeSpan.Zero)
             {
-                Unsubscribe(asked, Wake);
+                Unsubscribe(fetches, Wake);
                 break;
             }
 
-            asked.ForEach(static a => a.Return());
+            fetches.ForEach(static a => a.Return());
             await more.Task.WaitAsync(left, broker.Time).Quietly();
-            Unsubscribe(asked, Wake);
+            Unsubscribe(fetches, Wake);
         }
 
-        foreach (Asked each in asked)
+        foreach (PartitionFetch each in fetches)
         {
             if (each is { Replica: { } replica, Records: { Buffer: { } buffer } records })
             {
@@ -55,14 +55,14 @@ internal sealed class FetchCalls(LocalBroker broker)
         }
 
         using var outgoing = Outgoing.Defer();
-        answer.End(ToResponse(asked, answer), () => asked.ForEach(static a => a.Return()));
+        pending.Complete(ToResponse(fetches, pending), () => fetches.ForEach(static a => a.Return()));
     }
 
-    private List<Asked> Find(FetchRequest request, Answer answer)
+    private List<PartitionFetch> Find(FetchRequest request, PendingResponse pending)
     {
-        short version = answer.Version;
-        Caller caller = answer.Connection.Caller;
-        var asked = new List<Asked>();
+        short version = pending.Version;
+        Caller caller = pending.Connection.Caller;
+        var fetches = new List<PartitionFetch>();
         foreach (FetchTopic topic in request.Topics)
         {
             Topic? known = version >= FirstVersionWithIds ? broker.Metadata.Find(topic.TopicId) : broker.Metadata.Find(topic.Name);
@@ -75,16 +75,16 @@ internal sealed class FetchCalls(LocalBroker broker)
                     : known is null || (uint)partition.Index >= (uint)known.Partitions.Length ? KafkaError.UnknownTopicOrPartition
                     : replica is null ? KafkaError.NotLeader
                     : (short)0;
-                asked.Add(new Asked(topic, partition, replica, known, error));
+                fetches.Add(new PartitionFetch(topic, partition, replica, known, error));
             }
         }
 
-        return asked;
+        return fetches;
     }
 
-    private static void Subscribe(List<Asked> asked, Action wake)
+    private static void Subscribe(List<PartitionFetch> fetches, Action wake)
     {
-        foreach (Asked each in asked)
+        foreach (PartitionFetch each in fetches)
         {
             if (each.Replica is { } replica)
             {
@@ -93,9 +93,9 @@ internal sealed class FetchCalls(LocalBroker broker)
         }
     }
 
-    private static void Unsubscribe(List<Asked> asked, Action wake)
+    private static void Unsubscribe(List<PartitionFetch> fetches, Action wake)
     {
-        foreach (Asked each in asked)
+        foreach (PartitionFetch each in fetches)
         {
             if (each.Replica is { } replica)
             {
@@ -104,11 +104,11 @@ internal sealed class FetchCalls(LocalBroker broker)
         }
     }
 
-    private static bool Read(List<Asked> asked, int maxBytes, int wanted)
+    private static bool Read(List<PartitionFetch> fetches, int maxBytes, int wanted)
     {
         int bytes = 0;
         bool isOver = false;
-        foreach (Asked each in asked)
+        foreach (PartitionFetch each in fetches)
         {
             each.Read(Math.Min(each.Partition.MaxBytes, maxBytes - bytes), isFirst: bytes == 0);
             bytes += each.Records.Length;
@@ -118,27 +118,27 @@ internal sealed class FetchCalls(LocalBroker broker)
         return isOver || bytes >= wanted;
     }
 
-    private FetchResponse ToResponse(List<Asked> asked, Answer answer)
+    private FetchResponse ToResponse(List<PartitionFetch> fetches, PendingResponse pending)
     {
         var response = new FetchResponse
         {
-            Responses = [.. asked.GroupBy(static a => a.Topic).Select(static t => new FetchedTopic
+            Responses = [.. fetches.GroupBy(static a => a.Topic).Select(static t => new FetchedTopic
             {
                 Name = t.Key.Name,
                 TopicId = t.Key.TopicId,
                 Partitions = [.. t.Select(static a => a.ToResponse())],
             })],
         };
-        if (asked.Exists(static a => a.Records.Error == KafkaError.NotLeader))
+        if (fetches.Exists(static a => a.Records.Error == KafkaError.NotLeader))
         {
-            response.NodeEndpoints = [.. new AddressBook(broker, answer.Connection.Peer).All.Select(
+            response.NodeEndpoints = [.. new AddressBook(broker, pending.Connection.Peer).All.Select(
                 static b => new FetchEndpoint { NodeId = b.Id, Host = b.Host, Port = b.Port })];
         }
 
         return response;
     }
 
-    private sealed class Asked(FetchTopic topic, FetchPartition partition, Replica? replica, Topic? known, short error)
+    private sealed class PartitionFetch(FetchTopic topic, FetchPartition partition, Replica? replica, Topic? known, short error)
     {
         public FetchTopic Topic => topic;
 

@@ -23,7 +23,7 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
     public string? LastUser => _login.User ?? _certified;
 
     /// <summary>The SASL step in progress; null if there is none.</summary>
-    public Task? UnderWay { get; private set; }
+    public Task? InProgress { get; private set; }
 
     /// <summary>Whether the next frames are SASL messages without a header.</summary>
     public bool TakesBareMessages { get; private set; }
@@ -42,15 +42,15 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
 
     /// <summary>Handles a request that belongs to a login.</summary>
     /// <returns>Whether it is one.</returns>
-    public bool Handle(Answer answer, ref KafkaReader reader)
+    public bool Handle(PendingResponse response, ref KafkaReader reader)
     {
-        UnderWay = null;
-        if (answer.Api.Key == ApiKeys.SaslHandshake)
+        InProgress = null;
+        if (response.Api.Key == ApiKeys.SaslHandshake)
         {
-            string mechanism = SaslHandshakeRequest.Read(ref reader, answer.Version).Mechanism;
+            string mechanism = SaslHandshakeRequest.Read(ref reader, response.Version).Mechanism;
             bool isOffered = _login.Choose(mechanism);
-            TakesBareMessages = isOffered && answer.Version == 0;
-            answer.End(new SaslHandshakeResponse
+            TakesBareMessages = isOffered && response.Version == 0;
+            response.Complete(new SaslHandshakeResponse
             {
                 ErrorCode = isOffered ? (short)0 : KafkaError.UnsupportedSaslMechanism,
                 Mechanisms = _login.Mechanisms,
@@ -58,50 +58,50 @@ internal sealed partial class LoginCalls(Authenticator authenticator, ClientPeer
             return true;
         }
 
-        if (answer.Api.Key != ApiKeys.SaslAuthenticate)
+        if (response.Api.Key != ApiKeys.SaslAuthenticate)
         {
             return false;
         }
 
-        UnderWay = AnswerAsync(answer, SaslAuthenticateRequest.Read(ref reader, answer.Version).AuthBytes);
+        InProgress = RespondAsync(response, SaslAuthenticateRequest.Read(ref reader, response.Version).AuthBytes);
         return true;
     }
 
     /// <summary>Handles a message without a header.</summary>
-    public void Handle(Answer answer, ReadOnlyMemory<byte> message) => UnderWay = AnswerBareAsync(answer, message);
+    public void Handle(PendingResponse response, ReadOnlyMemory<byte> message) => InProgress = RespondBareAsync(response, message);
 
-    private async Task AnswerAsync(Answer answer, ReadOnlyMemory<byte> message)
+    private async Task RespondAsync(PendingResponse response, ReadOnlyMemory<byte> message)
     {
-        (LoginResult result, string said) = await _login.TakeAsync(message, default);
+        (LoginResult result, string body) = await _login.TakeAsync(message, default);
         if (result == LoginResult.Later)
         {
-            answer.Connection.Close();
+            response.Connection.Close();
             return;
         }
 
         bool isRefused = result == LoginResult.Refused;
         using var outgoing = Outgoing.Defer();
-        answer.End(new SaslAuthenticateResponse
+        response.Complete(new SaslAuthenticateResponse
         {
             ErrorCode = isRefused ? KafkaError.SaslAuthenticationFailed : (short)0,
-            ErrorMessage = isRefused ? said : null,
-            AuthBytes = isRefused ? default : Encoding.UTF8.GetBytes(said),
+            ErrorMessage = isRefused ? body : null,
+            AuthBytes = isRefused ? default : Encoding.UTF8.GetBytes(body),
         });
     }
 
-    private async Task AnswerBareAsync(Answer answer, ReadOnlyMemory<byte> message)
+    private async Task RespondBareAsync(PendingResponse response, ReadOnlyMemory<byte> message)
     {
-        (LoginResult result, string said) = await _login.TakeAsync(message, default);
-        TakesBareMessages = result == LoginResult.GoesOn;
+        (LoginResult result, string body) = await _login.TakeAsync(message, default);
+        TakesBareMessages = result == LoginResult.Continue;
         if (result is LoginResult.Refused or LoginResult.Later)
         {
             // The protocol has no way to report the error.
-            answer.Connection.Close();
+            response.Connection.Close();
             return;
         }
 
         using var outgoing = Outgoing.Defer();
-        answer.End(Encoding.UTF8.GetBytes(said));
+        response.Complete(Encoding.UTF8.GetBytes(body));
     }
 
     [LoggerMessage(EventId = 2626, Level = LogLevel.Warning,

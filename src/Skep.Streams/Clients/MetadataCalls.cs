@@ -17,21 +17,21 @@ internal sealed class MetadataCalls(LocalBroker broker)
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Lists the supported APIs. A client that uses a later version gets a version 0 response, and retries.</summary>
-    public static void Handle(Answer answer, ApiVersionsRequest? request) => answer.End(request is null
+    public static void Handle(PendingResponse pending, ApiVersionsRequest? request) => pending.Complete(request is null
         ? new ApiVersionsResponse
         {
             ErrorCode = KafkaError.UnsupportedVersion,
             ApiKeys = [.. ServedApis.List.Where(static a => a.ApiKey == ApiKeys.ApiVersions)],
         }
-        : IsName(request.ClientSoftwareName, answer.Version) && IsName(request.ClientSoftwareVersion, answer.Version)
+        : IsName(request.ClientSoftwareName, pending.Version) && IsName(request.ClientSoftwareVersion, pending.Version)
             ? new ApiVersionsResponse { ApiKeys = ServedApis.List }
             : new ApiVersionsResponse { ErrorCode = KafkaError.InvalidRequest });
 
-    public async Task HandleAsync(Answer answer, MetadataRequest request)
+    public async Task HandleAsync(PendingResponse pending, MetadataRequest request)
     {
         await broker.WaitUntilServingAsync();
-        short version = answer.Version;
-        Caller caller = answer.Connection.Caller;
+        short version = pending.Version;
+        Caller caller = pending.Connection.Caller;
         bool wantsAll = request.Topics is null || (version == 0 && request.Topics.Length == 0);
         bool mayCreate = (version < FirstVersionWithCreation || request.AllowAutoTopicCreation)
             && broker.Metadata.Defaults.AutoCreatesTopics;
@@ -45,15 +45,15 @@ internal sealed class MetadataCalls(LocalBroker broker)
         if (broker.Self is not { } self || !now.IsAlive(self.Id))
         {
             // Clients would believe a response without brokers or topics, and fail their records. This makes them try another broker.
-            answer.Connection.Close();
+            pending.Connection.Close();
             return;
         }
 
         CallerRights rights = now.Access.Of(caller);
-        MetadataTopic Find(MetadataTopicName asked)
+        MetadataTopic Find(MetadataTopicName requested)
         {
-            string? name = NameOf(asked);
-            Topic? topic = name is null ? now.Find(asked.TopicId) : now.Find(name);
+            string? name = NameOf(requested);
+            Topic? topic = name is null ? now.Find(requested.TopicId) : now.Find(name);
             StreamsOperation needed = topic is null && mayCreate ? StreamsOperation.Create : StreamsOperation.Describe;
             short error = !broker.Guard.MayForTopic(caller, needed, topic?.Name ?? name ?? "") ? KafkaError.TopicAuthorizationFailed
                 : topic is not null ? (short)0
@@ -63,7 +63,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
             return error == 0 ? Describe(now, topic!, request, rights) : new MetadataTopic
             {
                 Name = name ?? (version < FirstVersionWithoutNames ? "" : null),
-                TopicId = asked.TopicId,
+                TopicId = requested.TopicId,
                 ErrorCode = error,
             };
         }
@@ -73,9 +73,9 @@ internal sealed class MetadataCalls(LocalBroker broker)
                 t => rights.Allow(StreamsOperation.Describe, StreamsResource.Topic, t.Name)).Select(t => Describe(now, t, request, rights))
             : request.Topics!.Select(Find);
         using var outgoing = Outgoing.Defer();
-        answer.End(new MetadataResponse
+        pending.Complete(new MetadataResponse
         {
-            Brokers = [.. new AddressBook(broker, answer.Connection.Peer).All.Select(
+            Brokers = [.. new AddressBook(broker, pending.Connection.Peer).All.Select(
                 static b => new MetadataBroker { NodeId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Rack })],
             ClusterId = self.ClusterId,
             ControllerId = self.Id,
@@ -85,10 +85,10 @@ internal sealed class MetadataCalls(LocalBroker broker)
     }
 
     /// <summary>Every broker forwards group requests to the managers, so this one names itself as the coordinator.</summary>
-    public void Handle(Answer answer, FindCoordinatorRequest request)
+    public void Handle(PendingResponse pending, FindCoordinatorRequest request)
     {
         const sbyte OfGroup = 0, OfTransaction = 1;
-        (string host, int port) = new AddressBook(broker, answer.Connection.Peer).Here;
+        (string host, int port) = new AddressBook(broker, pending.Connection.Peer).Here;
         bool isKnown = broker.Self is not null && request.KeyType == OfGroup;
 
         // Only with this error do both Java's client and librdkafka fail immediately and show the message.
@@ -99,7 +99,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
             : request.KeyType == OfTransaction ? "Skep has no transactions, whatever the permissions: remove the setting transactional.id"
             : "Skep has no share groups, whatever the permissions: use a consumer group";
         (int id, host, port) = isKnown ? (broker.Self!.Id, host, port) : (-1, "", -1);
-        answer.End(new FindCoordinatorResponse
+        pending.Complete(new FindCoordinatorResponse
         {
             ErrorCode = error,
             ErrorMessage = message,
@@ -118,28 +118,28 @@ internal sealed class MetadataCalls(LocalBroker broker)
         });
     }
 
-    public void Handle(Answer answer, DescribeClusterRequest request)
+    public void Handle(PendingResponse pending, DescribeClusterRequest request)
     {
         const sbyte Brokers = 1;
         const short MismatchedEndpointType = 114;
-        answer.End(request.EndpointType != Brokers
+        pending.Complete(request.EndpointType != Brokers
             ? new DescribeClusterResponse { ErrorCode = MismatchedEndpointType, ErrorMessage = "only brokers are served", ClusterId = "" }
             : new DescribeClusterResponse
             {
                 ClusterId = broker.Self?.ClusterId ?? "",
                 ControllerId = broker.Self?.Id ?? -1,
-                Brokers = [.. new AddressBook(broker, answer.Connection.Peer).All.Select(
+                Brokers = [.. new AddressBook(broker, pending.Connection.Peer).All.Select(
                     static b => new ClusterBroker { BrokerId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Rack })],
             });
     }
 
-    public void Handle(Answer answer, DescribeTopicPartitionsRequest request)
+    public void Handle(PendingResponse pending, DescribeTopicPartitionsRequest request)
     {
         const int MaxPartitions = 2000;
         StreamsMetadata now = broker.Metadata;
         int left = Math.Clamp(request.ResponsePartitionLimit, 1, MaxPartitions);
         var response = new DescribeTopicPartitionsResponse { Topics = [] };
-        Caller caller = answer.Connection.Caller;
+        Caller caller = pending.Connection.Caller;
         CallerRights rights = now.Access.Of(caller);
         IEnumerable<string> names = request.Topics.Length > 0 ? request.Topics.Select(static t => t.Name)
             : now.Names.Keys.Where(n => rights.Allow(StreamsOperation.Describe, StreamsResource.Topic, n));
@@ -185,11 +185,12 @@ internal sealed class MetadataCalls(LocalBroker broker)
             }
         }
 
-        answer.End(response);
+        pending.Complete(response);
     }
 
     // Null if the client requests the topic by id. Java's client then sends an empty name.
-    private static string? NameOf(MetadataTopicName asked) => asked.Name is "" && asked.TopicId != default ? null : asked.Name;
+    private static string? NameOf(MetadataTopicName requested) =>
+        requested.Name is "" && requested.TopicId != default ? null : requested.Name;
 
     private static bool IsName(string name, short version) =>
         version < 3 || (name.Length > 0 && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.')
@@ -254,7 +255,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
             Topics = [.. missing.Select(static n =>
                 new Kafka.CreateTopic { Name = n, NumPartitions = -1, ReplicationFactor = -1, Assignments = [], Configs = [] })],
         };
-        ReadOnlyMemory<byte> response = await broker.Managers.AskAsync(new KafkaCall
+        ReadOnlyMemory<byte> response = await broker.Managers.ForwardAsync(new KafkaCall
         {
             ApiKey = CreateTopicsRequest.Api.Key,
             ApiVersion = Version,

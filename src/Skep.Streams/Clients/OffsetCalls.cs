@@ -10,16 +10,16 @@ namespace Skep.Streams.Clients;
 /// <summary>Handles offset lookups and DeleteRecords.</summary>
 internal sealed class OffsetCalls(LocalBroker broker)
 {
-    public void Handle(Answer answer, ListOffsetsRequest request) => answer.End(new ListOffsetsResponse
+    public void Handle(PendingResponse response, ListOffsetsRequest request) => response.Complete(new ListOffsetsResponse
     {
         Topics = [.. request.Topics.Select(t => new ListedTopic
         {
             Name = t.Name,
             Partitions = [.. t.Partitions.Select(p =>
             {
-                (Replica? replica, short error) = Find(answer, StreamsOperation.Describe, t.Name, p.Index);
+                (Replica? replica, short error) = Find(response, StreamsOperation.Describe, t.Name, p.Index);
                 error = error != 0 ? error : t.Partitions.Count(q => q.Index == p.Index) > 1 ? KafkaError.InvalidRequest
-                    : p.Timestamp < MinTime(answer.Version) ? KafkaError.UnsupportedVersion : (short)0;
+                    : p.Timestamp < MinTime(response.Version) ? KafkaError.UnsupportedVersion : (short)0;
                 (short Error, long Offset, long Timestamp, int LeaderEpoch) found =
                     error != 0 ? (error, -1, -1, -1) : replica!.FindOffset(p.Timestamp, p.CurrentLeaderEpoch);
                 return new ListedPartition
@@ -35,41 +35,42 @@ internal sealed class OffsetCalls(LocalBroker broker)
     });
 
     /// <summary>Deletes records, and responds when all in-sync replicas have.</summary>
-    public async Task HandleAsync(Answer answer, DeleteRecordsRequest request)
+    public async Task HandleAsync(PendingResponse response, DeleteRecordsRequest request)
     {
         TimeSpan expires = broker.Now + TimeSpan.FromMilliseconds(Math.Clamp(request.TimeoutMs, 1_000, 300_000));
         Task<DeletedRecordsPartition[]>[] topics;
         using (Outgoing.Defer())
         {
             topics = [.. request.Topics.Select(
-                t => Task.WhenAll(t.Partitions.Select(p => DeleteAsync(answer, t.Name, p.Index, p.Offset, expires))))];
+                t => Task.WhenAll(t.Partitions.Select(p => DeleteAsync(response, t.Name, p.Index, p.Offset, expires))))];
         }
 
         DeletedRecordsPartition[][] deleted = await Task.WhenAll(topics);
         using var outgoing = Outgoing.Defer();
-        answer.End(new DeleteRecordsResponse
+        response.Complete(new DeleteRecordsResponse
         {
             Topics = [.. request.Topics.Zip(deleted, static (t, d) => new DeletedRecordsTopic { Name = t.Name, Partitions = d })],
         });
     }
 
-    public void Handle(Answer answer, OffsetForLeaderEpochRequest request) => answer.End(new OffsetForLeaderEpochResponse
+    public void Handle(PendingResponse response, OffsetForLeaderEpochRequest request) => response.Complete(new OffsetForLeaderEpochResponse
     {
         Topics = [.. request.Topics.Select(t => new EpochEndTopic
         {
             Name = t.Name,
             Partitions = [.. t.Partitions.Select(p =>
             {
-                (Replica? replica, short error) = Find(answer, StreamsOperation.Describe, t.Name, p.Index);
+                (Replica? replica, short error) = Find(response, StreamsOperation.Describe, t.Name, p.Index);
                 (error, int epoch, long end) = error != 0 ? (error, -1, -1) : replica!.EndOf(p.LeaderEpoch, p.CurrentLeaderEpoch);
                 return new EpochEndPartition { Index = p.Index, ErrorCode = error, LeaderEpoch = epoch, EndOffset = end };
             })],
         })],
     });
 
-    private async Task<DeletedRecordsPartition> DeleteAsync(Answer answer, string topic, int index, long offset, TimeSpan expires)
+    private async Task<DeletedRecordsPartition> DeleteAsync(
+        PendingResponse response, string topic, int index, long offset, TimeSpan expires)
     {
-        (Replica? replica, short error) = Find(answer, StreamsOperation.Delete, topic, index);
+        (Replica? replica, short error) = Find(response, StreamsOperation.Delete, topic, index);
         (long start, error) = error != 0 ? (-1, error) : replica!.Delete(offset);
         if (error == 0)
         {
@@ -81,8 +82,8 @@ internal sealed class OffsetCalls(LocalBroker broker)
         return new DeletedRecordsPartition { Index = index, ErrorCode = error, LowWatermark = error == 0 ? start : -1 };
     }
 
-    private (Replica? Replica, short Error) Find(Answer answer, StreamsOperation operation, string name, int index) =>
-        !broker.Guard.May(answer.Connection.Caller, operation, StreamsResource.Topic, name) ? (null, KafkaError.TopicAuthorizationFailed)
+    private (Replica? Replica, short Error) Find(PendingResponse response, StreamsOperation operation, string name, int index) =>
+        !broker.Guard.May(response.Connection.Caller, operation, StreamsResource.Topic, name) ? (null, KafkaError.TopicAuthorizationFailed)
         : broker.Metadata.Find(name) is not { } topic || index < 0 || index >= topic.Partitions.Length
             ? (null, KafkaError.UnknownTopicOrPartition)
         : broker.Find(new PartitionId(topic.Id, index)) is { } replica ? (replica, (short)0)
@@ -104,6 +105,6 @@ internal sealed class OffsetCalls(LocalBroker broker)
 
         public Task<short> Done => _done.Task;
 
-        protected override void OnEnd() => _done.SetResult(Error);
+        protected override void OnComplete() => _done.SetResult(Error);
     }
 }

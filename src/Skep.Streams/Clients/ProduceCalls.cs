@@ -12,15 +12,15 @@ internal sealed class ProduceCalls(LocalBroker broker)
 {
     private const short FirstVersionWithIds = 13;
 
-    public void Handle(Answer answer, ProduceRequest request)
+    public void Handle(PendingResponse pending, ProduceRequest request)
     {
-        var call = new ProduceCall(broker, answer, request);
+        var call = new ProduceCall(broker, pending, request);
         long nowMs = broker.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        Caller caller = answer.Connection.Caller;
+        Caller caller = pending.Connection.Caller;
         TimeSpan expires = broker.Now + TimeSpan.FromMilliseconds(Math.Clamp(request.TimeoutMs, 1, int.MaxValue));
         foreach (ProduceTopic topic in request.Topics)
         {
-            Topic? known = answer.Version >= FirstVersionWithIds ? broker.Metadata.Find(topic.TopicId) : broker.Metadata.Find(topic.Name);
+            Topic? known = pending.Version >= FirstVersionWithIds ? broker.Metadata.Find(topic.TopicId) : broker.Metadata.Find(topic.Name);
             bool may = broker.Guard.May(caller, StreamsOperation.Write, StreamsResource.Topic, known?.Name ?? topic.Name);
             foreach (ProducePartition partition in topic.Partitions)
             {
@@ -28,24 +28,24 @@ internal sealed class ProduceCalls(LocalBroker broker)
                 call.Parts.Add(part);
                 if (request.Acks is not (-1 or 0 or 1))
                 {
-                    part.End(KafkaError.InvalidRequiredAcks, $"acks = {request.Acks}: expected 0, 1 or -1 (all)");
+                    part.Complete(KafkaError.InvalidRequiredAcks, $"acks = {request.Acks}: expected 0, 1 or -1 (all)");
                 }
                 else if (!may)
                 {
-                    part.End(KafkaError.TopicAuthorizationFailed);
+                    part.Complete(KafkaError.TopicAuthorizationFailed);
                 }
                 else if (known is null || partition.Index < 0 || partition.Index >= known.Partitions.Length)
                 {
-                    part.End(known is null && answer.Version >= FirstVersionWithIds ? KafkaError.UnknownTopicId
+                    part.Complete(known is null && pending.Version >= FirstVersionWithIds ? KafkaError.UnknownTopicId
                         : KafkaError.UnknownTopicOrPartition);
                 }
                 else if (broker.Find(new PartitionId(known.Id, partition.Index)) is not { Leads: true } replica)
                 {
-                    part.End(KafkaError.NotLeader);
+                    part.Complete(KafkaError.NotLeader);
                 }
                 else
                 {
-                    Append(replica, known, partition, request.Acks, answer.Version, nowMs, expires, part);
+                    Append(replica, known, partition, request.Acks, pending.Version, nowMs, expires, part);
                     if (part.Error == 0)
                     {
                         broker.Traffic.Of(known.Id).Produced(partition.Records.GetValueOrDefault().Span);
@@ -65,7 +65,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
         (short error, string? message) = BatchCheck.Check(records.Span, version, topic.Settings, nowMs);
         if (error != 0)
         {
-            part.End(error, message);
+            part.Complete(error, message);
             return;
         }
 
@@ -79,7 +79,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
     }
 
     // The response is sent when all partitions have completed.
-    private sealed class ProduceCall(LocalBroker broker, Answer answer, ProduceRequest request)
+    private sealed class ProduceCall(LocalBroker broker, PendingResponse pending, ProduceRequest request)
     {
         // One for the request itself, so that it does not end while it is read.
         private int _left = 1;
@@ -97,16 +97,16 @@ internal sealed class ProduceCalls(LocalBroker broker)
 
             if (request.Acks != 0)
             {
-                answer.End(ToResponse());
+                pending.Complete(ToResponse());
                 return;
             }
 
             if (Parts.Exists(static p => p.Error != 0))
             {
-                answer.Connection.Close();
+                pending.Connection.Close();
             }
 
-            answer.End();
+            pending.Complete();
         }
 
         private ProduceResponse ToResponse()
@@ -122,7 +122,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
             };
             if (Parts.Exists(static p => p.Error == KafkaError.NotLeader))
             {
-                response.NodeEndpoints = [.. new AddressBook(broker, answer.Connection.Peer).All.Select(
+                response.NodeEndpoints = [.. new AddressBook(broker, pending.Connection.Peer).All.Select(
                     static b => new ProduceEndpoint { NodeId = b.Id, Host = b.Host, Port = b.Port })];
             }
 
@@ -166,6 +166,6 @@ internal sealed class ProduceCalls(LocalBroker broker)
             return response;
         }
 
-        protected override void OnEnd() => _call.Done();
+        protected override void OnComplete() => _call.Done();
     }
 }

@@ -32,18 +32,18 @@ internal sealed class ProducerIds(LocalBroker broker)
         }
     }
 
-    public async Task HandleAsync(Answer answer, InitProducerIdRequest request)
+    public async Task HandleAsync(PendingResponse response, InitProducerIdRequest request)
     {
         if (request.TransactionalId is not null)
         {
             // Skep has no transactions; on this error clients report that the broker does not support them.
-            answer.End(new InitProducerIdResponse { ErrorCode = KafkaError.UnsupportedVersion });
+            response.Complete(new InitProducerIdResponse { ErrorCode = KafkaError.UnsupportedVersion });
             return;
         }
 
         long? id = await NextAsync();
         using var outgoing = Outgoing.Defer();
-        answer.End(new InitProducerIdResponse
+        response.Complete(new InitProducerIdResponse
         {
             ErrorCode = id is null ? KafkaError.CoordinatorNotAvailable : (short)0,
             ProducerId = id ?? -1,
@@ -84,13 +84,13 @@ internal sealed class ProducerIds(LocalBroker broker)
     private async Task<bool> TakeBlockAsync()
     {
         const short Version = 2;
-        ReadOnlyMemory<byte> said = await broker.Managers.AskAsync(new KafkaCall
+        ReadOnlyMemory<byte> message = await broker.Managers.ForwardAsync(new KafkaCall
         {
             ApiKey = InitProducerIdRequest.Api.Key,
             ApiVersion = Version,
             Body = Google.Protobuf.ByteString.CopyFrom(Call.Write(new InitProducerIdRequest(), Version).Span),
         });
-        if (said.IsEmpty || Read(said, Version) is not { ErrorCode: 0 } block)
+        if (message.IsEmpty || Read(message, Version) is not { ErrorCode: 0 } block)
         {
             return false;
         }

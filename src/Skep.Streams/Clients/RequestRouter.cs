@@ -32,68 +32,68 @@ internal sealed class RequestRouter(LocalBroker broker)
     public TimeSpan Now => broker.Now;
 
     /// <summary>Measures a request whose response has been written.</summary>
-    public void Responded(Answer answer) => broker.Traffic.Responded(answer.Api, Now - answer.ReadAt);
+    public void Responded(PendingResponse response) => broker.Traffic.Responded(response.Api, Now - response.ReadAt);
 
     /// <summary>Handles a request. Handlers copy whatever they need of the frame after this returns.</summary>
-    /// <param name="answer">Completed now or later.</param>
+    /// <param name="response">Completed now or later.</param>
     /// <param name="reader">At the request's body.</param>
     /// <param name="frame">The frame, into which a leader writes offsets.</param>
     /// <param name="isKnown">Whether the version is served; false only for ApiVersions.</param>
-    public void Handle(Answer answer, ref KafkaReader reader, Memory<byte> frame, bool isKnown)
+    public void Handle(PendingResponse response, ref KafkaReader reader, Memory<byte> frame, bool isKnown)
     {
-        short version = answer.Version;
-        switch (answer.Api.Key)
+        short version = response.Version;
+        switch (response.Api.Key)
         {
             case ApiKeys.Produce:
-                _produce.Handle(answer, ProduceRequest.Read(ref reader, version));
+                _produce.Handle(response, ProduceRequest.Read(ref reader, version));
                 break;
             case ApiKeys.Fetch:
-                _ = CloseIfFailedAsync(answer, _fetch.HandleAsync(answer, FetchRequest.Read(ref reader, version)));
+                _ = CloseIfFailedAsync(response, _fetch.HandleAsync(response, FetchRequest.Read(ref reader, version)));
                 break;
             case ApiKeys.ListOffsets:
-                _offsets.Handle(answer, ListOffsetsRequest.Read(ref reader, version));
+                _offsets.Handle(response, ListOffsetsRequest.Read(ref reader, version));
                 break;
             case ApiKeys.Metadata:
-                _ = CloseIfFailedAsync(answer, _metadata.HandleAsync(answer, MetadataRequest.Read(ref reader, version)));
+                _ = CloseIfFailedAsync(response, _metadata.HandleAsync(response, MetadataRequest.Read(ref reader, version)));
                 break;
             case ApiKeys.FindCoordinator:
-                _metadata.Handle(answer, FindCoordinatorRequest.Read(ref reader, version));
+                _metadata.Handle(response, FindCoordinatorRequest.Read(ref reader, version));
                 break;
-            case ApiKeys.ListGroups when !new AddressBook(broker, answer.Connection.Peer).ListsGroups:
-                answer.End(new ListGroupsResponse { Groups = [] });
+            case ApiKeys.ListGroups when !new AddressBook(broker, response.Connection.Peer).ListsGroups:
+                response.Complete(new ListGroupsResponse { Groups = [] });
                 break;
             case ApiKeys.ApiVersions:
-                MetadataCalls.Handle(answer, isKnown ? ApiVersionsRequest.Read(ref reader, version) : null);
+                MetadataCalls.Handle(response, isKnown ? ApiVersionsRequest.Read(ref reader, version) : null);
                 break;
             case ApiKeys.DeleteRecords:
-                _ = CloseIfFailedAsync(answer, _offsets.HandleAsync(answer, DeleteRecordsRequest.Read(ref reader, version)));
+                _ = CloseIfFailedAsync(response, _offsets.HandleAsync(response, DeleteRecordsRequest.Read(ref reader, version)));
                 break;
             case ApiKeys.InitProducerId:
-                _ = CloseIfFailedAsync(answer, _producerIds.HandleAsync(answer, InitProducerIdRequest.Read(ref reader, version)));
+                _ = CloseIfFailedAsync(response, _producerIds.HandleAsync(response, InitProducerIdRequest.Read(ref reader, version)));
                 break;
             case ApiKeys.OffsetForLeaderEpoch:
-                _offsets.Handle(answer, OffsetForLeaderEpochRequest.Read(ref reader, version));
+                _offsets.Handle(response, OffsetForLeaderEpochRequest.Read(ref reader, version));
                 break;
             case ApiKeys.DescribeConfigs:
-                _describe.Handle(answer, DescribeConfigsRequest.Read(ref reader, version));
+                _describe.Handle(response, DescribeConfigsRequest.Read(ref reader, version));
                 break;
             case ApiKeys.DescribeLogDirs:
-                _describe.Handle(answer, DescribeLogDirsRequest.Read(ref reader, version));
+                _describe.Handle(response, DescribeLogDirsRequest.Read(ref reader, version));
                 break;
             case ApiKeys.DescribeCluster:
-                _metadata.Handle(answer, DescribeClusterRequest.Read(ref reader, version));
+                _metadata.Handle(response, DescribeClusterRequest.Read(ref reader, version));
                 break;
             case ApiKeys.DescribeTopicPartitions:
-                _metadata.Handle(answer, DescribeTopicPartitionsRequest.Read(ref reader, version));
+                _metadata.Handle(response, DescribeTopicPartitionsRequest.Read(ref reader, version));
                 break;
             default:
-                _ = CloseIfFailedAsync(answer, AskManagersAsync(answer, frame[^reader.Left..]));
+                _ = CloseIfFailedAsync(response, ForwardAsync(response, frame[^reader.Left..]));
                 break;
         }
     }
 
     // Without a response, those to all later requests would be blocked.
-    private async Task CloseIfFailedAsync(Answer answer, Task handling)
+    private async Task CloseIfFailedAsync(PendingResponse response, Task handling)
     {
         try
         {
@@ -102,36 +102,36 @@ internal sealed class RequestRouter(LocalBroker broker)
         catch (ObjectDisposedException)
         {
             // The broker stops.
-            answer.Connection.Close();
+            response.Connection.Close();
         }
         catch (Exception e)
         {
-            broker.Faults.Unexpected($"the connection of a client's {answer.Api.Name} request", e);
-            answer.Connection.Close();
+            broker.Faults.Unexpected($"the connection of a client's {response.Api.Name} request", e);
+            response.Connection.Close();
         }
     }
 
     // The managers handle consumer groups and topic changes.
-    private async Task AskManagersAsync(Answer answer, ReadOnlyMemory<byte> body)
+    private async Task ForwardAsync(PendingResponse response, ReadOnlyMemory<byte> body)
     {
         var call = new KafkaCall
         {
-            ApiKey = answer.Api.Key,
-            ApiVersion = answer.Version,
+            ApiKey = response.Api.Key,
+            ApiVersion = response.Version,
             Body = ByteString.CopyFrom(body.Span),
-            ClientId = answer.Connection.ClientId,
-            ClientHost = "/" + answer.Connection.Peer.Host,
-            User = answer.Connection.Caller.User,
+            ClientId = response.Connection.ClientId,
+            ClientHost = "/" + response.Connection.Peer.Host,
+            User = response.Connection.Caller.User,
         };
-        ReadOnlyMemory<byte> said = await broker.Managers.AskAsync(call);
-        if (said.IsEmpty)
+        ReadOnlyMemory<byte> message = await broker.Managers.ForwardAsync(call);
+        if (message.IsEmpty)
         {
             // The client reconnects and retries.
-            answer.Connection.Close();
+            response.Connection.Close();
             return;
         }
 
         using var outgoing = Outgoing.Defer();
-        answer.End(said);
+        response.Complete(message);
     }
 }

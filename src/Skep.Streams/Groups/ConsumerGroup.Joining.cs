@@ -15,10 +15,10 @@ internal sealed partial class ConsumerGroup
     /// <param name="client">The client's own name and its address.</param>
     /// <param name="newId">The id for a new member.</param>
     /// <param name="defaults">Has the bounds of the session timeout.</param>
-    /// <param name="answer">Called once with the response.</param>
+    /// <param name="respond">Called once with the response.</param>
     public void Join(
         JoinGroupRequest request, short version, (string Id, string Host) client, string newId, ClusterDefaults defaults, TimeSpan now,
-        Action<JoinGroupResponse> answer)
+        Action<JoinGroupResponse> respond)
     {
         var protocols = request.Protocols.Select(
             static p => new GroupProtocol { Name = p.Name, Metadata = ByteString.CopyFrom(p.Metadata.Span) }).ToList();
@@ -26,7 +26,7 @@ internal sealed partial class ConsumerGroup
         short error = Refusal(request, known, defaults);
         if (error != 0)
         {
-            answer(new JoinGroupResponse { ErrorCode = error, MemberId = request.MemberId });
+            respond(new JoinGroupResponse { ErrorCode = error, MemberId = request.MemberId });
             return;
         }
 
@@ -34,7 +34,7 @@ internal sealed partial class ConsumerGroup
         {
             // This way a lost response leaves no member that the others would wait for.
             _expected[newId] = now + TimeSpan.FromMilliseconds(request.SessionTimeoutMs);
-            answer(new JoinGroupResponse { ErrorCode = KafkaError.MemberIdRequired, MemberId = newId });
+            respond(new JoinGroupResponse { ErrorCode = KafkaError.MemberIdRequired, MemberId = newId });
             return;
         }
 
@@ -52,7 +52,7 @@ internal sealed partial class ConsumerGroup
         };
         if (known is not null && known.State.Id != state.Id)
         {
-            Replace(known, state, version, now, answer);
+            Replace(known, state, version, now, respond);
             return;
         }
 
@@ -61,11 +61,11 @@ internal sealed partial class ConsumerGroup
         Member member = known ?? new Member(state, now);
         (member.State, member.Heard) = (state, now);
         _members[state.Id] = member;
-        AnswerJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.UnknownMemberId }); // it rejoined on another connection
-        member.Joining = answer;
+        RespondToJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.UnknownMemberId }); // it rejoined on another connection
+        member.Joining = respond;
         if (isUnchanged && (Phase == GroupPhase.CompletingRebalance || (Phase == GroupPhase.Stable && !isLeader)))
         {
-            AnswerJoin(member, Joined(member));
+            RespondToJoin(member, Joined(member));
             return;
         }
 
@@ -103,16 +103,16 @@ internal sealed partial class ConsumerGroup
     }
 
     // A static member has restarted. It keeps its partitions without a rebalance, unless its topics or the group's protocol change.
-    private void Replace(Member member, GroupMember state, short version, TimeSpan now, Action<JoinGroupResponse> answer)
+    private void Replace(Member member, GroupMember state, short version, TimeSpan now, Action<JoinGroupResponse> respond)
     {
         string former = member.State.Id;
         bool isLeader = Leader == former;
         bool hasOtherTopics = ProtocolType == Subscription.ProtocolType && Subscription.TopicsOf([member.State]) is { } before
             && Subscription.TopicsOf([state]) is { } after && !before.SetEquals(after);
-        AnswerJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.FencedInstanceId });
-        Answer(member, KafkaError.FencedInstanceId);
+        RespondToJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.FencedInstanceId });
+        Respond(member, KafkaError.FencedInstanceId);
         _members.Remove(former);
-        (member.State, member.Heard, member.Joining) = (state, now, answer);
+        (member.State, member.Heard, member.Joining) = (state, now, respond);
         _members[state.Id] = member;
         Leader = isLeader ? state.Id : Leader;
         if (Phase == GroupPhase.Stable && !hasOtherTopics && Vote() == Protocol)
@@ -129,7 +129,7 @@ internal sealed partial class ConsumerGroup
                 (response.Leader, response.Members) = (former, []);
             }
 
-            AnswerJoin(member, response);
+            RespondToJoin(member, response);
             return;
         }
 
@@ -152,7 +152,7 @@ internal sealed partial class ConsumerGroup
         _waitsUntil = isFirst ? now + FirstWait : now;
         foreach (Member member in _members.Values)
         {
-            Answer(member, KafkaError.RebalanceInProgress);
+            Respond(member, KafkaError.RebalanceInProgress);
         }
     }
 
@@ -184,7 +184,7 @@ internal sealed partial class ConsumerGroup
         foreach (Member member in _members.Values.Where(static m => m.Joining is not null).ToArray())
         {
             member.Heard = now;
-            AnswerJoin(member, Joined(member));
+            RespondToJoin(member, Joined(member));
         }
     }
 

@@ -114,7 +114,7 @@ internal sealed partial class ConsumerGroup(string id)
         Phase = error == 0 ? GroupPhase.Stable : Phase;
         foreach (Member member in _members.Values)
         {
-            Answer(member, error);
+            Respond(member, error);
         }
     }
 
@@ -149,7 +149,7 @@ internal sealed partial class ConsumerGroup(string id)
     }
 
     /// <summary>Handles SyncGroup: a member waits for its assignment, and the leader supplies all of them.</summary>
-    public void Sync(SyncGroupRequest request, TimeSpan now, Action<SyncGroupResponse> answer)
+    public void Sync(SyncGroupRequest request, TimeSpan now, Action<SyncGroupResponse> respond)
     {
         short error = Check(request.MemberId, request.GroupInstanceId, request.GenerationId, out Member? member);
         error = error != 0 ? error
@@ -159,16 +159,16 @@ internal sealed partial class ConsumerGroup(string id)
             : (short)0;
         if (error != 0)
         {
-            answer(new SyncGroupResponse { ErrorCode = error });
+            respond(new SyncGroupResponse { ErrorCode = error });
             return;
         }
 
         member!.Heard = now;
-        Answer(member, KafkaError.RebalanceInProgress); // it retried on another connection
-        member.Syncing = answer;
+        Respond(member, KafkaError.RebalanceInProgress); // it retried on another connection
+        member.Syncing = respond;
         if (Phase == GroupPhase.Stable)
         {
-            Answer(member, 0);
+            Respond(member, 0);
         }
         else if (member.State.Id == Leader)
         {
@@ -236,8 +236,8 @@ internal sealed partial class ConsumerGroup(string id)
     {
         foreach (Member member in _members.Values)
         {
-            AnswerJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.NotCoordinator });
-            Answer(member, KafkaError.NotCoordinator);
+            RespondToJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.NotCoordinator });
+            Respond(member, KafkaError.NotCoordinator);
         }
     }
 
@@ -263,8 +263,8 @@ internal sealed partial class ConsumerGroup(string id)
     private void Remove(Member member, TimeSpan now)
     {
         _members.Remove(member.State.Id);
-        AnswerJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.UnknownMemberId });
-        Answer(member, KafkaError.UnknownMemberId);
+        RespondToJoin(member, new JoinGroupResponse { ErrorCode = KafkaError.UnknownMemberId });
+        Respond(member, KafkaError.UnknownMemberId);
         if (_members.Count == 0)
         {
             (Phase, Leader, Protocol, MustStore) = (GroupPhase.Empty, "", "", true);
@@ -280,11 +280,11 @@ internal sealed partial class ConsumerGroup(string id)
         }
     }
 
-    private void Answer(Member member, short error)
+    private void Respond(Member member, short error)
     {
-        Action<SyncGroupResponse>? answer = member.Syncing;
+        Action<SyncGroupResponse>? respond = member.Syncing;
         member.Syncing = null;
-        answer?.Invoke(new SyncGroupResponse
+        respond?.Invoke(new SyncGroupResponse
         {
             ErrorCode = error,
             ProtocolType = ProtocolType,
@@ -293,10 +293,10 @@ internal sealed partial class ConsumerGroup(string id)
         });
     }
 
-    private static void AnswerJoin(Member member, JoinGroupResponse response)
+    private static void RespondToJoin(Member member, JoinGroupResponse response)
     {
-        Action<JoinGroupResponse>? answer = member.Joining;
+        Action<JoinGroupResponse>? respond = member.Joining;
         member.Joining = null;
-        answer?.Invoke(response);
+        respond?.Invoke(response);
     }
 }

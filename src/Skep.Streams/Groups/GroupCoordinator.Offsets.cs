@@ -163,12 +163,12 @@ internal sealed partial class GroupCoordinator
 
     // Without a list of topics, all that the group has committed.
     private OffsetGroupTopic[] Offsets(
-        StreamsMetadata topics, string id, IEnumerable<(Topic? Topic, string Name, Guid Id, int[] Partitions)>? asked, short error)
+        StreamsMetadata topics, string id, IEnumerable<(Topic? Topic, string Name, Guid Id, int[] Partitions)>? requested, short error)
     {
         StoredGroup group = table.Groups.GetValueOrDefault(id, StoredGroup.New);
-        asked ??= group.Offsets.Keys.GroupBy(static p => p.Topic).Where(t => topics.Find(t.Key) is not null)
+        requested ??= group.Offsets.Keys.GroupBy(static p => p.Topic).Where(t => topics.Find(t.Key) is not null)
             .Select(t => (topics.Find(t.Key), topics.Find(t.Key)!.Name, t.Key, t.Select(static p => p.Index).Order().ToArray()));
-        return [.. asked.Select(a => new OffsetGroupTopic
+        return [.. requested.Select(a => new OffsetGroupTopic
         {
             Name = a.Name,
             TopicId = a.Id,

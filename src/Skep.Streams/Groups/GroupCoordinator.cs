@@ -74,7 +74,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
 
     public Task<JoinGroupResponse> JoinAsync(JoinGroupRequest request, short version, string clientId, string clientHost)
     {
-        var answer = new TaskCompletionSource<JoinGroupResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var respond = new TaskCompletionSource<JoinGroupResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
             if (!Leads())
@@ -84,16 +84,16 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
 
             ConsumerGroup group = Get(request.GroupId);
             string newId = $"{(request.GroupInstanceId is { Length: > 0 } instance ? instance : clientId)}-{Guid.NewGuid()}";
-            group.Join(request, version, (clientId, clientHost), newId, metadata().Defaults, Now, r => answer.TrySetResult(r));
+            group.Join(request, version, (clientId, clientHost), newId, metadata().Defaults, Now, r => respond.TrySetResult(r));
             Store(group);
         }
 
-        return answer.Task;
+        return respond.Task;
     }
 
     public Task<SyncGroupResponse> SyncAsync(SyncGroupRequest request)
     {
-        var answer = new TaskCompletionSource<SyncGroupResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var respond = new TaskCompletionSource<SyncGroupResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
             if (!Leads())
@@ -102,11 +102,11 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
             }
 
             ConsumerGroup group = Get(request.GroupId);
-            group.Sync(request, Now, r => answer.TrySetResult(r));
+            group.Sync(request, Now, r => respond.TrySetResult(r));
             Store(group);
         }
 
-        return answer.Task;
+        return respond.Task;
     }
 
     public HeartbeatResponse Heartbeat(HeartbeatRequest request) => new()

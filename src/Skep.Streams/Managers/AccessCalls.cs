@@ -20,10 +20,10 @@ internal sealed class AccessCalls(
     private Task _lastCredentialChange = Task.CompletedTask;
 
     /// <summary>Handles a request; null if it belongs to another API.</summary>
-    public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
+    public async Task<ReadOnlyMemory<byte>?> HandleAsync(KafkaCall call)
     {
         Caller caller = Call.CallerOf(call);
-        IKafkaStructure? answer = call.ApiKey switch
+        IKafkaStructure? response = call.ApiKey switch
         {
             ApiKeys.DescribeAcls => Describe(caller, Call.Read<DescribeAclsRequest>(call)),
             ApiKeys.CreateAcls => await CreateAsync(caller, Call.Read<CreateAclsRequest>(call)),
@@ -33,7 +33,7 @@ internal sealed class AccessCalls(
                 await AlterAsync(caller, Call.Read<AlterUserScramCredentialsRequest>(call)),
             _ => null,
         };
-        return answer is null ? default(ReadOnlyMemory<byte>?) : Call.Write(answer, (short)call.ApiVersion);
+        return response is null ? default(ReadOnlyMemory<byte>?) : Call.Write(response, (short)call.ApiVersion);
     }
 
     private DescribeAclsResponse Describe(Caller caller, DescribeAclsRequest request)
@@ -76,17 +76,17 @@ internal sealed class AccessCalls(
     {
         bool may = guard.MayChangeAccess(caller);
         var created = new List<AclCreated>();
-        foreach (AclCreation asked in request.Creations)
+        foreach (AclCreation requested in request.Creations)
         {
-            string? refusal = !asked.Principal.StartsWith(UserPrefix, StringComparison.Ordinal)
-                ? $"the principal '{asked.Principal}': expected {UserPrefix}NAME"
-                : asked.PatternType is not (Literal or Prefixed) || asked.PermissionType is not (Deny or Allow)
+            string? refusal = !requested.Principal.StartsWith(UserPrefix, StringComparison.Ordinal)
+                ? $"the principal '{requested.Principal}': expected {UserPrefix}NAME"
+                : requested.PatternType is not (Literal or Prefixed) || requested.PermissionType is not (Deny or Allow)
                 ? "expected a literal or prefixed name, and a permission that allows or denies"
-                : asked.Principal[UserPrefix.Length..] is var user and not Right.All ? UserNames.Validate(user)
+                : requested.Principal[UserPrefix.Length..] is var user and not Right.All ? UserNames.Validate(user)
                 : null;
             Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
                 : refusal is not null ? new Outcome(KafkaError.InvalidRequest, refusal)
-                : await AddAsync(ToRight(asked));
+                : await AddAsync(ToRight(requested));
             created.Add(new AclCreated { ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
         }
 
@@ -137,7 +137,7 @@ internal sealed class AccessCalls(
 
         AccessState now = metadata().Access;
         bool HasCredentials(string user) => now.Users.GetValueOrDefault(user) is { Proofs.Length: > 0 };
-        string[] names = request.Users is { Length: > 0 } asked ? [.. asked.Select(static u => u.Name)]
+        string[] names = request.Users is { Length: > 0 } requested ? [.. requested.Select(static u => u.Name)]
             : [.. now.Users.Keys.Where(HasCredentials)];
         return new DescribeUserScramCredentialsResponse
         {
@@ -230,14 +230,14 @@ internal sealed class AccessCalls(
 
     private Task<Outcome> ChangeAsync(ChangeStreamsRightsRequest change) => propose(new StreamsCommand { Rights = change }, default);
 
-    private static Right ToRight(AclCreation asked) => new(
-        (StreamsResource)asked.ResourceType,
-        asked.ResourceName,
-        asked.PatternType == Prefixed,
-        asked.Principal[UserPrefix.Length..],
-        asked.Host,
-        (StreamsOperation)asked.Operation,
-        asked.PermissionType == Deny);
+    private static Right ToRight(AclCreation requested) => new(
+        (StreamsResource)requested.ResourceType,
+        requested.ResourceName,
+        requested.PatternType == Prefixed,
+        requested.Principal[UserPrefix.Length..],
+        requested.Host,
+        (StreamsOperation)requested.Operation,
+        requested.PermissionType == Deny);
 
     // A filter's fields must be equal. "Match" finds all ACLs that apply to a name.
     private static bool Fits(Right right, AclFilter filter) =>

@@ -13,7 +13,7 @@ internal sealed partial class Balancer
     // a time.
     private void SpreadLeaders()
     {
-        HashSet<int> able = [.. _now.Brokers.Values.Where(b => b.TakesCopies && _sights[b.Id].IsSteady).Select(static b => b.Id)];
+        HashSet<int> able = [.. _now.Brokers.Values.Where(b => b.AcceptsReplicas && _views[b.Id].IsSteady).Select(static b => b.Id)];
         var leads = able.ToDictionary(static b => b, b => _places.Count(p => p.Goal[0] == b));
         foreach (Place place in _places.Where(p => !p.State.IsMoving && StandingOf(p.Goal[0]) != BrokerStanding.Active
             && p.Goal.Any(able.Contains)).Take(MaxOrders))
@@ -81,8 +81,8 @@ internal sealed partial class Balancer
 
     private void Elect()
     {
-        IEnumerable<Place> wrong = _places.Where(p => IsAtRest(p) && p.State.Leader != p.Goal[0]
-            && _now.Brokers.GetValueOrDefault(p.Goal[0]) is { TakesCopies: true } && _sights[p.Goal[0]].IsSteady);
+        IEnumerable<Place> wrong = _places.Where(p => IsIdle(p) && p.State.Leader != p.Goal[0]
+            && _now.Brokers.GetValueOrDefault(p.Goal[0]) is { AcceptsReplicas: true } && _views[p.Goal[0]].IsSteady);
         _commands.AddRange(wrong.Take(MaxElections).Select(static p => new StreamsCommand
         {
             Elect = new ElectLeader

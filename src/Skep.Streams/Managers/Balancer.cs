@@ -16,19 +16,19 @@ internal sealed partial class Balancer
     public const int MaxConcurrent = 4;
 
     private readonly StreamsMetadata _now;
-    private readonly IReadOnlyDictionary<int, BrokerSight> _sights;
+    private readonly IReadOnlyDictionary<int, BrokerView> _views;
     private readonly Func<PartitionId, long> _sizeOf;
     private readonly List<Place> _places = [];
-    private readonly Dictionary<int, int> _copies;
+    private readonly Dictionary<int, int> _replicaCounts;
     private readonly Dictionary<int, int> _busy;
     private readonly Dictionary<int, long> _coming;
     private readonly List<StreamsCommand> _commands = [];
 
-    private Balancer(StreamsMetadata now, IReadOnlyDictionary<int, BrokerSight> sights, Func<PartitionId, long> sizeOf)
+    private Balancer(StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf)
     {
-        (_now, _sights, _sizeOf) = (now, sights, sizeOf);
-        _copies = now.Brokers.Keys.ToDictionary(static b => b, static _ => 0);
-        _busy = new Dictionary<int, int>(_copies);
+        (_now, _views, _sizeOf) = (now, views, sizeOf);
+        _replicaCounts = now.Brokers.Keys.ToDictionary(static b => b, static _ => 0);
+        _busy = new Dictionary<int, int>(_replicaCounts);
         _coming = now.Brokers.Keys.ToDictionary(static b => b, static _ => 0L);
         foreach (Topic topic in now.Names.Values.Select(id => now.Topics[id]))
         {
@@ -37,9 +37,9 @@ internal sealed partial class Balancer
                 PartitionState state = topic.Partitions[i];
                 var place = new Place(new PartitionId(topic.Id, i), state, state.IsMoving ? state.Target : state.Replicas);
                 _places.Add(place);
-                foreach (int broker in place.Goal.Where(_copies.ContainsKey))
+                foreach (int broker in place.Goal.Where(_replicaCounts.ContainsKey))
                 {
-                    _copies[broker]++;
+                    _replicaCounts[broker]++;
                 }
 
                 if (state.IsMoving)
@@ -52,16 +52,16 @@ internal sealed partial class Balancer
 
     /// <summary>The next commands; none if the cluster is balanced or the needed moves are in progress.</summary>
     /// <param name="now">The cluster metadata.</param>
-    /// <param name="sights">The observed state of each broker.</param>
+    /// <param name="views">The observed state of each broker.</param>
     /// <param name="sizeOf">The bytes of a partition, as far as they matter.</param>
     public static IReadOnlyList<StreamsCommand> Next(
-        StreamsMetadata now, IReadOnlyDictionary<int, BrokerSight> sights, Func<PartitionId, long> sizeOf)
+        StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf)
     {
-        var balancer = new Balancer(now, sights, sizeOf);
+        var balancer = new Balancer(now, views, sizeOf);
         balancer.Redirect();
         balancer.Replace();
         balancer.SpreadOverRacks();
-        balancer.SpreadCopies();
+        balancer.SpreadReplicas();
         if (balancer._commands.Count == 0)
         {
             balancer.SpreadLeaders();
@@ -115,13 +115,13 @@ internal sealed partial class Balancer
 
     private void SpreadOverRacks()
     {
-        foreach (Place place in _places.Where(IsAtRest))
+        foreach (Place place in _places.Where(IsIdle))
         {
             string[] racks = [.. place.Goal.Select(RackOf)];
             int[] doubled = [.. place.Goal.Where(b => racks.Count(r => r == RackOf(b)) > 1)];
             if (doubled.Length > 0 && !_now.Brokers.Values.All(b => racks.Contains(b.Start.Rack)))
             {
-                int old = doubled.MaxBy(b => _copies[b]);
+                int old = doubled.MaxBy(b => _replicaCounts[b]);
                 if (Choose(place.Id, place.Goal, old) is { } other && IsFree(place, other) && !racks.Contains(RackOf(other)))
                 {
                     Move(place, place.Goal.Replace(old, other), old, other, $"broker {old} shares its rack with another replica");
@@ -130,7 +130,7 @@ internal sealed partial class Balancer
         }
     }
 
-    private void SpreadCopies()
+    private void SpreadReplicas()
     {
         while (FindUneven() is var (place, from, to))
         {
@@ -140,17 +140,17 @@ internal sealed partial class Balancer
 
     private (Place Place, int From, int To)? FindUneven()
     {
-        int[] byCopies = [.. _now.Brokers.Values.Where(b => b.TakesCopies && _sights[b.Id].IsSteady).Select(static b => b.Id)
-            .OrderBy(b => _copies[b])];
-        foreach (int to in byCopies.Where(b => _busy[b] < MaxConcurrent))
+        int[] byReplicaCount = [.. _now.Brokers.Values.Where(b => b.AcceptsReplicas && _views[b.Id].IsSteady).Select(static b => b.Id)
+            .OrderBy(b => _replicaCounts[b])];
+        foreach (int to in byReplicaCount.Where(b => _busy[b] < MaxConcurrent))
         {
-            foreach (int from in byCopies.Reverse().TakeWhile(b => _copies[b] - _copies[to] > 1))
+            foreach (int from in byReplicaCount.Reverse().TakeWhile(b => _replicaCounts[b] - _replicaCounts[to] > 1))
             {
                 // Moving a follower does not affect clients.
                 Place? found = null;
-                foreach (Place place in _places.Where(p => p.Goal.Contains(from) && !p.Goal.Contains(to) && IsAtRest(p)))
+                foreach (Place place in _places.Where(p => p.Goal.Contains(from) && !p.Goal.Contains(to) && IsIdle(p)))
                 {
-                    if (IsFree(place, to) && KeepsRacks(place.Goal, from, to) && HasRoom(to, place.Id))
+                    if (IsFree(place, to) && KeepsRacks(place.Goal, from, to) && HasCapacity(to, place.Id))
                     {
                         found = place;
                         if (place.Goal[0] != from && place.State.Leader != from)
@@ -175,8 +175,8 @@ internal sealed partial class Balancer
     {
         string[] racks = [.. goal.Where(b => b != old).Select(RackOf)];
         return _now.Brokers.Values
-            .Where(b => !goal.Contains(b.Id) && b.TakesCopies && _sights[b.Id].IsSteady && HasRoom(b.Id, partition))
-            .OrderBy(b => racks.Contains(b.Start.Rack)).ThenBy(b => _copies[b.Id]).ThenBy(static b => b.Id).FirstOrDefault()?.Id;
+            .Where(b => !goal.Contains(b.Id) && b.AcceptsReplicas && _views[b.Id].IsSteady && HasCapacity(b.Id, partition))
+            .OrderBy(b => racks.Contains(b.Start.Rack)).ThenBy(b => _replicaCounts[b.Id]).ThenBy(static b => b.Id).FirstOrDefault()?.Id;
     }
 
     // Whether the leader and the target are below the limit of concurrent moves.
@@ -200,10 +200,10 @@ internal sealed partial class Balancer
         place.IsChosen = true;
         if (from != to)
         {
-            _copies[to]++;
-            if (_copies.TryGetValue(from, out int copies))
+            _replicaCounts[to]++;
+            if (_replicaCounts.TryGetValue(from, out int counts))
             {
-                _copies[from] = copies - 1;
+                _replicaCounts[from] = counts - 1;
             }
 
             Charge(place, [to]);
@@ -224,18 +224,18 @@ internal sealed partial class Balancer
     }
 
     private bool HasFailed(int broker, bool isNew) => StandingOf(broker) is BrokerStanding.Lost or BrokerStanding.Removed
-        || (isNew && (StandingOf(broker) != BrokerStanding.Active || _sights[broker].IsGone || _sights[broker].Room is { IsLow: true }));
+        || (isNew && (StandingOf(broker) != BrokerStanding.Active || _views[broker].IsGone || _views[broker].Capacity is { IsLow: true }));
 
     private string WhyFailed(int broker) => StandingOf(broker) switch
     {
         BrokerStanding.Drained => $"broker {broker} is drained",
         BrokerStanding.Removed => $"the node of broker {broker} has left the cluster",
         BrokerStanding.Lost => $"broker {broker} is lost",
-        _ => _sights[broker].IsGone ? $"broker {broker} does not respond" : $"the disk of broker {broker} is full",
+        _ => _views[broker].IsGone ? $"broker {broker} does not respond" : $"the disk of broker {broker} is full",
     };
 
-    private bool HasRoom(int broker, PartitionId partition) =>
-        _sights[broker].Room is { } room && room.HasRoomFor(_coming[broker] + _sizeOf(partition));
+    private bool HasCapacity(int broker, PartitionId partition) =>
+        _views[broker].Capacity is { } capacity && capacity.HasSpaceFor(_coming[broker] + _sizeOf(partition));
 
     private bool KeepsRacks(ImmutableArray<int> goal, int from, int to) =>
         goal.Replace(from, to).Select(RackOf).Distinct().Count() >= goal.Select(RackOf).Distinct().Count();
@@ -245,7 +245,7 @@ internal sealed partial class Balancer
     private string RackOf(int broker) => _now.Brokers.GetValueOrDefault(broker)?.Start.Rack ?? "";
 
     // Nothing is moved for balance while a replica is missing.
-    private static bool IsAtRest(Place place) => !place.State.IsMoving && !place.IsChosen
+    private static bool IsIdle(Place place) => !place.State.IsMoving && !place.IsChosen
         && place.State.Leader != PartitionState.NoLeader && place.State.InSync.Length == place.State.Replicas.Length;
 
     // A partition, and where it will be.

@@ -193,7 +193,7 @@ internal sealed class BrokerSession : IDisposable
                 _ = ChangeInSyncAsync(message.InSync);
                 break;
             case BrokerMessage.MessageOneofCase.Call:
-                _ = AnswerAsync(message.Call);
+                _ = HandleAsync(message.Call);
                 break;
             case BrokerMessage.MessageOneofCase.Disk:
                 _managers.Measure(_broker, _epoch, message.Disk);
@@ -233,9 +233,9 @@ internal sealed class BrokerSession : IDisposable
         }
     }
 
-    private async Task AnswerAsync(KafkaCall call)
+    private async Task HandleAsync(KafkaCall call)
     {
-        ReadOnlyMemory<byte> body = await _managers.AnswerAsync(call);
+        ReadOnlyMemory<byte> body = await _managers.HandleAsync(call);
         Send(new ManagersMessage
         {
             Answer = new KafkaAnswer { Id = call.Id, Body = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(body) },

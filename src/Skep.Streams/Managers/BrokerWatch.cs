@@ -44,7 +44,7 @@ internal sealed class BrokerWatch
     }
 
     /// <summary>Restarts every broker's timeout, because this manager was paused.</summary>
-    public void Pardon(TimeSpan now)
+    public void ResetTimeouts(TimeSpan now)
     {
         foreach ((int broker, Contact contact) in _contacts.ToArray())
         {

@@ -12,44 +12,44 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
     private const short FirstVersionWithIds = 10;
 
     /// <summary>Handles a request; null if it belongs to another API.</summary>
-    public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
+    public async Task<ReadOnlyMemory<byte>?> HandleAsync(KafkaCall call)
     {
         short version = (short)call.ApiVersion;
         Caller caller = Call.CallerOf(call);
         bool May(StreamsOperation operation, string group) => guard.May(caller, operation, StreamsResource.Group, group);
         const short No = KafkaError.GroupAuthorizationFailed;
-        IKafkaStructure? answer;
+        IKafkaStructure? reply;
         switch (call.ApiKey)
         {
             case ApiKeys.OffsetCommit:
-                answer = await CommitAsync(caller, Call.Read<OffsetCommitRequest>(call), version);
+                reply = await CommitAsync(caller, Call.Read<OffsetCommitRequest>(call), version);
                 break;
             case ApiKeys.OffsetFetch:
-                answer = Fetch(caller, Call.Read<OffsetFetchRequest>(call), version);
+                reply = Fetch(caller, Call.Read<OffsetFetchRequest>(call), version);
                 break;
             case ApiKeys.JoinGroup:
                 JoinGroupRequest join = Call.Read<JoinGroupRequest>(call);
-                answer = May(StreamsOperation.Read, join.GroupId)
+                reply = May(StreamsOperation.Read, join.GroupId)
                     ? await groups.JoinAsync(join, version, call.ClientId, call.ClientHost)
                     : new JoinGroupResponse { ErrorCode = No, ProtocolName = "", Leader = "", MemberId = join.MemberId, Members = [] };
                 break;
             case ApiKeys.Heartbeat:
                 HeartbeatRequest heartbeat = Call.Read<HeartbeatRequest>(call);
-                answer = May(StreamsOperation.Read, heartbeat.GroupId) ? groups.Heartbeat(heartbeat)
+                reply = May(StreamsOperation.Read, heartbeat.GroupId) ? groups.Heartbeat(heartbeat)
                     : new HeartbeatResponse { ErrorCode = No };
                 break;
             case ApiKeys.LeaveGroup:
                 LeaveGroupRequest leave = Call.Read<LeaveGroupRequest>(call);
-                answer = May(StreamsOperation.Read, leave.GroupId) ? groups.Leave(leave, version)
+                reply = May(StreamsOperation.Read, leave.GroupId) ? groups.Leave(leave, version)
                     : new LeaveGroupResponse { ErrorCode = No, Members = [] };
                 break;
             case ApiKeys.SyncGroup:
                 SyncGroupRequest sync = Call.Read<SyncGroupRequest>(call);
-                answer = May(StreamsOperation.Read, sync.GroupId) ? await groups.SyncAsync(sync)
+                reply = May(StreamsOperation.Read, sync.GroupId) ? await groups.SyncAsync(sync)
                     : new SyncGroupResponse { ErrorCode = No };
                 break;
             case ApiKeys.DescribeGroups:
-                answer = Describe(Call.Read<DescribeGroupsRequest>(call), version, May);
+                reply = Describe(Call.Read<DescribeGroupsRequest>(call), version, May);
                 break;
             case ApiKeys.ListGroups:
                 // Groups that a client may not describe are omitted, not denied.
@@ -58,7 +58,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                 bool seesAll = rights.Allow(StreamsOperation.Describe, StreamsResource.Cluster, Right.ClusterName);
                 all.Groups = [.. all.Groups.Where(
                     g => seesAll || rights.Allow(StreamsOperation.Describe, StreamsResource.Group, g.GroupId))];
-                answer = all;
+                reply = all;
                 break;
             case ApiKeys.DeleteGroups:
                 DeleteGroupsRequest delete = Call.Read<DeleteGroupsRequest>(call);
@@ -66,11 +66,11 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                 delete.Groups = [.. delete.Groups.Except(kept)];
                 DeleteGroupsResponse deleted = await groups.DeleteAsync(delete);
                 deleted.Results = [.. deleted.Results, .. kept.Select(static g => new DeletedGroup { GroupId = g, ErrorCode = No })];
-                answer = deleted;
+                reply = deleted;
                 break;
             case ApiKeys.OffsetDelete:
                 OffsetDeleteRequest offsets = Call.Read<OffsetDeleteRequest>(call);
-                answer = May(StreamsOperation.Delete, offsets.GroupId)
+                reply = May(StreamsOperation.Delete, offsets.GroupId)
                     ? await groups.DeleteAsync(offsets, topic => MayTopic(caller, StreamsOperation.Read, topic))
                     : new OffsetDeleteResponse { ErrorCode = No, Topics = [] };
                 break;
@@ -78,7 +78,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                 return null;
         }
 
-        return Call.Write(answer, version);
+        return Call.Write(reply, version);
     }
 
     private DescribeGroupsResponse Describe(DescribeGroupsRequest request, short version, Func<StreamsOperation, string, bool> may)
@@ -155,7 +155,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
         OffsetsGroup[] hidden = [.. request.Groups.Where(g => !May(g.GroupId))];
         request.Groups = [.. request.Groups.Except(hidden)];
         OffsetFetchResponse response = groups.Fetch(request, version);
-        foreach ((OffsetsGroup asked, OffsetGroup group) in request.Groups.Zip(response.Groups))
+        foreach ((OffsetsGroup requested, OffsetGroup group) in request.Groups.Zip(response.Groups))
         {
             OffsetGroupTopic[] forbidden = [.. group.Topics.Where(t => !MayTopic(
                 caller, StreamsOperation.Describe, version >= FirstVersionWithIds ? metadata().Find(t.TopicId)?.Name : t.Name))];
@@ -164,7 +164,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                 (p.Offset, p.LeaderEpoch, p.Metadata, p.ErrorCode) = (-1, -1, "", KafkaError.TopicAuthorizationFailed);
             }
 
-            group.Topics = asked.Topics is null ? [.. group.Topics.Except(forbidden)] : group.Topics;
+            group.Topics = requested.Topics is null ? [.. group.Topics.Except(forbidden)] : group.Topics;
         }
 
         response.Groups = [.. response.Groups, .. hidden.Select(static g => new OffsetGroup
@@ -190,10 +190,10 @@ internal static class Call
         return T.Read(ref reader, (short)call.ApiVersion);
     }
 
-    public static ReadOnlyMemory<byte> Write(IKafkaStructure answer, short version)
+    public static ReadOnlyMemory<byte> Write(IKafkaStructure reply, short version)
     {
         var writer = new KafkaWriter();
-        answer.Write(writer, version);
+        reply.Write(writer, version);
         return writer.Written;
     }
 

@@ -9,9 +9,9 @@ using Skep.V1;
 namespace Skep.Streams.Managers;
 
 /// <summary>Handles Kafka's reassignment and election requests on the leading manager.</summary>
-/// <param name="roomOf">Returns a broker's disk capacity; null if it is not known.</param>
+/// <param name="capacityOf">Returns a broker's disk capacity; null if it is not known.</param>
 internal sealed class MoveCalls(
-    Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, Func<int, DiskCapacity?> roomOf,
+    Func<StreamsMetadata> metadata, Func<StreamsCommand, CancellationToken, Task<Outcome>> propose, Func<int, DiskCapacity?> capacityOf,
     AccessGuard guard)
 {
     /// <summary>Makes the command that elects a partition's longest log; null if a live replica does not report its own.</summary>
@@ -21,12 +21,12 @@ internal sealed class MoveCalls(
     public Func<StreamsFindings>? Findings { get; init; }
 
     /// <summary>Handles a request; null if it belongs to another API.</summary>
-    public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
+    public async Task<ReadOnlyMemory<byte>?> HandleAsync(KafkaCall call)
     {
         const short No = KafkaError.ClusterAuthorizationFailed;
         bool May(StreamsOperation operation) =>
             guard.May(Call.CallerOf(call), operation, StreamsResource.Cluster, Right.ClusterName);
-        IKafkaStructure? answer = call.ApiKey switch
+        IKafkaStructure? response = call.ApiKey switch
         {
             ApiKeys.ElectLeaders when !May(StreamsOperation.Alter) =>
                 new ElectLeadersResponse { ErrorCode = No, ReplicaElectionResults = [] },
@@ -40,7 +40,7 @@ internal sealed class MoveCalls(
             ApiKeys.ListPartitionReassignments => List(Call.Read<ListPartitionReassignmentsRequest>(call), Call.CallerOf(call)),
             _ => null,
         };
-        return answer is null ? default(ReadOnlyMemory<byte>?) : Call.Write(answer, (short)call.ApiVersion);
+        return response is null ? default(ReadOnlyMemory<byte>?) : Call.Write(response, (short)call.ApiVersion);
     }
 
     private async Task<ElectLeadersResponse> ElectAsync(ElectLeadersRequest request)
@@ -48,10 +48,10 @@ internal sealed class MoveCalls(
         const sbyte Unclean = 1;
         bool isForAll = request.TopicPartitions is null;
         StreamsMetadata now = metadata();
-        IEnumerable<ElectTopic> asked = request.TopicPartitions ?? now.Names.Select(
+        IEnumerable<ElectTopic> requested = request.TopicPartitions ?? now.Names.Select(
             n => new ElectTopic { Topic = n.Key, Partitions = [.. Enumerable.Range(0, now.Topics[n.Value].Partitions.Length)] });
         var results = new List<ElectedTopic>();
-        foreach (ElectTopic topic in asked)
+        foreach (ElectTopic topic in requested)
         {
             ElectedPartition[] partitions = await Task.WhenAll(topic.Partitions.Select(async p =>
             {
@@ -77,7 +77,7 @@ internal sealed class MoveCalls(
             || topic.Partitions.ElementAtOrDefault(index) is not { Leader: PartitionState.NoLeader } state
             || !state.Replicas.Any(now.IsAlive))
         {
-            return await AskAsync(name, index, key => new StreamsCommand { Elect = new() { Partition = key, IsUnclean = isUnclean } });
+            return await ProposeAsync(name, index, key => new StreamsCommand { Elect = new() { Partition = key, IsUnclean = isUnclean } });
         }
 
         return await ElectLongest(topic.Id, index) is { } command
@@ -108,28 +108,28 @@ internal sealed class MoveCalls(
         };
     }
 
-    private async Task<Outcome> MoveAsync(string topic, ReassignPartition asked, bool mayChangeCount)
+    private async Task<Outcome> MoveAsync(string topic, ReassignPartition requested, bool mayChangeCount)
     {
-        PartitionState? state = metadata().Find(topic)?.Partitions.ElementAtOrDefault(asked.Index);
-        if (asked.Replicas is { Length: 0 })
+        PartitionState? state = metadata().Find(topic)?.Partitions.ElementAtOrDefault(requested.Index);
+        if (requested.Replicas is { Length: 0 })
         {
             return new Outcome(KafkaError.InvalidReplicaAssignment, "expected at least one broker");
         }
 
-        if (!mayChangeCount && state is not null && asked.Replicas is { } replicas && replicas.Length != state.Copies)
+        if (!mayChangeCount && state is not null && requested.Replicas is { } replicas && replicas.Length != state.ReplicationFactor)
         {
             return new Outcome(
                 KafkaError.InvalidReplicationFactor,
-                $"{replicas.Length} replicas: expected {state.Copies}, because the request forbids changing the replication factor");
+                $"{replicas.Length} replicas: expected {state.ReplicationFactor}, since the request forbids a new replication factor");
         }
 
-        return await AskAsync(topic, asked.Index, key => new StreamsCommand
+        return await ProposeAsync(topic, requested.Index, key => new StreamsCommand
         {
-            Move = new MovePartition { Partition = key, Target = { asked.Replicas ?? [] } },
+            Move = new MovePartition { Partition = key, Target = { requested.Replicas ?? [] } },
         });
     }
 
-    private async Task<Outcome> AskAsync(string topic, int index, Func<PartitionKey, StreamsCommand> command) =>
+    private async Task<Outcome> ProposeAsync(string topic, int index, Func<PartitionKey, StreamsCommand> command) =>
         metadata().Find(topic) is { } known
             ? await propose(command(new PartitionKey { Topic = Wire.Bytes(known.Id), Index = index }), default)
             : new Outcome(KafkaError.UnknownTopicOrPartition, $"there is no topic '{topic}'");
@@ -137,7 +137,7 @@ internal sealed class MoveCalls(
     private ListPartitionReassignmentsResponse List(ListPartitionReassignmentsRequest request, Caller caller)
     {
         StreamsMetadata now = metadata();
-        IEnumerable<(Topic Topic, int Index)> asked = request.Topics is null
+        IEnumerable<(Topic Topic, int Index)> requested = request.Topics is null
             ? now.Topics.Values.SelectMany(static t => t.Partitions.Select((_, i) => (t, i)))
             : request.Topics.SelectMany(t => now.Find(t.Name) is { } topic ? t.PartitionIndexes.Select(i => (topic, i)) : []);
         StreamsFindings? findings = Findings?.Invoke();
@@ -151,7 +151,7 @@ internal sealed class MoveCalls(
             Findings = [.. (found ?? []).Select(static f => new TopicFinding { Kind = f.Kind, Text = f.Text, IsResolved = f.IsResolved })],
             Topics =
             [
-                .. asked.Where(static p => p.Topic.Partitions.ElementAtOrDefault(p.Index) is { IsMoving: true })
+                .. requested.Where(static p => p.Topic.Partitions.ElementAtOrDefault(p.Index) is { IsMoving: true })
                     .GroupBy(static p => p.Topic, static p => p.Index)
                     .Select(static t => new OngoingTopic { Name = t.Key.Name, Partitions = [.. t.Select(i => Describe(t.Key, i))] }),
             ],
@@ -174,15 +174,15 @@ internal sealed class MoveCalls(
 
     private BrokerState Describe(Broker broker, string diskFault)
     {
-        DiskCapacity? room = roomOf(broker.Id);
+        DiskCapacity? capacity = capacityOf(broker.Id);
         return new BrokerState
         {
             Id = broker.Id,
             NodeId = broker.NodeId,
             Standing = $"{broker.Standing}",
             IsAlive = broker.Record.IsAlive,
-            TotalBytes = room?.TotalBytes ?? -1,
-            FreeBytes = room?.FreeBytes ?? -1,
+            TotalBytes = capacity?.TotalBytes ?? -1,
+            FreeBytes = capacity?.FreeBytes ?? -1,
             Rack = broker.Start.Rack,
             DiskFault = diskFault,
         };

@@ -19,7 +19,7 @@ internal sealed partial class PartitionMover(
     private static readonly TimeSpan ShortPeriod = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<int, (DiskCapacity Room, Dictionary<PartitionId, long> Sizes)> _disks = [];
+    private readonly Dictionary<int, (DiskCapacity Capacity, Dictionary<PartitionId, long> Sizes)> _disks = [];
     private StreamsMetadata? _seen;
     private TimeSpan _lastLook;
     private TimeSpan _lastBalance;
@@ -52,11 +52,11 @@ internal sealed partial class PartitionMover(
     }
 
     /// <summary>A broker's disk capacity; null until it has reported.</summary>
-    public DiskCapacity? RoomOf(int broker)
+    public DiskCapacity? CapacityOf(int broker)
     {
         lock (_gate)
         {
-            return _disks.TryGetValue(broker, out (DiskCapacity Room, Dictionary<PartitionId, long>) disk) ? disk.Room : null;
+            return _disks.TryGetValue(broker, out (DiskCapacity Capacity, Dictionary<PartitionId, long>) disk) ? disk.Capacity : null;
         }
     }
 
@@ -93,10 +93,10 @@ internal sealed partial class PartitionMover(
             {
                 _lastBalance = now;
                 HashSet<int> unreachable = reports.Unreachable(metadata);
-                var sights = metadata.Brokers.Keys.ToDictionary(static b => b, b => new BrokerSight(
-                    standings.IsSteady(b, now) && !unreachable.Contains(b), standings.IsGone(b, now), RoomOf(b)));
+                var views = metadata.Brokers.Keys.ToDictionary(static b => b, b => new BrokerView(
+                    standings.IsSteady(b, now) && !unreachable.Contains(b), standings.IsGone(b, now), CapacityOf(b)));
                 Dictionary<PartitionId, long> sizes = Sizes();
-                commands.AddRange(Balancer.Next(metadata, sights, p => sizes.GetValueOrDefault(p)));
+                commands.AddRange(Balancer.Next(metadata, views, p => sizes.GetValueOrDefault(p)));
                 _isBalanced = commands.Count == 0;
             }
 
@@ -109,7 +109,7 @@ internal sealed partial class PartitionMover(
         }
     }
 
-    private void Tell(List<StreamsCommand> commands)
+    private void LogMoves(List<StreamsCommand> commands)
     {
         if (!logger.IsEnabled(LogLevel.Information))
         {
@@ -143,7 +143,7 @@ internal sealed partial class PartitionMover(
     {
         try
         {
-            Tell(commands);
+            LogMoves(commands);
             await Task.WhenAll(commands.Select(propose));
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)

@@ -23,7 +23,7 @@ public sealed partial class StreamsService
 
     // Brokers of the first level report their free space, but no faults.
     private IReadOnlyList<BrokerFault>? ReportedFaults(int broker) =>
-        Metadata.Brokers.GetValueOrDefault(broker)?.Start.Level < StreamsLevel.Second && Mover.RoomOf(broker)?.FreeBytes < MinFreeBytes
+        Metadata.Brokers.GetValueOrDefault(broker)?.Start.Level < StreamsLevel.Second && Mover.CapacityOf(broker)?.FreeBytes < MinFreeBytes
             ? [new BrokerFault { Kind = BrokerFault.Types.Kind.DiskFull }]
             : Reports.FaultsOf(broker);
 }

@@ -71,7 +71,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         _access = new AccessCalls(() => _machine.Current, ProposeAndSpreadAsync, guard);
         Mover = new PartitionMover(
             new BrokerStandings(standingOf, replaceAfter), Reports, () => LevelOfManagers(), c => ProposeAsync(c, default), _logger);
-        _moves = new MoveCalls(() => _machine.Current, ProposeAndSpreadAsync, Mover.RoomOf, guard)
+        _moves = new MoveCalls(() => _machine.Current, ProposeAndSpreadAsync, Mover.CapacityOf, guard)
         {
             ElectLongest = ElectLongestAsync,
             Findings = Findings,
@@ -208,14 +208,14 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         return outcome;
     }
 
-    internal async Task<ReadOnlyMemory<byte>> AnswerAsync(KafkaCall call)
+    internal async Task<ReadOnlyMemory<byte>> HandleAsync(KafkaCall call)
     {
         try
         {
-            return await _topics.AnswerAsync(call)
-                ?? await _groupCalls.AnswerAsync(call)
-                ?? await _moves.AnswerAsync(call)
-                ?? await _access.AnswerAsync(call) ?? default;
+            return await _topics.HandleAsync(call)
+                ?? await _groupCalls.HandleAsync(call)
+                ?? await _moves.HandleAsync(call)
+                ?? await _access.HandleAsync(call) ?? default;
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)
         {
@@ -279,7 +279,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
             if (Now - _lastTick > MaxTickGap)
             {
                 // This manager was paused or starved, so it cannot tell who else was silent.
-                _watch.Pardon(Now);
+                _watch.ResetTimeouts(Now);
             }
 
             _lastTick = Now;
@@ -289,7 +289,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
         if (missing.Length > 0)
         {
-            _ = GiveUpAsync(missing);
+            _ = FenceAsync(missing);
         }
 
         Mover.Tick(_machine.Current, Now);
@@ -304,13 +304,13 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private bool SeemsGone(string nodeId) =>
         _isReached(nodeId) is { } isReached ? !isReached : Now - _ledSince > BrokerWatch.MaxSilence && _isReached("") == true;
 
-    private async Task GiveUpAsync((int Broker, long Epoch)[] missing)
+    private async Task FenceAsync((int Broker, long Epoch)[] missing)
     {
         try
         {
             foreach ((int broker, long epoch) in missing)
             {
-                LogGivenUp(_logger, broker, _machine.Current.Brokers[broker].NodeId);
+                LogFenced(_logger, broker, _machine.Current.Brokers[broker].NodeId);
                 await ProposeAsync(new StreamsCommand { Miss = new BrokerEpoch { Broker = broker, Epoch = epoch } }, default);
             }
         }
@@ -360,7 +360,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         EventId = 2601,
         Level = LogLevel.Warning,
         Message = "Broker {Broker} on node {Node} does not respond: electing new leaders for its partitions")]
-    private static partial void LogGivenUp(ILogger logger, int broker, string node);
+    private static partial void LogFenced(ILogger logger, int broker, string node);
 
     [LoggerMessage(EventId = 2602, Level = LogLevel.Error, Message = "A Kafka request with API key {ApiKey} failed")]
     private static partial void LogFailed(ILogger logger, int apiKey, Exception error);

@@ -19,7 +19,7 @@ internal sealed class TopicCalls(
     private const sbyte DeleteSetting = 1;
 
     /// <summary>Handles a request; null if it belongs to another API.</summary>
-    public async Task<ReadOnlyMemory<byte>?> AnswerAsync(KafkaCall call)
+    public async Task<ReadOnlyMemory<byte>?> HandleAsync(KafkaCall call)
     {
         short version = (short)call.ApiVersion;
         Caller caller = Call.CallerOf(call);
@@ -32,7 +32,7 @@ internal sealed class TopicCalls(
             : new Outcome(
                 KafkaError.ClusterAuthorizationFailed,
                 "this needs permission to change the cluster's settings: grant it with swarmctl streams allow USER administer '*'");
-        IKafkaStructure? answer = call.ApiKey switch
+        IKafkaStructure? response = call.ApiKey switch
         {
             ApiKeys.CreateTopics => await CreateAsync(Call.Read<CreateTopicsRequest>(call), Refusal),
             ApiKeys.DeleteTopics => await DeleteAsync(Call.Read<DeleteTopicsRequest>(call), version, Refusal),
@@ -43,7 +43,7 @@ internal sealed class TopicCalls(
                 await AlterAsync(Call.Read<IncrementalAlterConfigsRequest>(call), AlterRefusal),
             _ => null,
         };
-        return answer is null ? default(ReadOnlyMemory<byte>?) : Call.Write(answer, version);
+        return response is null ? default(ReadOnlyMemory<byte>?) : Call.Write(response, version);
     }
 
     // A broker takes a block of ids for its clients.
@@ -157,11 +157,11 @@ internal sealed class TopicCalls(
         DeleteTopicsRequest request, short version, Func<StreamsOperation, string, Outcome?> refusal)
     {
         const short FirstVersionWithIds = 6;
-        IEnumerable<(string? Name, Guid Id)> asked = version >= FirstVersionWithIds
+        IEnumerable<(string? Name, Guid Id)> requested = version >= FirstVersionWithIds
             ? request.Topics.Select(static t => (t is { Name: "" } && t.TopicId != default ? null : t.Name, t.TopicId))
             : request.TopicNames.Select(static n => ((string?)n, default(Guid)));
         var deleted = new List<DeletedTopic>();
-        foreach ((string? name, Guid id) in asked)
+        foreach ((string? name, Guid id) in requested)
         {
             StreamsMetadata now = metadata();
             Topic? topic = name is null ? now.Find(id) : now.Find(name);
@@ -203,34 +203,34 @@ internal sealed class TopicCalls(
         CreatePartitionsRequest request, Func<StreamsOperation, string, Outcome?> refusal)
     {
         var grown = new List<GrownTopic>();
-        foreach (GrowTopic asked in request.Topics)
+        foreach (GrowTopic requested in request.Topics)
         {
-            Outcome outcome = refusal(StreamsOperation.Alter, asked.Name)
-                ?? await GrowAsync(asked, request.ValidateOnly);
-            grown.Add(new GrownTopic { Name = asked.Name, ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
+            Outcome outcome = refusal(StreamsOperation.Alter, requested.Name)
+                ?? await GrowAsync(requested, request.ValidateOnly);
+            grown.Add(new GrownTopic { Name = requested.Name, ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
         }
 
         return new CreatePartitionsResponse { Results = [.. grown] };
     }
 
-    private async Task<Outcome> GrowAsync(GrowTopic asked, bool validateOnly)
+    private async Task<Outcome> GrowAsync(GrowTopic requested, bool validateOnly)
     {
         StreamsMetadata now = metadata();
-        if (now.Find(asked.Name) is not { } topic)
+        if (now.Find(requested.Name) is not { } topic)
         {
             return new Outcome(KafkaError.UnknownTopicOrPartition, "there is no such topic");
         }
 
-        int more = asked.Count - topic.Partitions.Length;
-        if (more <= 0 || asked.Count > Topic.MaxPartitions)
+        int more = requested.Count - topic.Partitions.Length;
+        if (more <= 0 || requested.Count > Topic.MaxPartitions)
         {
             return new Outcome(
                 KafkaError.InvalidPartitions,
                 $"{topic.Name} has {topic.Partitions.Length} partitions: expected a larger number, up to {Topic.MaxPartitions}");
         }
 
-        int replicas = topic.Partitions[0].Copies;
-        List<ImmutableArray<int>> partitions = asked.Assignments is { } given
+        int replicas = topic.Partitions[0].ReplicationFactor;
+        List<ImmutableArray<int>> partitions = requested.Assignments is { } given
             ? [.. given.Select(static a => a.BrokerIds.ToImmutableArray())]
             : Placement.Choose(now, more, replicas);
         if (partitions.Count != more

@@ -14,7 +14,7 @@ internal sealed record Broker(int Id, string NodeId, BrokerStart Start, BrokerRe
     public BrokerStanding Standing { get; init; }
 
     /// <summary>Whether new replicas may be placed on it.</summary>
-    public bool TakesCopies => Record.IsAlive && Standing == BrokerStanding.Active;
+    public bool AcceptsReplicas => Record.IsAlive && Standing == BrokerStanding.Active;
 
     public static Broker From(BrokerInfo info) => new(
         info.Id,

@@ -21,7 +21,7 @@ internal static class ConfigTexts
     public static DescribedConfig[] Of(Topic topic, ClusterDefaults defaults, string[]? names, DescribeConfigsRequest request) =>
     [
         .. Named(KnownSetting.All, names).Select(
-            s => Describe(s, Sources(s, topic.Settings.Given, topic.Partitions[0].Copies, defaults), request)),
+            s => Describe(s, Sources(s, topic.Settings.Given, topic.Partitions[0].ReplicationFactor, defaults), request)),
     ];
 
     /// <summary>The settings of a broker, which are those of the cluster.</summary>

@@ -75,7 +75,7 @@ internal static class MoveRules
         {
             return new Outcome(
                 KafkaError.ElectionNotNeeded,
-                command.IsUnclean ? $"broker {state.Leader} leads it, and has all acknowledged records" : "the preferred replica already leads");
+                command.IsUnclean ? $"broker {state.Leader} leads it, and has all acknowledged records" : "the preferred replica leads it");
         }
 
         if (command is { IsUnclean: true, Longest: { } longest } && now.Level >= StreamsLevel.Second)

@@ -16,13 +16,13 @@ internal static class Placement
     /// <param name="replicas">The replication factor; at most the number of brokers.</param>
     public static List<ImmutableArray<int>> Choose(StreamsMetadata metadata, int partitions, int replicas)
     {
-        var copies = metadata.Brokers.Keys.ToDictionary(static b => b, static _ => 0);
-        var leads = new Dictionary<int, int>(copies);
+        var counts = metadata.Brokers.Keys.ToDictionary(static b => b, static _ => 0);
+        var leads = new Dictionary<int, int>(counts);
         foreach (Replication.PartitionState state in metadata.Topics.Values.SelectMany(static t => t.Partitions))
         {
-            foreach (int replica in state.Replicas.Where(copies.ContainsKey))
+            foreach (int replica in state.Replicas.Where(counts.ContainsKey))
             {
-                copies[replica]++;
+                counts[replica]++;
             }
 
             if (state.Replicas is [var first, ..] && leads.TryGetValue(first, out int count))
@@ -39,17 +39,17 @@ internal static class Placement
             while (taken.Count < replicas)
             {
                 Broker next = metadata.Brokers.Values.Where(b => !taken.Contains(b.Id))
-                    .OrderBy(b => !b.TakesCopies)
+                    .OrderBy(b => !b.AcceptsReplicas)
                     .ThenBy(b => racks.Contains(b.Start.Rack))
-                    .ThenBy(b => copies[b.Id])
+                    .ThenBy(b => counts[b.Id])
                     .ThenBy(b => b.Id)
                     .First();
                 taken.Add(next.Id);
                 racks.Add(next.Start.Rack);
-                copies[next.Id]++;
+                counts[next.Id]++;
             }
 
-            int leader = taken.OrderBy(b => !metadata.Brokers[b].TakesCopies).ThenBy(b => leads[b]).First();
+            int leader = taken.OrderBy(b => !metadata.Brokers[b].AcceptsReplicas).ThenBy(b => leads[b]).First();
             leads[leader]++;
             taken.Remove(leader);
             chosen.Add([leader, .. taken]);

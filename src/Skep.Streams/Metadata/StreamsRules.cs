@@ -265,5 +265,5 @@ internal static class StreamsRules
         StreamsMetadata now, Topic topic, PartitionState before, PartitionState after, Func<int, bool> isAlive, int? unsound = null,
         bool isSuspect = false) => now.Level < StreamsLevel.Second
         ? after
-        : EligibleReplicas.Update(before, after, topic.Settings.MinInSync(after.Copies), isAlive, unsound, isSuspect);
+        : EligibleReplicas.Update(before, after, topic.Settings.MinInSync(after.ReplicationFactor), isAlive, unsound, isSuspect);
 }

@@ -50,11 +50,11 @@ internal sealed record Topic(Guid Id, string Name, TopicSettings Settings, Immut
     public PartitionHealth HealthOf(int index) => Partitions[index] switch
     {
         { Leader: PartitionState.NoLeader } => PartitionHealth.Offline,
-        var p when p.InSync.Length >= p.Copies => PartitionHealth.Healthy,
+        var p when p.InSync.Length >= p.ReplicationFactor => PartitionHealth.Healthy,
         var p when p.HasEnoughInSync(MinInSync(index)) => PartitionHealth.UnderReplicated,
         _ => PartitionHealth.UnderMinInSync,
     };
 
     /// <summary>The in-sync replicas without which no record is committed.</summary>
-    public int MinInSync(int index) => Settings.MinInSync(Partitions[index].Copies);
+    public int MinInSync(int index) => Settings.MinInSync(Partitions[index].ReplicationFactor);
 }

@@ -16,7 +16,7 @@ internal static class PartitionTexts
         }
 
         int[] missing = [.. (state.IsMoving ? state.Before : state.Replicas).Except(state.InSync)];
-        string inSync = $"{state.InSync.Length} of {state.Copies} replicas are in sync";
+        string inSync = $"{state.InSync.Length} of {state.ReplicationFactor} replicas are in sync";
         string advice = missing.Where(r => !metadata.IsAlive(r)).ToArray() is [_, ..] down
             ? $"Start {Brokers(down)}."
             : $"It waits for {Brokers(missing)} to catch up.";

@@ -10,10 +10,11 @@ namespace Skep.Streams.Overview;
 internal static class BrokerList
 {
     /// <summary>One page.</summary>
-    public static BrokerRows Of(StreamsMetadata metadata, Func<int, DiskCapacity?> roomOf, Func<string, string> nameOfNode, Paging paging)
+    public static BrokerRows Of(
+        StreamsMetadata metadata, Func<int, DiskCapacity?> capacityOf, Func<string, string> nameOfNode, Paging paging)
     {
         var found = metadata.Brokers.Values
-            .Select(b => Row(b, roomOf(b.Id) ?? default, nameOfNode(b.NodeId)))
+            .Select(b => Row(b, capacityOf(b.Id) ?? default, nameOfNode(b.NodeId)))
             .Where(b => paging.Matches($"{b.Id}", b.NodeName, b.Address, b.Rack))
             .ToDictionary(static b => b.Id);
         foreach (PartitionState partition in metadata.Topics.Values.SelectMany(static t => t.Partitions))
@@ -35,7 +36,7 @@ internal static class BrokerList
         };
     }
 
-    private static BrokerRow Row(Broker broker, DiskCapacity room, string nodeName) => new()
+    private static BrokerRow Row(Broker broker, DiskCapacity capacity, string nodeName) => new()
     {
         Id = broker.Id,
         NodeId = broker.NodeId,
@@ -44,8 +45,8 @@ internal static class BrokerList
         Rack = broker.Start.Rack,
         Alive = broker.Record.IsAlive,
         Standing = broker.Standing,
-        DiskTotalBytes = room.TotalBytes,
-        DiskFreeBytes = room.FreeBytes,
+        DiskTotalBytes = capacity.TotalBytes,
+        DiskFreeBytes = capacity.FreeBytes,
     };
 
     private static string HostOf(string host) => host.Length == 0 ? "127.0.0.1" : host.Contains(':') ? $"[{host.Trim('[', ']')}]" : host;

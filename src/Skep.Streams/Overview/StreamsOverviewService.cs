@@ -13,7 +13,7 @@ public sealed class StreamsOverviewService(StreamsService streams, Func<string, 
 {
     public override Task<BrokerRows> Brokers(OverviewRequest request, ServerCallContext context)
     {
-        BrokerRows page = BrokerList.Of(streams.Metadata, streams.Mover.RoomOf, nameOfNode, PagingOf(request));
+        BrokerRows page = BrokerList.Of(streams.Metadata, streams.Mover.CapacityOf, nameOfNode, PagingOf(request));
         StreamsFindings findings = streams.Findings();
         foreach (BrokerRow row in page.Rows)
         {

@@ -20,7 +20,7 @@ public sealed class EpochHistory
             return;
         }
 
-        Cut(start); // epochs without a record
+        Truncate(start); // epochs without a record
         int latest = _entries.Count == 0 ? None : _entries[^1].Epoch;
         ArgumentOutOfRangeException.ThrowIfLessThan(epoch, latest);
         if (epoch > latest)
@@ -91,5 +91,5 @@ public sealed class EpochHistory
     public void ForgetAbove(int epoch) => _entries.RemoveAll(e => e.Epoch > epoch);
 
     /// <summary>Removes the epochs that start at or after an offset, because the log is truncated there.</summary>
-    public void Cut(long offset) => _entries.RemoveAll(e => e.Start >= offset);
+    public void Truncate(long offset) => _entries.RemoveAll(e => e.Start >= offset);
 }

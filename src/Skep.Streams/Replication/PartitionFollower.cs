@@ -12,18 +12,18 @@ public sealed class PartitionFollower(int broker, long brokerEpoch, int leaderEp
     public ReplicaRequest Next(long end, long synced) => new(broker, brokerEpoch, leaderEpoch, end, synced, epochs.Before(end));
 
     /// <summary>Whether a response matches the log's current state. If not, it is stale and must be ignored.</summary>
-    public bool IsFor(ReplicaAnswer answer, long end)
+    public bool IsFor(ReplicaResponse response, long end)
     {
-        return answer.To.LeaderEpoch == leaderEpoch && answer.To.BrokerEpoch == brokerEpoch && answer.To.End == end
-            && answer.To.LastEpoch == epochs.Before(end);
+        return response.To.LeaderEpoch == leaderEpoch && response.To.BrokerEpoch == brokerEpoch && response.To.End == end
+            && response.To.LastEpoch == epochs.Before(end);
     }
 
     /// <summary>
     /// The offset to truncate to after <see cref="ReplicaResult.Diverges"/>. Never the high watermark: this replica's value is stale, so
     /// committed records may follow it.
     /// </summary>
-    public long CutAt(ReplicaAnswer answer, long end)
+    public long TruncationOffset(ReplicaResponse response, long end)
     {
-        return Math.Min(answer.EpochEnd, epochs.EndOf(answer.Epoch, end).End);
+        return Math.Min(response.EpochEnd, epochs.EndOf(response.Epoch, end).End);
     }
 }

@@ -16,7 +16,7 @@ public sealed class PartitionLeader
     private readonly Dictionary<int, Progress> _followers;
 
     // The replicas that the managers may have put in sync since the state that is known here.
-    private readonly HashSet<int> _asked = [];
+    private readonly HashSet<int> _proposed = [];
 
     /// <param name="brokerEpoch">Its broker epoch.</param>
     /// <param name="state">The state that makes it the leader.</param>
@@ -67,26 +67,26 @@ public sealed class PartitionLeader
     }
 
     /// <summary>Handles a follower's fetch, which also reports its progress.</summary>
-    public ReplicaAnswer Fetch(ReplicaRequest request, TimeSpan now)
+    public ReplicaResponse Fetch(ReplicaRequest request, TimeSpan now)
     {
-        ReplicaAnswer answer = Answer(request);
-        if (answer.Result != ReplicaResult.Records)
+        ReplicaResponse response = Respond(request);
+        if (response.Result != ReplicaResult.Records)
         {
-            return answer;
+            return response;
         }
 
         _followers[request.Broker].Hear(request, End, now);
         Commit(now);
-        return answer with { HighWatermark = HighWatermark };
+        return response with { HighWatermark = HighWatermark };
     }
 
     /// <summary>The response to an earlier fetch. It does not prove that the follower is still alive.</summary>
-    public ReplicaAnswer Answer(ReplicaRequest request)
+    public ReplicaResponse Respond(ReplicaRequest request)
     {
         if (request.LeaderEpoch != State.LeaderEpoch || !_followers.TryGetValue(request.Broker, out Progress? follower)
             || request.BrokerEpoch < follower.BrokerEpoch)
         {
-            return new ReplicaAnswer(request, ReplicaResult.OtherEpoch, 0);
+            return new ReplicaResponse(request, ReplicaResult.OtherEpoch, 0);
         }
 
         // A follower without a record may still begin after offset 0, where the records before that are deleted.
@@ -95,10 +95,10 @@ public sealed class PartitionLeader
             : _epochs.EndOf(request.LastEpoch, End);
         if (request.End > 0 && (epoch != request.LastEpoch || request.End > epochEnd))
         {
-            return new ReplicaAnswer(request, ReplicaResult.Diverges, HighWatermark, epoch, epochEnd);
+            return new ReplicaResponse(request, ReplicaResult.Diverges, HighWatermark, epoch, epochEnd);
         }
 
-        return new ReplicaAnswer(request, ReplicaResult.Records, HighWatermark);
+        return new ReplicaResponse(request, ReplicaResult.Records, HighWatermark);
     }
 
     /// <summary>
@@ -114,12 +114,12 @@ public sealed class PartitionLeader
             wanted = successors;
         }
 
-        if (wanted.Length == State.InSync.Length && wanted.All(State.InSync.Contains) && _asked.All(State.InSync.Contains))
+        if (wanted.Length == State.InSync.Length && wanted.All(State.InSync.Contains) && _proposed.All(State.InSync.Contains))
         {
             return null;
         }
 
-        _asked.UnionWith(wanted);
+        _proposed.UnionWith(wanted);
         long EpochOf(int replica) => replica == _broker ? _brokerEpoch : _followers[replica].BrokerEpoch;
         return new SetChange(_broker, State.LeaderEpoch, State.Version, [.. wanted.Select(r => (r, EpochOf(r)))]);
     }
@@ -149,7 +149,7 @@ public sealed class PartitionLeader
         }
 
         State = state;
-        _asked.Clear();
+        _proposed.Clear();
         Commit(now);
     }
 
@@ -162,7 +162,7 @@ public sealed class PartitionLeader
         }
 
         // If enough followers to continue all fall behind at once, it is more likely that this broker is partitioned from them.
-        int minimum = Math.Min(MinInSync, State.Copies);
+        int minimum = Math.Min(MinInSync, State.ReplicationFactor);
         return wanted.Length < minimum && State.InSync.Where(r => r != _broker && !_followers[r].IsUnfit).ToImmutableArray() is var others
             && others.Length >= minimum ? others : [];
     }
@@ -191,7 +191,7 @@ public sealed class PartitionLeader
         long committed = Synced;
         foreach ((int replica, Progress follower) in _followers)
         {
-            if (State.InSync.Contains(replica) || _asked.Contains(replica) || IsComing(follower, now))
+            if (State.InSync.Contains(replica) || _proposed.Contains(replica) || IsComing(follower, now))
             {
                 committed = Math.Min(committed, follower.Synced);
             }

@@ -44,8 +44,8 @@ public sealed record PartitionState(
     /// <summary>
     /// The replication factor. Replicas that a move adds count only when it ends, so that a move does not affect clients.
     /// </summary>
-    public int Copies => IsMoving ? Before.Length : Replicas.Length;
+    public int ReplicationFactor => IsMoving ? Before.Length : Replicas.Length;
 
     /// <summary>Whether enough replicas are in sync for a write to be acknowledged.</summary>
-    public bool HasEnoughInSync(int minInSync) => InSync.Length >= Math.Min(minInSync, Copies);
+    public bool HasEnoughInSync(int minInSync) => InSync.Length >= Math.Min(minInSync, ReplicationFactor);
 }

@@ -39,9 +39,9 @@ public enum ReplicaResult
 }
 
 /// <summary>A leader's response.</summary>
-/// <param name="To">The request, which the follower compares with its log: answers may come late.</param>
+/// <param name="To">The request, which the follower compares with its log: responses may be late.</param>
 /// <param name="Result">What to do.</param>
 /// <param name="HighWatermark">Up to where records are committed.</param>
 /// <param name="Epoch">For <see cref="ReplicaResult.Diverges"/>, the latest epoch that both may have.</param>
 /// <param name="EpochEnd">Where that epoch ends at the leader.</param>
-public sealed record ReplicaAnswer(ReplicaRequest To, ReplicaResult Result, long HighWatermark, int Epoch = 0, long EpochEnd = 0);
+public sealed record ReplicaResponse(ReplicaRequest To, ReplicaResult Result, long HighWatermark, int Epoch = 0, long EpochEnd = 0);

@@ -37,7 +37,7 @@ internal sealed class BatchScanner(IDiskFile file, long length, long position, l
     public long? EndOffset { get; init; }
 
     /// <summary>Whether a batch's epoch is valid. It gets the batch, and the epoch of the next one if that is readable.</summary>
-    public required Func<StoredBatch, int?, bool> HasRightEpoch { get; init; }
+    public required Func<StoredBatch, int?, bool> HasValidEpoch { get; init; }
 
     /// <summary>Whether to verify all checksums. Otherwise a header counts if the next one continues it.</summary>
     public bool Verifies { get; init; }
@@ -121,11 +121,11 @@ internal sealed class BatchScanner(IDiskFile file, long length, long position, l
 
         // After corrupt bytes, only the next batch confirms an offset. A gap is real unless the batch overlaps the next one, as it would
         // with a corrupt offset. And a log may start within its first batch.
-        bool hasRightOffset = hasSkipped ? following == batch.EndOffset
+        bool hasValidOffset = hasSkipped ? following == batch.EndOffset
             : batch.BaseOffset == NextOffset || (batch.BaseOffset > NextOffset
                 ? batch.EndOffset <= following
                 : batch.Position == 0 && (following is null || following == batch.EndOffset));
-        if (!hasRightOffset || !HasRightEpoch(batch, hasNext && next.BaseOffset == batch.EndOffset ? next.Epoch : null))
+        if (!hasValidOffset || !HasValidEpoch(batch, hasNext && next.BaseOffset == batch.EndOffset ? next.Epoch : null))
         {
             return false;
         }

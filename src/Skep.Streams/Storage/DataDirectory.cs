@@ -24,21 +24,21 @@ internal sealed class DataDirectory : IDisposable
         ReadIdentity(out bool isIdentityCorrupt);
         GivenAway = new GivenAway(Disk, Space, out bool isGivenAwayCorrupt);
         var recovery = new DataRecovery(context, hasServed: Epoch > 0);
-        (DataDamage damage, string finding) = isIdentityCorrupt || isGivenAwayCorrupt
-            ? (DataDamage.Certain, $"the file {(isIdentityCorrupt ? IdentityFile : "given-away")} was corrupt")
-            : (recovery.Damage, recovery.Finding);
-        if (damage > Damage || Id == default)
+        (DataCorruption corruption, string finding) = isIdentityCorrupt || isGivenAwayCorrupt
+            ? (DataCorruption.Certain, $"the file {(isIdentityCorrupt ? IdentityFile : "given-away")} was corrupt")
+            : (recovery.Corruption, recovery.Finding);
+        if (corruption > Corruption || Id == default)
         {
             // The corruption is stored before the files that show it are replaced.
-            (Id, Damage, Finding) = (Id == default ? Guid.NewGuid() : Id, damage, finding);
-            WriteIdentity(Epoch, Damage);
+            (Id, Corruption, Finding) = (Id == default ? Guid.NewGuid() : Id, corruption, finding);
+            WriteIdentity(Epoch, Corruption);
         }
 
         _logs = new ConcurrentDictionary<PartitionId, PartitionLog>(recovery.Logs);
         recovery.DeleteStrayFiles();
         Disk.SyncDirectory();
         WritePartitions(recovery.NextJournal, hasJournal: false);
-        JournalSizes sizes = options.Sizes ?? JournalSizes.For(Space.Room);
+        JournalSizes sizes = options.Sizes ?? JournalSizes.For(Space.Capacity);
         _files = new JournalFiles(Disk, Space, recovery.NextJournal, sizes);
         WritePartitions(recovery.NextJournal, hasJournal: true);
         Space.Refresh();
@@ -64,7 +64,7 @@ internal sealed class DataDirectory : IDisposable
     public long Epoch { get; private set; }
 
     /// <summary>Whether logs have lost records since the managers last registered the broker.</summary>
-    public DataDamage Damage { get; private set; }
+    public DataCorruption Corruption { get; private set; }
 
     /// <summary>The evidence of the corruption.</summary>
     public string Finding { get; private set; } = "";
@@ -120,7 +120,7 @@ internal sealed class DataDirectory : IDisposable
     /// deleted.
     /// </summary>
     /// <returns>Whether that could be recorded. If not, the disk is full, and nothing is deleted.</returns>
-    public bool GiveAway(IReadOnlyCollection<PartitionId> partitions)
+    public bool DeleteReassigned(IReadOnlyCollection<PartitionId> partitions)
     {
         if (!GivenAway.Add(partitions))
         {
@@ -144,8 +144,8 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Stores the epoch in which the broker serves with this directory. The managers know of any corruption by then.</summary>
     public void SaveEpoch(long epoch)
     {
-        WriteIdentity(epoch, DataDamage.None);
-        (Epoch, Damage) = (epoch, DataDamage.None);
+        WriteIdentity(epoch, DataCorruption.None);
+        (Epoch, Corruption) = (epoch, DataCorruption.None);
     }
 
     /// <summary>Makes the journal's full files reusable, and deletes segments. On a full disk, call it again later.</summary>
@@ -185,7 +185,7 @@ internal sealed class DataDirectory : IDisposable
                     lock (log.Gate)
                     {
                         log.Flush();
-                        log.Rest();
+                        log.CloseFiles();
                     }
                 }
 
@@ -263,18 +263,18 @@ internal sealed class DataDirectory : IDisposable
             (Id, Epoch) = (reader.Uuid(), reader.Int64());
             if (reader.Left > 0)
             {
-                (Damage, Finding) = ((DataDamage)reader.Byte(), reader.Text(isFlexible: false));
+                (Corruption, Finding) = ((DataCorruption)reader.Byte(), reader.Text(isFlexible: false));
             }
         }
     }
 
-    private void WriteIdentity(long epoch, DataDamage damage)
+    private void WriteIdentity(long epoch, DataCorruption corruption)
     {
         var writer = new KafkaWriter();
         writer.Uuid(Id);
         writer.Int64(epoch);
-        writer.Byte((sbyte)damage);
-        writer.Text(damage == DataDamage.None ? "" : Finding, isFlexible: false);
+        writer.Byte((sbyte)corruption);
+        writer.Text(corruption == DataCorruption.None ? "" : Finding, isFlexible: false);
         Disk.WriteMetadata(IdentityFile, writer, Space);
     }
 }

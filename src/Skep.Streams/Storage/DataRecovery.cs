@@ -30,11 +30,11 @@ internal sealed class DataRecovery
             NextJournal = JournalReader.Read(context.Disk, 0, mustExist: false, static (_, _) => { }, static (_, _) => { });
             if (isCorrupt || hasServed || files.Any(static f => f.Key is not null))
             {
-                Note(DataDamage.Certain, $"the file {PartitionsFile} was {(isCorrupt ? "corrupt" : "missing")}");
+                Note(DataCorruption.Certain, $"the file {PartitionsFile} was {(isCorrupt ? "corrupt" : "missing")}");
             }
         }
 
-        bool salvagesAll = Damage != DataDamage.None, skipsCorruption = Damage == DataDamage.Certain;
+        bool salvagesAll = Corruption != DataCorruption.None, skipsCorruption = Corruption == DataCorruption.Certain;
         foreach (PartitionId id in files.Select(static f => f.Key).OfType<PartitionId>().Where(id => salvagesAll && !_gone.Contains(id)))
         {
             LogOf(id);
@@ -44,7 +44,7 @@ internal sealed class DataRecovery
         {
             if (!log.EndReplay([.. files[log.Id]], salvagesAll, skipsCorruption))
             {
-                Note(DataDamage.Certain, $"recently written segments were corrupt or missing, among the files {log.Id}.*");
+                Note(DataCorruption.Certain, $"recently written segments were corrupt or missing, among the files {log.Id}.*");
             }
         }
     }
@@ -54,7 +54,7 @@ internal sealed class DataRecovery
     /// <summary>The number for the next journal file.</summary>
     public long NextJournal { get; }
 
-    public DataDamage Damage { get; private set; }
+    public DataCorruption Corruption { get; private set; }
 
     /// <summary>What was found, if there is corruption.</summary>
     public string Finding { get; private set; } = "";
@@ -126,7 +126,7 @@ internal sealed class DataRecovery
         if (entry.Kind == JournalKind.Gone)
         {
             Logs.Remove(entry.Partition, out PartitionLog? log);
-            log?.Rest();
+            log?.CloseFiles();
             _gone.Add(entry.Partition);
         }
         else
@@ -137,11 +137,11 @@ internal sealed class DataRecovery
 
     private PartitionLog LogOf(PartitionId id) => Logs.GetValueOrDefault(id) ?? (Logs[id] = new PartitionLog(_context, id));
 
-    private void Note(DataDamage damage, string finding)
+    private void Note(DataCorruption corruption, string finding)
     {
-        if (damage > Damage)
+        if (corruption > Corruption)
         {
-            (Damage, Finding) = (damage, finding);
+            (Corruption, Finding) = (corruption, finding);
         }
     }
 }

@@ -13,7 +13,7 @@ internal readonly record struct DiskCapacity(long TotalBytes, long FreeBytes)
     public bool IsLow => FreeBytes < Math.Max(TotalBytes / 20, MarginBytes + (MarginBytes / 8));
 
     /// <summary>Whether ample space is left after adding a replica.</summary>
-    public bool HasRoomFor(long bytes) => FreeBytes - bytes >= Math.Max(TotalBytes / 10, MarginBytes + (MarginBytes / 4));
+    public bool HasSpaceFor(long bytes) => FreeBytes - bytes >= Math.Max(TotalBytes / 10, MarginBytes + (MarginBytes / 4));
 
     /// <exception cref="IOException">The disk does not respond.</exception>
     public static DiskCapacity Of(string directory)

@@ -29,7 +29,7 @@ internal sealed class DiskSpace
     }
 
     /// <summary>The latest measurement.</summary>
-    public DiskCapacity Room { get; private set; }
+    public DiskCapacity Capacity { get; private set; }
 
     /// <summary>Whether records are refused.</summary>
     public bool IsFull => _isFull;
@@ -53,7 +53,7 @@ internal sealed class DiskSpace
 
             try
             {
-                _disk.Create(ReserveName, Math.Min(MaxReserveBytes, Room.TotalBytes / 32)).Dispose();
+                _disk.Create(ReserveName, Math.Min(MaxReserveBytes, Capacity.TotalBytes / 32)).Dispose();
                 _hasReserve = true;
             }
             catch (DiskException e) when (e.IsFull)
@@ -89,11 +89,11 @@ internal sealed class DiskSpace
     {
         lock (_gate)
         {
-            Room = _measure();
-            long spare = Room.FreeBytes - Room.MarginBytes - wantedBytes;
+            Capacity = _measure();
+            long spare = Capacity.FreeBytes - Capacity.MarginBytes - wantedBytes;
 
             // A full disk needs some more space than the margin, so that its replicas do not leave and join with each batch.
-            _isFull = spare < (_isFull ? Room.MarginBytes / 8 : 0);
+            _isFull = spare < (_isFull ? Capacity.MarginBytes / 8 : 0);
             Volatile.Write(ref _allowance, Math.Min(spare / 2, MaxAllowanceBytes));
             return !_isFull;
         }

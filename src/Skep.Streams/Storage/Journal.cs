@@ -195,9 +195,9 @@ internal sealed class Journal : IDisposable
             }
 
             using var outgoing = Outgoing.Defer();
-            foreach ((PartitionLog log, LogPlace end, int cuts) in round.Written)
+            foreach ((PartitionLog log, LogPlace end, int truncations) in round.Written)
             {
-                log.NoteSynced(end, cuts);
+                log.NoteSynced(end, truncations);
             }
 
             round.Then.ForEach(static then => then());
@@ -249,7 +249,7 @@ internal sealed class Journal : IDisposable
             _disk.SyncDirectory();
         }
 
-        if (!_files.TryMakeRoom(round.Length, round.InFilesBytes, round.EndsFile))
+        if (!_files.TryEnsureCapacity(round.Length, round.InFilesBytes, round.EndsFile))
         {
             return false;
         }

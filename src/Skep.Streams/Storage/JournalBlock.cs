@@ -13,7 +13,7 @@ internal enum JournalKind
     InFile = 2,
 
     /// <summary>The log ends at this place.</summary>
-    Cut = 3,
+    Truncate = 3,
 
     /// <summary>Records before this offset are deleted.</summary>
     Start = 4,

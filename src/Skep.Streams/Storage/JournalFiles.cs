@@ -76,7 +76,7 @@ internal sealed class JournalFiles : IDisposable
 
     /// <summary>Continues in another file if the next block does not fit, a start would have to read too much, or that is wanted.</summary>
     /// <returns>Whether the block fits. If not, the disk is full, and a checkpoint must free a file first.</returns>
-    public bool TryMakeRoom(int blockBytes, long inFilesBytes, bool endsFile)
+    public bool TryEnsureCapacity(int blockBytes, long inFilesBytes, bool endsFile)
     {
         _inFilesBytes += inFilesBytes;
         bool fits = _position + blockBytes + MarkerBytes <= _current.LengthBytes;
@@ -88,7 +88,7 @@ internal sealed class JournalFiles : IDisposable
         // Only a journal that fills its files gets large ones.
         int needed = blockBytes + (2 * MarkerBytes);
         int wanted = Math.Max(needed, fits ? _sizes.FirstFileBytes : _sizes.FileBytes);
-        if ((TakeFree(wanted) ?? (_space.Room.HasRoomFor(wanted) ? TryCreate(wanted) : null) ?? TakeFree(needed)
+        if ((TakeFree(wanted) ?? (_space.Capacity.HasSpaceFor(wanted) ? TryCreate(wanted) : null) ?? TakeFree(needed)
             ?? TryCreate(Math.Max(needed, _sizes.FirstFileBytes))) is not { } next)
         {
             return fits;

@@ -19,10 +19,11 @@ internal sealed class JournalReader
     /// <param name="first">The number of the first file that counts.</param>
     /// <param name="mustExist">Whether that file has been written to.</param>
     /// <param name="replay">Gets each entry, in order.</param>
-    /// <param name="onDamage">Called for blocks and files that are corrupt or missing.</param>
+    /// <param name="onCorruption">Called for blocks and files that are corrupt or missing.</param>
     /// <returns>The number for the next file.</returns>
     public static long Read(
-        IDisk disk, long first, bool mustExist, Action<JournalEntry, ReadOnlyMemory<byte>> replay, Action<DataDamage, string> onDamage)
+        IDisk disk, long first, bool mustExist, Action<JournalEntry, ReadOnlyMemory<byte>> replay,
+        Action<DataCorruption, string> onCorruption)
     {
         List<JournalReader> files = [.. JournalFiles.Names(disk).Select(n => new JournalReader(n, disk.Open(n)))];
         try
@@ -33,16 +34,16 @@ internal sealed class JournalReader
             {
                 if (number != next)
                 {
-                    onDamage(DataDamage.Certain, "a journal file was corrupt or missing");
+                    onCorruption(DataCorruption.Certain, "a journal file was corrupt or missing");
                 }
 
-                mustExist = file.Replay(number, replay, onDamage);
+                mustExist = file.Replay(number, replay, onCorruption);
                 next = number + 1;
             }
 
             if (mustExist)
             {
-                onDamage(DataDamage.Certain, "the last journal file was corrupt or missing");
+                onCorruption(DataCorruption.Certain, "the last journal file was corrupt or missing");
             }
 
             // One number is left out: a missing file that had it may come back.
@@ -59,7 +60,7 @@ internal sealed class JournalReader
         !ReadBlock(0, out long number).IsEmpty || FindBlock(1, first, out number) >= 0 ? number : -1;
 
     // Returns whether another file follows.
-    private bool Replay(long number, Action<JournalEntry, ReadOnlyMemory<byte>> replay, Action<DataDamage, string> onDamage)
+    private bool Replay(long number, Action<JournalEntry, ReadOnlyMemory<byte>> replay, Action<DataCorruption, string> onCorruption)
     {
         long position = 0;
         while (true)
@@ -74,7 +75,7 @@ internal sealed class JournalReader
                     break;
                 }
 
-                onDamage(DataDamage.Certain, $"{_name} was corrupt at byte {position}");
+                onCorruption(DataCorruption.Certain, $"{_name} was corrupt at byte {position}");
                 position = sound;
                 continue;
             }
@@ -94,7 +95,7 @@ internal sealed class JournalReader
 
         if (WasWritten(position, number))
         {
-            onDamage(DataDamage.Possible, $"the last block of {_name} was corrupt, or torn by a power loss");
+            onCorruption(DataCorruption.Possible, $"the last block of {_name} was corrupt, or torn by a power loss");
         }
 
         return false;

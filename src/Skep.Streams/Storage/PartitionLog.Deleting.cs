@@ -7,7 +7,7 @@ internal sealed partial class PartitionLog
     /// <summary>
     /// Truncates the log at an offset. A batch that contains the offset is removed completely. The log is busy until that is on disk.
     /// </summary>
-    public void Cut(long offset)
+    public void Truncate(long offset)
     {
         if (offset <= Start)
         {
@@ -26,13 +26,13 @@ internal sealed partial class PartitionLog
             }
             else
             {
-                NoteCut(JournalKind.Cut, CutTo(place));
+                NoteTruncation(JournalKind.Truncate, TruncateTo(place));
             }
         }
     }
 
     /// <summary>Discards all records, and continues at an offset. The log is busy until that is on disk.</summary>
-    public void Restart(long offset) => NoteCut(JournalKind.Restart, DropAll(offset));
+    public void Restart(long offset) => NoteTruncation(JournalKind.Restart, DropAll(offset));
 
     /// <summary>Deletes the records before an offset. Disk space is freed when all records of a segment are deleted.</summary>
     public void Delete(long before)
@@ -90,11 +90,11 @@ internal sealed partial class PartitionLog
         return expired;
     }
 
-    private void NoteCut(JournalKind kind, string[] gone)
+    private void NoteTruncation(JournalKind kind, string[] gone)
     {
         IsBusy = true;
         _storedCommitted = Committed = Math.Min(Committed, End.Offset);
-        (LogPlace end, int cuts) = (End, Truncations);
+        (LogPlace end, int truncations) = (End, Truncations);
         _journal!.Note(this, kind, end, () =>
         {
             // If truncated segments came back after a crash, a salvage could take them for a part of what follows.
@@ -106,7 +106,7 @@ internal sealed partial class PartitionLog
 
             lock (Gate)
             {
-                if (cuts == Truncations)
+                if (truncations == Truncations)
                 {
                     (IsBusy, Synced) = (false, End);
                     SyncedStart = kind == JournalKind.Restart ? end.Offset : SyncedStart;
@@ -116,20 +116,20 @@ internal sealed partial class PartitionLog
         });
     }
 
-    private string[] CutTo(LogPlace place)
+    private string[] TruncateTo(LogPlace place)
     {
         string[] gone = DropBehind(place.Segment);
 
-        if (_segments is [.., var cut] && cut.BaseOffset == place.Segment && cut.Length > place.Position)
+        if (_segments is [.., var truncated] && truncated.BaseOffset == place.Segment && truncated.Length > place.Position)
         {
-            _indexes.GetValueOrDefault(cut)?.Cut(place.Position);
-            (cut.Length, cut.IsTrimmed) = (place.Position, false);
+            _indexes.GetValueOrDefault(truncated)?.Truncate(place.Position);
+            (truncated.Length, truncated.IsTrimmed) = (place.Position, false);
         }
 
         ForgetReplayed(place);
         _places.AsSpan().Clear();
-        Epochs.Cut(place.Offset);
-        Producers.Cut(place.Offset);
+        Epochs.Truncate(place.Offset);
+        Producers.Truncate(place.Offset);
         End = place;
         Synced = Synced.Offset > place.Offset ? place : Synced;
         Truncations++;
@@ -141,7 +141,7 @@ internal sealed partial class PartitionLog
         string[] gone = DropBehind(-1);
         _replayed.Clear();
         _places.AsSpan().Clear();
-        Epochs.Cut(long.MinValue); // it stays the same one, which the replica's leader or follower has, too
+        Epochs.Truncate(long.MinValue); // it stays the same one, which the replica's leader or follower has, too
         (Producers, Start) = (new ProducerTable(), offset);
         End = Synced = new LogPlace(offset, offset, 0);
         Committed = offset;

@@ -141,7 +141,7 @@ internal sealed partial class PartitionLog
             var scanner = new BatchScanner(FileOf(segment), segment.Length, entry.Position, offset)
             {
                 EndOffset = endOffset,
-                HasRightEpoch = (batch, _) => batch.Epoch == Epochs.Before(batch.BaseOffset + 1),
+                HasValidEpoch = (batch, _) => batch.Epoch == Epochs.Before(batch.BaseOffset + 1),
                 Verifies = verifies,
             };
             if (entry.Position == 0 || scanner.IsAtBatch())
@@ -170,10 +170,10 @@ internal sealed partial class PartitionLog
             }
         }
 
-        index.Cut(segment.Length);
+        index.Truncate(segment.Length);
         using (BatchScanner scanner = Scan(segment, index, index.Latest, verifies: false))
         {
-            index.Cut(scanner.Position + 1);
+            index.Truncate(scanner.Position + 1);
             long maxTimestamp = index.MaxTimestampBefore(scanner.Position);
             for (long expected = scanner.NextOffset; scanner.Next(out StoredBatch batch); expected = batch.EndOffset)
             {

@@ -93,8 +93,8 @@ internal sealed partial class PartitionLog
         }
 
         log.Producers = ProducerTable.Read(ref reader);
-        log.Epochs.Cut(log.End.Offset);
-        log.Producers.Cut(log.End.Offset);
+        log.Epochs.Truncate(log.End.Offset);
+        log.Producers.Truncate(log.End.Offset);
         if (log.Start > log.End.Offset)
         {
             // Records were deleted before they were synced.
@@ -149,8 +149,8 @@ internal sealed partial class PartitionLog
             case JournalKind.Synced:
                 _expected = (place.Offset, (int)place.Position);
                 break;
-            case JournalKind.Cut or JournalKind.Restart:
-                _ = entry.Kind == JournalKind.Restart ? DropAll(place.Offset) : place.Offset <= End.Offset ? CutTo(place) : null;
+            case JournalKind.Truncate or JournalKind.Restart:
+                _ = entry.Kind == JournalKind.Restart ? DropAll(place.Offset) : place.Offset <= End.Offset ? TruncateTo(place) : null;
                 (_isReadOn, _expected, Committed) = (false, (place.Offset, null), Math.Min(Committed, place.Offset));
                 (long, long) end = entry.Kind == JournalKind.Restart ? default : (place.Segment, place.Position);
                 _stranded.RemoveAll(s => (s.Segment, s.Position).CompareTo(end) >= 0);
@@ -187,7 +187,7 @@ internal sealed partial class PartitionLog
             && wrong < Math.Min(offset, End.Offset))
         {
             // The epoch of a batch is corrupt.
-            CutTo(Locate(wrong, verifies: false).Place);
+            TruncateTo(Locate(wrong, verifies: false).Place);
         }
 
         List<LogSegment> found = [.. files.Select(LogSegment.Parse).OfType<LogSegment>()];
@@ -211,7 +211,7 @@ internal sealed partial class PartitionLog
         _stranded.Clear();
         LoadPatches(found.Where(s => s.PatchEnd > Start && s.BaseOffset < End.Offset));
         FindMissing([.. files]);
-        Rest();
+        CloseFiles();
         return isComplete;
     }
 
@@ -306,7 +306,7 @@ internal sealed partial class PartitionLog
     {
         if (place.Offset < End.Offset || place.Segment != End.Segment)
         {
-            CutTo(place);
+            TruncateTo(place);
         }
 
         if (_segments is not [.., var last] || last.BaseOffset != place.Segment)
@@ -325,7 +325,7 @@ internal sealed partial class PartitionLog
             EndOffset = endOffset,
 
             // Epochs never fall. One that is above the next batch's is corrupt, unless that one is.
-            HasRightEpoch = (batch, next) => batch.Epoch >= LastEpoch && !(next < batch.Epoch && next >= LastEpoch && next >= 0)
+            HasValidEpoch = (batch, next) => batch.Epoch >= LastEpoch && !(next < batch.Epoch && next >= LastEpoch && next >= 0)
                 && !(batch.BaseOffset < _expected.Offset && batch.Epoch > _expected.Epoch && skipsCorruption),
             Verifies = true,
             SkipsCorruption = skipsCorruption,

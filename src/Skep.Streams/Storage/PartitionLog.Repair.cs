@@ -80,10 +80,10 @@ internal sealed partial class PartitionLog
         }
 
         (LogPlace Place, long Length)? rest = null;
-        if (segment is not null && range.Bytes is var (place, room) && place.Offset == from && length <= room)
+        if (segment is not null && range.Bytes is var (place, space) && place.Offset == from && length <= space)
         {
             Overwrite(segment, place, batches[..length], latest);
-            rest = (place with { Offset = to, Position = place.Position + length }, room - length);
+            rest = (place with { Offset = to, Position = place.Position + length }, space - length);
         }
         else
         {

@@ -156,11 +156,11 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>More of the log is on disk. To be called without <see cref="Gate"/>.</summary>
-    public void NoteSynced(LogPlace end, int cuts)
+    public void NoteSynced(LogPlace end, int truncations)
     {
         lock (Gate)
         {
-            if (cuts == Truncations && end.Offset > Synced.Offset)
+            if (truncations == Truncations && end.Offset > Synced.Offset)
             {
                 Synced = end;
                 OnSynced?.Invoke();
@@ -178,7 +178,7 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>Closes the files and drops the indexes; the next use reopens them.</summary>
-    public void Rest()
+    public void CloseFiles()
     {
         foreach (LogSegment segment in _indexes.Keys)
         {
@@ -194,7 +194,7 @@ internal sealed partial class PartitionLog
         _files.Clear();
     }
 
-    /// <summary>Whether <see cref="Rest"/> would release anything.</summary>
+    /// <summary>Whether <see cref="CloseFiles"/> would release anything.</summary>
     public bool IsAwake => _files.Count > 0;
 
     private IDiskFile FileOf(LogSegment segment)

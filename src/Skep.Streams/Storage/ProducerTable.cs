@@ -88,7 +88,7 @@ internal sealed class ProducerTable
     }
 
     /// <summary>Forgets batches at an offset or after it.</summary>
-    public void Cut(long offset) => Remove(p => p.Batches.RemoveAll(b => b.Offset >= offset) > 0 && p.Batches.Count == 0);
+    public void Truncate(long offset) => Remove(p => p.Batches.RemoveAll(b => b.Offset >= offset) > 0 && p.Batches.Count == 0);
 
     /// <summary>Forgets producers that have written nothing since a time.</summary>
     public void Expire(long timestamp) => Remove(p => p.Batches[^1].Timestamp < timestamp);

@@ -65,7 +65,7 @@ internal sealed class SegmentIndex
         _entries.FindLastIndex(e => e.Position <= position) is >= 0 and var at ? _entries[at].MaxTimestamp : long.MinValue;
 
     /// <summary>Removes the entries at or after a position.</summary>
-    public void Cut(long position) => _entries.RemoveAll(e => e.Position >= position);
+    public void Truncate(long position) => _entries.RemoveAll(e => e.Position >= position);
 
     /// <summary>Writes the index to its file.</summary>
     public void Save(IDiskFile file)

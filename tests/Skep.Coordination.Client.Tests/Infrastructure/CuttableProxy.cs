@@ -8,7 +8,9 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Client.Tests.Infrastructure;
 
-/// <summary>Forwards connections to a server until they are cut, or held up so that nothing comes through and nothing is closed.</summary>
+/// <summary>
+/// Forwards connections to a server until they are truncated, or held up so that nothing comes through and nothing is closed.
+/// </summary>
 internal sealed class CuttableProxy : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -59,10 +61,10 @@ internal sealed class CuttableProxy : IAsyncDisposable
     /// <summary>Lets nothing through either way.</summary>
     public void Hold() => _flow = new TaskCompletionSource();
 
-    /// <summary>Lets requests through, but no answers.</summary>
+    /// <summary>Lets requests through, but no responses.</summary>
     public void HoldAnswers() => _answers = new TaskCompletionSource();
 
-    /// <summary>Lets requests through, but no answers from the moment that one of this kind comes by.</summary>
+    /// <summary>Lets requests through, but no responses from the moment that one of this kind comes by.</summary>
     public void HoldAnswersFrom(OpCode op) => _holdFrom = op;
 
     /// <summary>Lets everything through again, what was held up as well.</summary>

@@ -36,7 +36,7 @@ internal static class Deadline
         throw new InvalidOperationException($"the client ended {client.State}, never {string.Join(" or ", wanted)}");
     }).Within($"client becomes {string.Join(" or ", wanted)}");
 
-    /// <summary>Waits until a token is cancelled.</summary>
+    /// <summary>Waits until a token is canceled.</summary>
     public static async Task Fires(this CancellationToken token, string phase)
     {
         var cancelled = new TaskCompletionSource();

@@ -3,7 +3,7 @@ using Skep.TestEngine;
 
 [assembly: AssemblyFixture(typeof(ServerFixture))]
 
-// Mostly they wait for the server and for time-outs.
+// Mostly they wait for the server and for timeouts.
 [assembly: Xunit.v3.Parallelization(MaxThreads = 6)]
 
 namespace Skep.Coordination.Client.Tests.Infrastructure;
@@ -19,7 +19,7 @@ public sealed class ServerFixture : IDisposable
             ? new NamedServer(named)
             : new ZooKeeperServer());
 
-    /// <summary>The server; skips the test where there is none.</summary>
+    /// <summary>The server; skips the test if there is none.</summary>
     public ICoordinationServer Server => _server.Value;
 
     public void Dispose()

@@ -55,13 +55,13 @@ public abstract class ServerTest(ServerFixture fixture) : IAsyncLifetime
         Func<CoordinationClientOptions, CoordinationClientOptions>? change = null) => ConnectToAsync([Proxy.Address], change);
 
     /// <summary>
-    /// Has a client's server take in what others have done: with several servers each answers from what it has, so that one client may
+    /// Has a client's server take in what others have done: with several servers each responses from what it has, so that one client may
     /// read what another has overwritten already.
     /// </summary>
     private protected static Task SeesOthers(CoordinationClient client) =>
         client.SyncAsync("/").Within("its server has what others have done");
 
-    /// <summary>Waits until so many nodes stand in a folder. One that is empty may be gone: the servers clear containers away.</summary>
+    /// <summary>Waits until so many nodes stand in a directory. One that is empty may be gone: the servers clear containers away.</summary>
     private protected static async Task LineIs(CoordinationClient client, string path, int length)
     {
         while (true)

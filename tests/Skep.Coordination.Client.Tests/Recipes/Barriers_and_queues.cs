@@ -33,7 +33,7 @@ public sealed class Barriers_and_queues(ServerFixture fixture) : ServerTest(fixt
         await clients[4].SyncAsync("/");
         Assert.DoesNotContain(entering, t => t.IsCompleted);
         await members[4].EnterAsync().Within("the last has come");
-        await Task.WhenAll(entering).Within("all go on");
+        await Task.WhenAll(entering).Within("all continue");
         List<Task> leaving = [.. members.Take(4).Select(m => m.LeaveAsync())];
         await clients[4].SyncAsync("/");
         Assert.DoesNotContain(leaving, t => t.IsCompleted);
@@ -77,7 +77,7 @@ public sealed class Barriers_and_queues(ServerFixture fixture) : ServerTest(fixt
     }
 
     [Fact]
-    public async Task An_item_is_added_and_taken_exactly_once_although_answers_are_lost()
+    public async Task An_item_is_added_and_taken_exactly_once_although_responses_are_lost()
     {
         CoordinationClient client = await ConnectByProxyAsync();
         CoordinationClient other = await ConnectAsync();
@@ -95,7 +95,7 @@ public sealed class Barriers_and_queues(ServerFixture fixture) : ServerTest(fixt
         {
             await SeesOthers(other);
             Watched<NodeChildren> items = await other.GetChildrenAndWatchAsync("/queue/items");
-            // What it reads before must come through; only its transaction's answer is to be lost.
+            // What it reads before must come through; only its transaction's response is to be lost.
             Proxy.HoldAnswersFrom(OpCode.Multi);
             Task changing = change();
             await items.Changed.Within("the change is done at the server");

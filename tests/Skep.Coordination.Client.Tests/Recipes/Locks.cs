@@ -49,7 +49,7 @@ public sealed class Locks(ServerFixture fixture) : ServerTest(fixture)
     }
 
     [Fact]
-    public async Task Impatience_and_cancellation_leave_the_line()
+    public async Task Timeouts_and_cancellation_leave_the_queue()
     {
         CoordinationClient client = await ConnectAsync();
         var mutex = new DistributedLock(client, "/lock");
@@ -111,7 +111,7 @@ public sealed class Locks(ServerFixture fixture) : ServerTest(fixture)
     }
 
     [Fact]
-    public async Task A_znode_created_by_a_request_without_an_answer_is_found_again()
+    public async Task A_znode_created_by_a_request_without_a_response_is_found_again()
     {
         CoordinationClient client = await ConnectByProxyAsync();
         CoordinationClient other = await ConnectAsync();

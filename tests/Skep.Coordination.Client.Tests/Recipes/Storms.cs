@@ -5,7 +5,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Client.Tests.Recipes;
 
-/// <summary>Recipes while connections are cut all the time.</summary>
+/// <summary>Recipes while connections are truncated all the time.</summary>
 [FullOnly]
 public sealed class Storms(ServerFixture fixture) : ServerTest(fixture)
 {
@@ -36,7 +36,7 @@ public sealed class Storms(ServerFixture fixture) : ServerTest(fixture)
             // The next cut comes amid the work, some steps further on.
             for (int left = random.Next(1, MaxStepsBetweenCuts + 1); left > 0 && !work.IsCompleted; left--)
             {
-                await Task.WhenAny(work, steps.WaitAsync()).Within($"the work goes on after {cuts} cuts");
+                await Task.WhenAny(work, steps.WaitAsync()).Within($"the work continues after {cuts} cuts");
             }
             Proxy.Cut();
             Proxy.Restore();

@@ -85,7 +85,7 @@ public sealed class What_is_told_of_writes
     }
 
     [Fact]
-    public void Whoever_is_let_go_before_the_answer_has_the_write_told_all_the_same()
+    public void A_write_is_audited_even_if_the_client_is_disconnected_before_the_response()
     {
         _group.Ask(_client, 1, OpCode.Create, new CreateRequest("/a", null, Trees.Open, 0));
         _group.Ask(_client, 2, OpCode.Auth, new AuthPacket(0, "nothing", null));
@@ -95,7 +95,7 @@ public sealed class What_is_told_of_writes
     }
 
     [Fact]
-    public void Whoever_hangs_up_before_the_answer_has_the_writes_told_all_the_same()
+    public void Writes_are_audited_even_if_the_client_hangs_up_before_the_response()
     {
         _group.Ask(_client, 1, OpCode.Create, new CreateRequest("/a", null, Trees.Open, 0));
         _group.Ask(_client, 2, OpCode.Create, new CreateRequest("/a", null, Trees.Open, 0));

@@ -7,13 +7,13 @@ namespace Skep.Coordination.Tests.Differential;
 
 /// <summary>
 /// The same seeded stream of writes below quotas to a real ZooKeeper that enforces them and to our tree: the same errors, the
-/// same figures.
+/// same statistics.
 /// </summary>
 [FullOnly]
 public sealed class Quotas_are_as_zookeepers
 {
     private static readonly string[] Paths = ["/a", "/a/b", "/a/b/c", "/a/d", "/ab", "/e", "/e/f"];
-    private static readonly PathWatchRequest[] Figures =
+    private static readonly PathWatchRequest[] Stats =
         [.. Paths.Select(static path => new PathWatchRequest($"/zookeeper/quota{path}/zookeeper_stats", false))];
 
     [Fact]
@@ -88,11 +88,11 @@ public sealed class Quotas_are_as_zookeepers
         return text.ToString();
     }
 
-    // What a quota's figures are there and here, if they are not the same.
+    // What a quota's statistics are there and here, if they are not the same.
     private static string? Difference(RawClient client, ZnodeTree tree)
     {
         foreach (((ReplyHeader header, ReadOnlyMemory<byte> body), PathWatchRequest asked) in
-            client.CallAll(OpCode.GetData, Figures).Zip(Figures))
+            client.CallAll(OpCode.GetData, Stats).Zip(Stats))
         {
             ErrorCode ours = tree.GetData(Caller.Own, asked.Path, out GetDataResponse data);
             if ((ErrorCode)header.Err != ours)

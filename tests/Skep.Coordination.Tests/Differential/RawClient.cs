@@ -35,7 +35,7 @@ internal sealed class RawClient : IDisposable
         return Answer(own);
     }
 
-    /// <summary>Sends all requests before it reads the first answer.</summary>
+    /// <summary>Sends all requests before it reads the first response.</summary>
     public IReadOnlyList<(ReplyHeader Header, ReadOnlyMemory<byte> Body)> CallAll<T>(OpCode op, IReadOnlyList<T> requests)
         where T : IJuteRecord<T>
     {
@@ -47,7 +47,7 @@ internal sealed class RawClient : IDisposable
         return [.. Enumerable.Range(first, requests.Count).Select(Answer)];
     }
 
-    /// <summary>Ends the session; the answer's zxid is that of its end.</summary>
+    /// <summary>Ends the session; the response's zxid is that of its end.</summary>
     public long Close()
     {
         Send(o => JuteFrame.Put(o, new RequestHeader(++_xid, (int)OpCode.CloseSession)));

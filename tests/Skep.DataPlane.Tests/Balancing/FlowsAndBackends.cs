@@ -141,7 +141,7 @@ public sealed class FlowsAndBackends
     }
 
     [Fact]
-    public void Who_connects_amid_a_flood_is_remembered_and_hears_the_answer_also_without_a_gateway()
+    public void A_client_that_connects_amid_a_flood_is_remembered_and_gets_the_reply_even_without_a_gateway()
     {
         var limits = new FlowLimits { Capacity = 1024 };
         using var rig = new Rig(Rig.Config(Rig.Service(BalanceMode.Nat, 4)), limits);
@@ -179,7 +179,7 @@ public sealed class FlowsAndBackends
     }
 
     [Fact]
-    public void An_answer_whose_flow_is_not_remembered_comes_from_the_service_whose_hash_leads_there()
+    public void A_reply_whose_flow_is_not_remembered_comes_from_the_service_whose_hash_leads_there()
     {
         // Both hand on to the same ports of the same backends.
         ServiceConfig[] services =
@@ -203,7 +203,7 @@ public sealed class FlowsAndBackends
     }
 
     [Fact]
-    public void A_full_table_goes_on_serving()
+    public void A_full_table_keeps_serving()
     {
         using var rig = new Rig(Rig.Config(Rig.Service(BalanceMode.Nat, 4)), new FlowLimits { Capacity = 64, MaxEmbryonic = 64 });
         for (ushort p = 1; p <= 2000; p++)

@@ -16,7 +16,7 @@ public sealed class LinksAndErrors
     }
 
     [Fact]
-    public void Arp_for_service_and_own_addresses_is_answered_and_for_others_not()
+    public void Arp_gets_a_reply_only_for_service_and_own_addresses()
     {
         using var rig = new Rig(Rig.Config(Rig.Service(BalanceMode.Nat, 1)));
         foreach (IpAddr ours in (IpAddr[])[Rig.Vip4, IpAddr.Parse("192.0.2.1")])
@@ -31,7 +31,7 @@ public sealed class LinksAndErrors
     }
 
     [Fact]
-    public void Neighbour_solicitations_are_answered_and_forged_ones_from_afar_are_not()
+    public void Neighbor_solicitations_get_a_reply_and_forged_remote_ones_do_not()
     {
         using var rig = new Rig(Rig.Config(Rig.Service(BalanceMode.Nat, 1, v6: true)));
         byte[] question = Solicitation(Rig.Client6, Frames.Client, Rig.Vip6);
@@ -78,7 +78,7 @@ public sealed class LinksAndErrors
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_service_address_answers_ping(bool v6)
+    public void A_service_address_replies_to_ping(bool v6)
     {
         using var rig = new Rig(Rig.Config(Rig.Service(BalanceMode.Nat, 1, v6: v6)));
         (IpAddr client, IpAddr vip) = v6 ? (Rig.Client6, Rig.Vip6) : (Rig.Client4, Rig.Vip4);
@@ -91,7 +91,7 @@ public sealed class LinksAndErrors
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_path_mtu_message_finds_the_backend_whose_answer_was_too_big(bool v6)
+    public void A_path_mtu_message_finds_the_backend_whose_reply_was_too_big(bool v6)
     {
         using var rig = new Rig(Rig.Config(Rig.Service(BalanceMode.Nat, 7, v6: v6)));
         (IpAddr client, IpAddr vip) = v6 ? (Rig.Client6, Rig.Vip6) : (Rig.Client4, Rig.Vip4);

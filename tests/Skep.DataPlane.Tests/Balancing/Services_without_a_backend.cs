@@ -38,7 +38,7 @@ public sealed class Services_without_a_backend
     [InlineData(TcpFlags.Ack)]
     [InlineData(TcpFlags.Rst)]
     [InlineData(TcpFlags.Syn | TcpFlags.Ack)]
-    public void A_connection_under_way_is_left_alone(TcpFlags flags)
+    public void A_connection_in_progress_is_left_alone(TcpFlags flags)
     {
         using Rig rig = Down(IpProtocol.Tcp, v6: false);
         Assert.Null(rig.Through(rig.Front, Frames.Frame(Frames.Tcp(Rig.Client4, 1000, Rig.Vip4, 80, flags)), rig.Front));
@@ -48,7 +48,7 @@ public sealed class Services_without_a_backend
     [Theory]
     [InlineData(false, 3, 3)]
     [InlineData(true, 1, 4)]
-    public void A_datagram_however_short_is_answered_with_port_unreachable(bool v6, byte type, byte code)
+    public void A_datagram_however_short_gets_port_unreachable(bool v6, byte type, byte code)
     {
         using Rig rig = Down(IpProtocol.Udp, v6);
         (IpAddr client, IpAddr service) = v6 ? (Rig.Client6, Rig.Vip6) : (Rig.Client4, Rig.Vip4);

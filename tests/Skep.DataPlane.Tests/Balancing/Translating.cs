@@ -12,7 +12,7 @@ public sealed class Translating
     [InlineData(true, IpProtocol.Tcp)]
     [InlineData(false, IpProtocol.Udp)]
     [InlineData(true, IpProtocol.Udp)]
-    public void Nat_keeps_the_client_and_brings_the_answer_back_as_the_services(bool v6, byte protocol)
+    public void Nat_keeps_the_client_and_brings_the_reply_back_as_the_services(bool v6, byte protocol)
     {
         using var rig = new Rig(Rig.Config(Rig.Service(BalanceMode.Nat, 3, protocol, v6)));
         (IpAddr client, IpAddr vip) = v6 ? (Rig.Client6, Rig.Vip6) : (Rig.Client4, Rig.Vip4);
@@ -98,7 +98,7 @@ public sealed class Translating
     }
 
     [Fact]
-    public void Two_services_may_share_a_backend_and_its_answers_find_the_right_one()
+    public void Two_services_may_share_a_backend_and_its_replies_find_the_right_one()
     {
         ServiceConfig http = Rig.Service(BalanceMode.Nat, 1), alt = Rig.Service(BalanceMode.Nat, 1, port: 81) with { Name = "alt" };
         using var rig = new Rig(Rig.Config(http, alt));
@@ -120,9 +120,9 @@ public sealed class Translating
     {
         using var rig = new Rig(Rig.Config(Rig.Service(BalanceMode.Nat, 1)));
         byte[] good = Frames.Frame(Frames.Tcp(Rig.Client4, 1, Rig.Vip4, 80, TcpFlags.Syn));
-        byte[] damaged = [.. good];
-        damaged[16 + 10]++;
-        Assert.Null(rig.ToBack(damaged));
+        byte[] corrupt = [.. good];
+        corrupt[16 + 10]++;
+        Assert.Null(rig.ToBack(corrupt));
         Assert.Null(rig.ToBack(Frames.Frame(Frames.Tcp(Rig.Client4, 1, Rig.Vip4, 80, TcpFlags.Syn, ttl: 1))));
         Assert.Null(rig.ToBack(Frames.Frame(Frames.Tcp(Rig.Client4, 1, Rig.Vip4, 80, TcpFlags.Syn), null, Rig.BackMac)));
         Assert.Null(rig.ToBack(good[..40]));

@@ -75,7 +75,7 @@ public sealed class Captures
     }
 
     [Fact]
-    public void Frames_are_cut_off_and_a_slow_reader_is_told_what_it_missed()
+    public void Frames_are_truncated_and_a_slow_reader_is_told_what_it_missed()
     {
         using var tap = new CaptureTap(new CaptureFilter(), 20, new FakeTimeProvider());
         for (int i = 0; i < 5_000; i++)

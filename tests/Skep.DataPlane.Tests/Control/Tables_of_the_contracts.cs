@@ -24,7 +24,7 @@ public sealed class Tables_of_the_contracts
     }
 
     [Fact]
-    public void A_table_is_read_as_people_type_it()
+    public void A_table_is_read_as_users_type_it()
     {
         DataPlaneTable table = TableText.Parse("""
             // The shop, and who may not enter it.

@@ -3,7 +3,7 @@ using Skep.DataPlane.Devices;
 namespace Skep.DataPlane.Tests.Devices;
 
 /// <summary>
-/// A folder that looks as sysfs and proc do, and a kernel of its own behind it: what is written to <c>bind</c>, <c>unbind</c>,
+/// A directory that looks as sysfs and proc do, and a kernel of its own after it: what is written to <c>bind</c>, <c>unbind</c>,
 /// <c>drivers_probe</c> and <c>driver_override</c> has its effect and is written down.
 /// </summary>
 internal sealed class FakeMachine : IDisposable
@@ -25,7 +25,7 @@ internal sealed class FakeMachine : IDisposable
 
     public DeviceBinder Binder { get; }
 
-    /// <summary>What was written, as "folder/file word".</summary>
+    /// <summary>What was written, as "directory/file word".</summary>
     public List<string> Written { get; } = [];
 
     /// <summary>The driver whose <c>bind</c> the kernel refuses.</summary>

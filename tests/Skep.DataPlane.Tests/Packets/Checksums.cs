@@ -30,7 +30,7 @@ public sealed class Checksums
         });
 
     [Fact]
-    public void An_incremental_change_is_the_checksum_made_anew() =>
+    public void An_incremental_update_equals_the_recomputed_checksum() =>
         Gen.Select(Gen.Byte.Array[2, 200], Gen.Int[0, 90], Gen.UShort, Gen.UInt).Sample((data, where, word, words) =>
         {
             // A header with its checksum in the first two bytes, as full recomputation would make it.
@@ -54,7 +54,7 @@ public sealed class Checksums
         }, iter: 5000);
 
     [Fact]
-    public void Changing_an_address_of_either_family_keeps_a_right_checksum_right() =>
+    public void Changing_an_address_of_either_family_keeps_a_valid_checksum_valid() =>
         Gen.Select(Gen.ULong, Gen.ULong, Gen.ULong, Gen.ULong, Gen.Bool).Sample((a, b, c, d, v4) =>
         {
             (IpAddr before, IpAddr after) = v4 ? (IpAddr.V4((uint)a), IpAddr.V4((uint)b)) : (new IpAddr(a, b), new IpAddr(c, d));
@@ -78,11 +78,11 @@ public sealed class Checksums
                 BinaryPrimitives.WriteUInt16BigEndian(header.AsSpan(10), NaiveChecksum.Of(header));
             }
             header[5] += (byte)(kind == 2 ? 1 : 0);
-            Assert.Equal(NaiveChecksum.Of(header) == 0, Checksum.IsRight(header));
+            Assert.Equal(NaiveChecksum.Of(header) == 0, Checksum.IsValid(header));
         });
 
     [Fact]
-    public void A_wrong_checksum_is_not_mended()
+    public void A_wrong_checksum_is_not_repaired()
     {
         var delta = new ChecksumDelta();
         delta.Replace32(0x0A000001, 0x0A000002);

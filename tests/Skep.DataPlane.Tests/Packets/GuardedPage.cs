@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Skep.DataPlane.Tests.Packets;
 
-/// <summary>Memory with a page behind it that may not be touched.</summary>
+/// <summary>Memory with a page after it that may not be touched.</summary>
 internal sealed unsafe partial class GuardedPage : IDisposable
 {
     public const int SizeBytes = 4096;

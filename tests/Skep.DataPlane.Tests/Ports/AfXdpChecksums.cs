@@ -12,7 +12,7 @@ public sealed class AfXdpChecksums
     private static readonly IpAddr A6 = IpAddr.Parse("2001:db8::7"), B6 = IpAddr.Parse("2001:db8:1::9");
 
     [Fact]
-    public void A_partial_checksum_is_completed_and_a_right_one_is_left_alone() =>
+    public void A_partial_checksum_is_completed_and_a_valid_one_is_left_alone() =>
         Gen.Select(Gen.Byte.Array[0, 1400], Gen.Bool, Gen.Bool, Gen.Bool, Gen.UShort).Sample((payload, v6, tcp, tagged, port) =>
         {
             (IpAddr a, IpAddr b) = v6 ? (A6, B6) : (A4, B4);

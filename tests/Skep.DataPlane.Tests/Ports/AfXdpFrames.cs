@@ -15,7 +15,7 @@ public sealed class AfXdpFrames
     private const int Many = 3000;
     private static readonly IpAddr A4 = IpAddr.Parse("192.0.2.7"), B4 = IpAddr.Parse("198.51.100.9");
 
-    // Lengths of every kind, numbered, so that one lost, doubled, damaged or out of order is seen.
+    // Lengths of every kind, numbered, so that one lost, doubled, corrupt or out of order is seen.
     private static List<byte[]> Various(int count, int longest = 1514)
     {
         var random = new Random(5);
@@ -84,7 +84,7 @@ public sealed class AfXdpFrames
         BinaryPrimitives.WriteUInt16BigEndian(partial.AsSpan(34 + 16), pseudo);
         byte[] wrong = [.. right];
         wrong[^1]++;
-        // What is wrong otherwise stays wrong: damage must not be made to look whole.
+        // What is wrong otherwise stays wrong: corruption must not be made to look whole.
         Assert.Equal([right, right, wrong], VethPair.Carry(there, here, farPool, [right, partial, wrong]));
         Assert.Equal(1, here.Counters.ChecksumsCompleted);
     }

@@ -97,7 +97,7 @@ public sealed class AfXdpOpening
     }
 
     [Fact]
-    public void Zero_copy_that_the_driver_refuses_becomes_copies_and_is_told()
+    public void Zero_copy_that_the_driver_refuses_falls_back_to_copying_with_a_note()
     {
         using var net = new VethPair();
         using var pool = new PacketPool(1024, 2048, withinPages: true);

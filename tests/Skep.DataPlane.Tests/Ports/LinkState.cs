@@ -19,7 +19,7 @@ public sealed class LinkState
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void A_port_goes_on_after_either_end_was_down(bool xdp, bool farEnd)
+    public void A_port_continues_after_either_end_was_down(bool xdp, bool farEnd)
     {
         using var net = new VethPair();
         using var pool = new PacketPool(1024);

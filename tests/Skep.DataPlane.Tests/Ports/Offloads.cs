@@ -27,7 +27,7 @@ public sealed class Offloads
     }
 
     [Fact]
-    public void A_large_tcp_frame_is_cut_into_segments_that_are_the_whole_again() =>
+    public void A_large_tcp_frame_is_split_into_segments_that_add_up_to_it() =>
         Gen.Select(Gen.Byte.Array[1, 20_000], Gen.Int[1, 1448], Gen.Bool, Gen.UInt).Sample((payload, size, v6, sequence) =>
         {
             using var pool = new PacketPool(1);
@@ -55,7 +55,7 @@ public sealed class Offloads
         }, iter: 200);
 
     [Fact]
-    public void A_large_udp_frame_is_cut_into_datagrams()
+    public void A_large_udp_frame_is_split_into_datagrams()
     {
         using var pool = new PacketPool(1);
         List<byte[]> pieces = Cut(

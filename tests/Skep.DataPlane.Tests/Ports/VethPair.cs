@@ -46,7 +46,7 @@ internal sealed class VethPair : IDisposable
     }
 
     /// <summary>Waits until something is so.</summary>
-    /// <param name="phase">What is waited for, said where it does not come.</param>
+    /// <param name="phase">What is waited for, said if it does not come.</param>
     public static void Until(string phase, Func<bool> isSo)
     {
         long start = Stopwatch.GetTimestamp();
@@ -87,7 +87,7 @@ internal sealed class VethPair : IDisposable
         return came;
     }
 
-    /// <summary>Takes what a port has received and forgets it, so that it goes on with what it has to send.</summary>
+    /// <summary>Takes what a port has received and forgets it, so that it continues with what it has to send.</summary>
     public static void Discard(IPort port)
     {
         var burst = new Packet[32];

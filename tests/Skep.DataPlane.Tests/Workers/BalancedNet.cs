@@ -150,7 +150,7 @@ internal sealed class BalancedNet : IDisposable
     });
 
     /// <summary>
-    /// A client's connection to the service: the answer's first line, the client's own address, and whether its bytes came
+    /// A client's connection to the service: the reply's first line, the client's own address, and whether its bytes came
     /// back.
     /// </summary>
     public (string Line, string Own, bool Same) Ask(bool v6, byte[] bytes) => Netns.Run(Client, () =>

@@ -18,7 +18,7 @@ public sealed class Handing_over
     {
         const int hops = 100_000;
         Mailbox one = new(1, 64), other = new(1, 64);
-        // The threads sleep for as long as the test has patience: one wakeup that is lost, and it fails.
+        // The threads sleep for the whole timeout of the test: one wakeup that is lost, and it fails.
         var threads = new Thread[] { new(() => Bounce(one, other)), new(() => Bounce(other, one)) };
         for (int i = 0; i < underWay; i++)
         {
@@ -81,7 +81,7 @@ public sealed class Handing_over
         while (got < packets)
         {
             Assert.False(stop.IsCancellationRequested, $"of {sent} packets sent {got} came within {TimeoutMs} ms");
-            // No more under way than the rings hold, so that only the workers could lose any.
+            // No more in progress than the rings hold, so that only the workers could lose any.
             for (; sent < packets && sent - got < 100; sent++)
             {
                 ushort port = (ushort)random.Next(1, connections + 1);

@@ -12,7 +12,7 @@ using Skep.DataPlane.Workers;
 
 namespace Skep.DataPlane.Tests.Workers;
 
-/// <summary>Whatever comes by a real wire, the worker goes on and no buffer is lost.</summary>
+/// <summary>Whatever comes by a real wire, the worker continues and no buffer is lost.</summary>
 [Integration]
 public sealed class HostileWire
 {

@@ -37,7 +37,7 @@ internal sealed partial class Netns : IDisposable
     /// <summary>Runs a shell line in a namespace.</summary>
     public static void Shell(string name, string line) => Assert.True(TryShell(name, line), $"in namespace {name}: {line}");
 
-    /// <summary>The same; false where it fails.</summary>
+    /// <summary>The same; false if it fails.</summary>
     public static bool TryShell(string name, string line) =>
         Program(Ip.First(File.Exists), ["netns", "exec", name, "sh", "-c", line]) is null;
 

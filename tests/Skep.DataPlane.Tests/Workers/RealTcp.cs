@@ -48,14 +48,14 @@ public sealed class RealTcp
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    public void Two_workers_share_the_connections_and_hand_over_answers_that_come_to_the_wrong_one(bool v6, bool xdp)
+    public void Two_workers_share_the_connections_and_hand_over_replies_that_come_to_the_wrong_one(bool v6, bool xdp)
     {
         Netns.RequireRoot();
         using var net = new BalancedNet(xdp: xdp, workers: 2);
         net.Serve(1, v6);
         net.Serve(2, v6);
         byte[] sent = new byte[50_000];
-        // The kernel spreads each direction by its own hash: that neither worker has any, or that all answers come right, is
+        // The kernel spreads each direction by its own hash: that neither worker has any, or that all replies come right, is
         // not to be expected.
         for (int connection = 0; connection < 60; connection++)
         {

@@ -51,7 +51,7 @@ public sealed class Running
         while (got < packets)
         {
             Assert.False(stop.IsCancellationRequested, $"of {sent} packets sent {got} came within {Timeout}");
-            // No more under way than the rings hold, so that only the worker could lose any.
+            // No more in progress than the rings hold, so that only the worker could lose any.
             while (sent < packets && sent - got < 100)
             {
                 frame[35] = (byte)sent;

@@ -125,7 +125,7 @@ public sealed class Several_workers
     }
 
     [Fact]
-    public void One_worker_asks_for_neighbours_and_all_hear_the_answer()
+    public void One_worker_probes_for_neighbors_and_all_see_the_reply()
     {
         using var crew = new Crew(2, Rig.Config(Rig.Service(BalanceMode.Nat, 1)), learn: false);
         crew.Workers[1].RunOnce();

@@ -105,7 +105,7 @@ internal sealed class Spreading(Crew crew, int seed)
         Assert.Equal(Frames.Client, MacAddress.Read(answer));
     }
 
-    // A router on the clients' side: an answer of the service was too big.
+    // A router on the clients' side: a reply of the service was too big.
     private void TooBig(Conversation one)
     {
         byte[] quoted = Quoted(Rig.Vip4, 80, Rig.Client4, one.Port, one.Protocol);

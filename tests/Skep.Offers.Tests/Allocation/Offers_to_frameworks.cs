@@ -70,7 +70,7 @@ public sealed class Offers_to_frameworks
     }
 
     [Fact]
-    public void Go_on_beside_a_service_that_would_fit_nowhere()
+    public void Continue_beside_a_service_that_would_fit_nowhere()
     {
         TestFramework f = _c.Subscribe();
         f.Launch("t");
@@ -122,7 +122,7 @@ public sealed class Offers_to_frameworks
     }
 
     [Fact]
-    public void Go_to_another_framework_after_60_seconds_without_an_answer()
+    public void Go_to_another_framework_after_60_seconds_without_a_response()
     {
         (TestFramework mute, TestFramework other) = (_c.Subscribe(), _c.Subscribe());
 

@@ -54,7 +54,7 @@ public sealed class Simulated_allocators
             {
                 world.Allocator.Close(offer);
                 offers += offer.Client == hungry ? 1 : 0;
-                Allocator.NoteAnswer(offer.Client, offer.Agent, offer.Resources, 0, hasLaunched: false, world.NowMs);
+                Allocator.RecordResponse(offer.Client, offer.Agent, offer.Resources, 0, hasLaunched: false, world.NowMs);
                 world.Allocator.Revive(offer.Client);
             }
         }

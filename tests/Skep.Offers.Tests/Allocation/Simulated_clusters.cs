@@ -155,7 +155,7 @@ public sealed class Simulated_clusters
                 // A task that its framework takes for ended must not be wanted to run: the framework would launch a second one.
                 if (update.State.IsEnd() && _open.Remove(update.TaskId.Value) && _c.TaskOf(update.TaskId.Value) is { } task)
                 {
-                    Assert.True(!NodeState.Holds(task) || task.DesiredState >= TaskState.Shutdown, $"the task of {update} goes on");
+                    Assert.True(!NodeState.Holds(task) || task.DesiredState >= TaskState.Shutdown, $"the task of {update} continues");
                 }
                 if (update.HasUuid)
                 {

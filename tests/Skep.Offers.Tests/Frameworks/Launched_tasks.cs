@@ -189,7 +189,7 @@ public sealed class Launched_tasks
     }
 
     [Fact]
-    public void Give_their_room_back_to_the_scheduler_only_if_they_were_not_stored()
+    public void Return_their_resources_to_the_scheduler_only_if_they_were_not_stored()
     {
         var c = new LittleCluster { SettlesByItself = false };
         TestFramework f = c.Subscribe();

@@ -86,7 +86,7 @@ public sealed class Subscriptions_of_frameworks
     {
         TestFramework f = _c.Subscribe();
         f.Launch("t");
-        f.Stream.CutOff();
+        f.Stream.Abort();
         _c.Settle();
 
         _c.Advance(99);
@@ -105,7 +105,7 @@ public sealed class Subscriptions_of_frameworks
         f.Launch("t");
 
         _c.RequiresLogin = true;
-        f.Stream.CutOff();
+        f.Stream.Abort();
         _c.Advance(1_000);
         _c.ElectLeader();
         _c.Advance(1_000);
@@ -147,7 +147,7 @@ public sealed class Subscriptions_of_frameworks
     }
 
     [Fact]
-    public void End_with_TEARDOWN_for_good_and_leave_only_the_newest_behind()
+    public void End_permanently_with_TEARDOWN_and_leave_only_the_newest_behind()
     {
         TestFramework f = _c.Subscribe();
         f.Launch("t");
@@ -186,7 +186,7 @@ public sealed class Subscriptions_of_frameworks
     }
 
     [Fact]
-    public void That_read_nothing_get_no_more_offers_or_updates_and_are_cut_off_at_a_bound()
+    public void That_read_nothing_get_no_more_offers_or_updates_and_are_disconnected_at_a_limit()
     {
         TestFramework f = _c.Subscribe();
         Offer offer = f.Offer;
@@ -195,7 +195,7 @@ public sealed class Subscriptions_of_frameworks
 
         f.Call(unknown);
         _c.Advance(200);
-        Assert.Equal((false, false, 0), (f.Stream.HasRoom, f.Stream.IsEnded, _c.Master.Books.Allocator.OfferCount));
+        Assert.Equal((false, false, 0), (f.Stream.HasCapacity, f.Stream.IsEnded, _c.Master.Books.Allocator.OfferCount));
         f.Call(unknown);
         f.Call(unknown);
 

@@ -163,7 +163,7 @@ public sealed class Updates_of_tasks
     [Theory]
     [InlineData(true, new[] { TaskRunning, TaskGone, TaskUnknown, TaskUnknown })]
     [InlineData(false, new[] { TaskRunning, TaskLost, TaskLost, TaskLost })]
-    public void Answer_RECONCILE(bool knowsPartitions, RunState[] expected)
+    public void Are_sent_in_response_to_RECONCILE(bool knowsPartitions, RunState[] expected)
     {
         TestFramework f = Running(knowsPartitions ? [Capability.PartitionAware] : []);
 

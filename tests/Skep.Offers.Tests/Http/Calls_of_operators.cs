@@ -15,7 +15,7 @@ public sealed class Calls_of_operators() : ServedCluster(asksForLogins: false)
 
     [Theory]
     [MemberData(nameof(Reads))]
-    public async Task That_read_are_answered_with_their_own_type_in_both_forms(string type)
+    public async Task That_read_get_a_response_of_their_own_type_in_both_forms(string type)
     {
         await LaunchAsync("a");
         string call = $$"""{"type":"{{type}}"}""";

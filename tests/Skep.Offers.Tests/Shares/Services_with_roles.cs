@@ -30,7 +30,7 @@ public sealed class Services_with_roles
     }
 
     [Fact]
-    public void Go_on_when_the_limit_is_raised_or_they_move_to_another_role()
+    public void Continue_when_the_limit_is_raised_or_they_move_to_another_role()
     {
         _c.SetRole("a", r => r.LimitNanoCpus = Cpu);
         _c.AddServiceTasks("web", 4, cpus: 1, role: "a");
@@ -48,7 +48,7 @@ public sealed class Services_with_roles
     }
 
     [Fact]
-    public void Have_room_for_the_replacements_of_tasks_on_a_node_that_is_down()
+    public void Have_capacity_for_the_replacements_of_tasks_on_a_node_that_is_down()
     {
         _c.SetRole("a", r => r.LimitNanoCpus = 3 * Cpu);
         _c.AddServiceTasks("web", 4, cpus: 1, role: "a");

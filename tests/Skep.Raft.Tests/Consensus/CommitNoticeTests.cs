@@ -71,7 +71,7 @@ public sealed class CommitNoticeTests
     }
 
     [Fact]
-    public void It_does_not_answer_and_takes_only_what_it_has_as_the_leader_does()
+    public void It_does_not_respond_and_takes_only_what_it_has_as_the_leader_does()
     {
         var follower = new HandDrivenMember(3);
         follower.Receive(new Message

@@ -18,7 +18,7 @@ public sealed class FlowControlTests
     };
 
     [Fact]
-    public void No_more_messages_are_under_way_to_a_follower_than_it_may_owe_answers_to()
+    public void No_more_messages_are_in_flight_to_a_follower_than_the_limit()
     {
         HandDrivenMember member = Leader();
         member.Sent.Clear();
@@ -57,7 +57,7 @@ public sealed class FlowControlTests
     }
 
     [Fact]
-    public void A_follower_that_is_far_apart_is_found_in_one_answer_a_term()
+    public void A_follower_that_is_far_apart_is_found_with_one_response_per_term()
     {
         LogRecord[] entries = [.. Enumerable.Range(2, 60).Select(i => LogRecord.NoOp(0, (ulong)i, i < 20 ? 2UL : i < 40 ? 5UL : 9UL))];
         var member = new HandDrivenMember(3, null, entries);

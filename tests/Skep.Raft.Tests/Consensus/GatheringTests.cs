@@ -46,7 +46,7 @@ public sealed class GatheringTests
     }
 
     [Fact]
-    public void Who_does_not_answer_is_relied_on_no_longer()
+    public void Who_does_not_respond_is_relied_on_no_longer()
     {
         HandDrivenMember member = Leader(voters: 3);
         ulong first = member.Propose();

@@ -35,7 +35,7 @@ public sealed class LeaderStreamEndedTests
     }
 
     [Fact]
-    public void Patience_is_for_a_silent_leader_and_not_for_one_whose_stream_has_ended()
+    public void The_extended_timeout_is_for_a_silent_leader_and_not_for_one_whose_stream_has_ended()
     {
         HandDrivenMember member = Follower(1, voters: 3);
         member.Core.TimeoutMs = 10 * HandDrivenMember.ElectionMs;
@@ -49,7 +49,7 @@ public sealed class LeaderStreamEndedTests
     }
 
     [Fact]
-    public void A_patient_follower_grants_no_pre_vote_until_its_patience_ends()
+    public void A_follower_with_an_extended_timeout_grants_no_pre_vote_until_it_expires()
     {
         HandDrivenMember member = Follower(1, voters: 3);
         member.Core.TimeoutMs = 10 * HandDrivenMember.ElectionMs;

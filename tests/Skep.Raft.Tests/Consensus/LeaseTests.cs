@@ -28,14 +28,14 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Under_the_lease_a_read_is_answered_at_once_and_after_it_by_a_majority()
+    public void Under_the_lease_a_read_is_served_immediately_and_after_it_by_a_quorum()
     {
         HandDrivenMember member = Leader();
         Assert.True(member.Core.LeaseHolds(member.NowMs));
         member.Read(1);
         Assert.Equal(new ReadState(1, 2), Assert.Single(member.Reads));
 
-        // The clock goes on while the process stands still.
+        // The clock continues while the process stands still.
         member.Core.LeaseHolds(member.NowMs + 95);
         Assert.False(member.Core.LeaseHolds(member.NowMs + 95));
         member.Tick(95);

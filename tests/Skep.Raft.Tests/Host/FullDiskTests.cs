@@ -6,7 +6,7 @@ namespace Skep.Raft.Tests.Host;
 public sealed class FullDiskTests
 {
     [Fact]
-    public async Task On_a_full_file_system_proposals_are_refused_until_there_is_room()
+    public async Task On_a_full_file_system_proposals_are_refused_until_there_is_space()
     {
         using var directory = new TemporaryDirectory();
         Assert.SkipUnless(Run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", directory.Path), "mounting a tmpfs needs root");

@@ -9,7 +9,7 @@ public sealed class LogWriterTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Whoever_closes_it_while_it_writes_does_not_go_on_on_the_logs_own_thread()
+    public async Task A_caller_that_closes_it_while_it_writes_does_not_continue_on_the_logs_own_thread()
     {
         using var directory = new TemporaryDirectory();
         var options = new LogEngineOptions(new DataKeys(new byte[32], [])) { SegmentSizeBytes = 1 << 20 };

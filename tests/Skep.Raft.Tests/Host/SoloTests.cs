@@ -174,7 +174,7 @@ public sealed class SoloTests : IDisposable
     }
 
     [Fact]
-    public async Task Commands_go_on_while_a_snapshot_is_written()
+    public async Task Commands_continue_while_a_snapshot_is_written()
     {
         var hold = new TaskCompletionSource();
         var list = new CommandList { HoldSnapshots = hold };
@@ -190,7 +190,7 @@ public sealed class SoloTests : IDisposable
     }
 
     [Fact]
-    public async Task A_folder_that_is_open_is_refused_naming_the_holder()
+    public async Task A_directory_that_is_open_is_refused_naming_the_holder()
     {
         await using Solo group = await Solo.OpenAsync(Options, new CommandList());
         LogLockedException refused = await Assert.ThrowsAsync<LogLockedException>(() => Solo.OpenAsync(Options, new CommandList()));

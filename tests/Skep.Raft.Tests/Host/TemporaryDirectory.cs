@@ -1,6 +1,6 @@
 namespace Skep.Raft.Tests.Host;
 
-/// <summary>A folder that goes away with its test.</summary>
+/// <summary>A directory that goes away with its test.</summary>
 internal sealed class TemporaryDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("skep-raft-").FullName;

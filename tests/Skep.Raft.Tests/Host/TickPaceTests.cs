@@ -28,7 +28,7 @@ public sealed class TickPaceTests
     public void A_leader_at_rest_speaks_at_every_tick_even_when_one_is_late() => Assert.InRange(TickPace.IdleHeartbeatMs(50), 51, 200 - 25);
 
     [Fact]
-    public void The_lease_of_a_busy_one_goes_on_when_a_heartbeat_is_late()
+    public void The_lease_of_a_busy_one_continues_when_a_heartbeat_is_late()
     {
         var options = new CoreOptions { Id = 1, HeartbeatMs = 50, PromiseMs = TickPace.PromiseMs(50) };
         Assert.InRange(options.LeaseMs, 100 + 20, options.PromiseMs - 1);

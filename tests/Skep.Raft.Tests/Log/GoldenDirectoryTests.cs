@@ -7,15 +7,15 @@ using Skep.Simulation;
 namespace Skep.Raft.Tests.Log;
 
 /// <summary>
-/// A folder of each format version lies under Golden/; every later build has to read it. v2 was written by commit 193a3b4. To
-/// write one for a new version run this class with SKEP_WRITE_GOLDEN naming the folder to make.
+/// A directory of each format version lies under Golden/; every later build has to read it. v2 was written by commit 193a3b4. To
+/// write one for a new version run this class with SKEP_WRITE_GOLDEN naming the directory to make.
 /// </summary>
 public sealed class GoldenDirectoryTests
 {
     [Theory]
     [InlineData("v1")]
     [InlineData("v2")]
-    public void The_folder_of_a_format_version_reads_as_it_was_written(string version)
+    public void The_directory_of_a_format_version_reads_as_it_was_written(string version)
     {
         using var directory = new TemporaryDirectory();
         string? golden = Environment.GetEnvironmentVariable("SKEP_WRITE_GOLDEN");
@@ -75,7 +75,7 @@ public sealed class GoldenDirectoryTests
             log.Append([Journal.Entry(62, "after the truncation", term: 3)]);
         }
 
-        // Not closed in order: the last batch is still unproven when this folder is opened.
+        // Not closed in order: the last batch is still unproven when this directory is opened.
         var killed = LogEngine.Open(disk, TestKeys.Options(8192, keepEntries: 5));
         killed.Append([Journal.Entry(63, "last", term: 3)]);
     }

@@ -34,7 +34,7 @@ public sealed class KeyRotationTests
     }
 
     [Fact]
-    public void A_snapshot_at_the_last_entry_is_taken_anew_under_the_new_key()
+    public void A_snapshot_at_the_last_entry_is_taken_again_under_the_new_key()
     {
         SectorDisk disk = Begun();
         var kept = new KeyFile(Old, New);
@@ -67,7 +67,7 @@ public sealed class KeyRotationTests
     }
 
     [Fact]
-    public void Without_room_for_a_segment_the_old_key_stays_in_use_and_the_change_can_be_asked_again()
+    public void Without_space_for_a_segment_the_old_key_stays_in_use_and_the_change_can_be_retried()
     {
         SectorDisk disk = Begun();
         LogEngine log = new KeyFile(Old, null).Open(disk);
@@ -85,7 +85,7 @@ public sealed class KeyRotationTests
     /// The process dies within each call to the disk and on either side of each write of the key file, and the power goes too.
     /// </summary>
     [Fact]
-    public void A_death_at_any_point_leaves_a_folder_that_opens_and_a_change_that_can_be_finished()
+    public void A_crash_at_any_point_leaves_a_directory_that_opens_and_a_change_that_can_be_finished()
     {
         int deaths = 0;
         for (int at = 0; ; at++)

@@ -18,12 +18,12 @@ public sealed class LogEngineTests
 
             log.Append([new HardState(4, 2, 1).ToRecord(2)]);
             log.Truncate(2, 11);
-            log.Append([Journal.Entry(11, "b11 anew", 2, term: 4)]);
+            log.Append([Journal.Entry(11, "b11 again", 2, term: 4)]);
         }
 
         using LogEngine again = Journal.Open(disk);
         Assert.Equal(Enumerable.Range(1, 20).Select(i => $"a{i}"), Journal.Texts(again, 1));
-        Assert.Equal(Enumerable.Range(1, 10).Select(i => $"b{i}").Append("b11 anew"), Journal.Texts(again, 2));
+        Assert.Equal(Enumerable.Range(1, 10).Select(i => $"b{i}").Append("b11 again"), Journal.Texts(again, 2));
         Assert.Equal(Enumerable.Range(1, 20).Select(i => $"c{i}"), Journal.Texts(again, 3));
         Assert.Equal(new HardState(4, 2, 1), again.Read(2, static g => g.HardState));
         Assert.Equal(4UL, again.Read(2, static g => g.TermAt(11)));
@@ -210,7 +210,7 @@ public sealed class LogEngineTests
     }
 
     [Fact]
-    public void A_full_disk_refuses_and_recovers_when_there_is_room()
+    public void A_full_disk_rejects_writes_and_recovers_when_there_is_space()
     {
         var disk = new SectorDisk();
         using LogEngine log = Journal.Open(disk, segmentSizeBytes: 8192);

@@ -8,7 +8,7 @@ public sealed class PlaceQueueTests
     private const int EntriesOfSegment = 3_000;
 
     [Fact]
-    public void It_holds_what_a_list_holds_that_is_cut_at_both_ends() =>
+    public void It_matches_a_list_that_is_trimmed_at_both_ends() =>
         Gen.Select(Gen.Int[0, 2], Gen.Int[0, 10_000]).Array[1, 12].Sample(static steps =>
         {
             var queue = new PlaceQueue();

@@ -75,7 +75,7 @@ public sealed class PosixFileTests
     }
 
     [Fact]
-    public void A_cut_file_is_still_read()
+    public void A_truncated_file_is_still_read()
     {
         using var directory = new TemporaryDirectory();
         using IDiskFile file = new PosixDisk(directory.Path).Create("a", SizeBytes);

@@ -9,7 +9,7 @@ public sealed class RecoveryTests
     private static readonly string First = FileNames.Segment(1);
 
     [Fact]
-    public void A_killed_log_opens_with_all_it_had_and_goes_on()
+    public void A_killed_log_opens_with_all_it_had_and_continues()
     {
         SectorDisk disk = Journal.Killed(5);
         using (LogEngine log = Journal.Open(disk))
@@ -23,7 +23,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Cut_at_any_byte_the_log_opens_with_the_records_before_the_cut()
+    public void Truncated_at_any_byte_the_log_opens_with_the_records_before_it()
     {
         SectorDisk disk = Journal.Killed(6);
         int size = LogFormat.PaddedFrameSize("command 1".Length);
@@ -92,10 +92,10 @@ public sealed class RecoveryTests
         using (LogEngine whole = Journal.Open(disk.Copy(), segmentSizeBytes: Segment))
         {
             Assert.Equal(texts, Journal.Texts(whole));
-            Assert.False(whole.TornTailWasCut);
+            Assert.False(whole.TornTailWasTruncated);
         }
 
-        // The last record begins behind three mebibytes; what is wrong with it is a tear, with the one before it damage.
+        // The last record begins behind three mebibytes; what is wrong with it is a tear, with the one before it corruption.
         int last = LogFormat.HeaderSizeBytes + texts.SkipLast(1).Sum(static t => LogFormat.PaddedFrameSize(t.Length));
         Assert.True(last > 3 << 20);
         SectorDisk torn = disk.Copy();
@@ -103,12 +103,12 @@ public sealed class RecoveryTests
         using (LogEngine cut = Journal.Open(torn, segmentSizeBytes: Segment))
         {
             Assert.Equal(texts.SkipLast(1), Journal.Texts(cut));
-            Assert.True(cut.TornTailWasCut);
+            Assert.True(cut.TornTailWasTruncated);
         }
 
-        SectorDisk damaged = disk.Copy();
-        damaged.Spoil(First, Flip(last - 1000));
-        Assert.Throws<LogCorruptException>(() => Journal.Open(damaged, segmentSizeBytes: Segment));
+        SectorDisk corrupt = disk.Copy();
+        corrupt.Spoil(First, Flip(last - 1000));
+        Assert.Throws<LogCorruptException>(() => Journal.Open(corrupt, segmentSizeBytes: Segment));
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class RecoveryTests
             return bytes;
         });
         using LogEngine again = Journal.Open(disk);
-        Assert.True(again.TornTailWasCut);
+        Assert.True(again.TornTailWasTruncated);
         Assert.Equal(Journal.Commands(3), Journal.Texts(again));
     }
 
@@ -222,7 +222,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void What_a_failed_sync_left_in_the_cache_is_written_anew_before_it_counts()
+    public void What_a_failed_sync_left_in_the_cache_is_written_again_before_it_counts()
     {
         SectorDisk disk = Journal.Killed(2);
         LogEngine log = Journal.Open(disk);

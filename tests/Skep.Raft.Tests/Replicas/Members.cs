@@ -42,15 +42,15 @@ internal sealed class Members : IAsyncDisposable
 
     public async Task FoundAsync(int count)
     {
-        RaftMember[] founders = [.. Enumerable.Range(1, count).Select(i => Address((ulong)i))];
-        foreach (RaftMember founder in founders)
+        RaftMember[] bootstrap = [.. Enumerable.Range(1, count).Select(i => Address((ulong)i))];
+        foreach (RaftMember first in bootstrap)
         {
-            await StartAsync(founder.Id, founders);
+            await StartAsync(first.Id, bootstrap);
         }
     }
 
     public async Task<Member> StartAsync(
-        ulong id, IReadOnlyList<RaftMember>? founders = null, ulong? snapshotEveryEntries = null, byte[]? dataKey = null,
+        ulong id, IReadOnlyList<RaftMember>? bootstrap = null, ulong? snapshotEveryEntries = null, byte[]? dataKey = null,
         string? address = null, KnownAddresses? known = null)
     {
         RaftMember self = address is null ? Address(id) : new RaftMember(id, address);
@@ -71,7 +71,7 @@ internal sealed class Members : IAsyncDisposable
             new ReplicaGroupOptions
             {
                 GroupId = 7,
-                Founders = founders ?? [],
+                Founders = bootstrap ?? [],
                 ElectionTimeoutMs = ElectionTimeoutMs,
                 HeartbeatMs = 50,
                 SnapshotEveryEntries = snapshotEveryEntries ?? SnapshotEveryEntries,

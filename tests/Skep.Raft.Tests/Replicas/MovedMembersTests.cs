@@ -9,7 +9,7 @@ public sealed class MovedMembersTests
     [InlineData("the same hint for all", 3, 1, 1, 1)]
     [InlineData("each hints at the next", 3, 2, 3, 1)]
     [InlineData("the same hint for all of five", 5, 2, 2, 2, 2, 2)]
-    public async Task One_hint_each_is_enough_to_go_on_with_all_that_was_committed(string name, int count, params int[] hints)
+    public async Task One_hint_each_is_enough_to_continue_with_all_that_was_committed(string name, int count, params int[] hints)
     {
         Assert.NotEmpty(name);
         await using Members members = await Members.StartAsync(count);

@@ -13,7 +13,7 @@ public sealed class RaftRecoveryTests
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_member_that_is_left_goes_on_with_all_it_has_and_the_others_do_not_get_it_back()
+    public async Task The_member_that_is_left_continues_with_all_it_has_and_the_others_do_not_get_it_back()
     {
         await using Members members = await Members.StartAsync(3);
         await members.ProposeAsync("before");
@@ -68,7 +68,7 @@ public sealed class RaftRecoveryTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Cut_short_behind_any_record_it_is_done_again(int records)
+    public async Task Interrupted_after_any_record_it_is_repeated(int records)
     {
         using var directory = new TemporaryDirectory();
         RaftMember[] three = [Members.Address(1), Members.Address(2), Members.Address(3)];
@@ -111,7 +111,7 @@ public sealed class RaftRecoveryTests
     [InlineData(0, 2, 2, "kept")]
     [InlineData(3, 0, 1, "kept")]
     [InlineData(5, 0, 1, "kept")]
-    public async Task Other_groups_of_the_log_go_on_alone_with_the_first_also_where_an_earlier_attempt_was_cut_short(
+    public async Task Other_groups_of_the_log_continue_alone_with_the_first_even_if_an_earlier_attempt_was_interrupted(
         int records, int givenUp, int changed, string kept)
     {
         using var directory = new TemporaryDirectory();
@@ -150,7 +150,7 @@ public sealed class RaftRecoveryTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Another_group_of_the_log_goes_on_also_where_the_member_has_left_it_or_has_none_of_its_entries(bool hasLeft)
+    public async Task Another_group_of_the_log_continues_also_where_the_member_has_left_it_or_has_none_of_its_entries(bool hasLeft)
     {
         using var directory = new TemporaryDirectory();
         using (RaftLog log = Open(directory.Log))
@@ -202,7 +202,7 @@ public sealed class RaftRecoveryTests
     }
 
     [Fact]
-    public async Task A_folder_without_a_log_and_a_member_without_a_part_are_refused_and_nothing_is_made()
+    public async Task A_directory_without_a_log_and_a_member_without_a_part_are_refused_and_nothing_is_made()
     {
         using var directory = new TemporaryDirectory();
         InvalidOperationException none = await Assert.ThrowsAsync<InvalidOperationException>(
@@ -220,7 +220,7 @@ public sealed class RaftRecoveryTests
     }
 
     [Fact]
-    public async Task A_group_that_begins_from_a_copy_goes_on_behind_its_index()
+    public async Task A_group_that_starts_from_a_backup_continues_after_its_index()
     {
         using var directory = new TemporaryDirectory();
         await RaftRecovery.SeedAsync(

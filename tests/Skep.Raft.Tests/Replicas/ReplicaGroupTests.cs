@@ -72,7 +72,7 @@ public sealed class ReplicaGroupTests
         Assert.NotEqual(old, next);
     }
 
-    /// <summary>Lets the clock go on until all who are up know one leader.</summary>
+    /// <summary>Lets the clock continue until all who are up know one leader.</summary>
     private static async Task<ulong> UntilLedAsync(Members members, FakeTimeProvider clock, TimeSpan step, TimeSpan atMost)
     {
         using var timeout = new CancellationTokenSource(Members.Timeout);
@@ -97,7 +97,7 @@ public sealed class ReplicaGroupTests
     }
 
     [Fact]
-    public async Task A_leader_that_is_cut_off_neither_commits_nor_lets_a_read_pass()
+    public async Task A_partitioned_leader_neither_commits_nor_serves_reads()
     {
         await using Members members = await Members.StartAsync(3);
         await members.ProposeAsync("before");
@@ -243,7 +243,7 @@ public sealed class ReplicaGroupTests
     }
 
     [Fact]
-    public async Task The_folder_of_a_former_group_of_one_is_opened_unchanged()
+    public async Task The_directory_of_a_former_group_of_one_is_opened_unchanged()
     {
         using var directory = new TemporaryDirectory();
         SoloOptions options = AppendingChild.Options(directory.Log);
@@ -266,7 +266,7 @@ public sealed class ReplicaGroupTests
     }
 
     [Fact]
-    public async Task A_crash_between_a_snapshots_file_and_its_note_leaves_a_log_that_goes_on()
+    public async Task A_crash_between_a_snapshots_file_and_its_marker_leaves_a_usable_log()
     {
         using var directory = new TemporaryDirectory();
         RaftMember self = Members.Address(1);
@@ -342,7 +342,7 @@ public sealed class ReplicaGroupTests
             }
             catch (InvalidOperationException)
             {
-                // A learner is behind yet, or a change before this one is under way.
+                // A learner is behind yet, or a change before this one is in progress.
                 await leader.Group.WaitForAsync(NextOf(leader), timeout.Token);
             }
         }

@@ -11,9 +11,9 @@ public sealed class ReplicaReadsTests
     public async Task An_admitted_read_is_given_up_when_nothing_more_is_applied()
     {
         (ReplicaReads reads, Task reader) = Admitted(index: 5);
-        reads.GiveUp(100 + TimeoutMs);
+        reads.FailOverdue(100 + TimeoutMs);
         Assert.False(reader.IsCompleted);
-        reads.GiveUp(101 + TimeoutMs);
+        reads.FailOverdue(101 + TimeoutMs);
         await Assert.ThrowsAsync<NotLeaderException>(() => reader.WaitAsync(Members.Timeout));
     }
 
@@ -24,7 +24,7 @@ public sealed class ReplicaReadsTests
         for (ulong applied = 2; applied < 5; applied++)
         {
             reads.Applied(applied, (long)applied * TimeoutMs);
-            reads.GiveUp((long)(applied + 1) * TimeoutMs);
+            reads.FailOverdue((long)(applied + 1) * TimeoutMs);
             Assert.False(reader.IsCompleted);
         }
 
@@ -40,7 +40,7 @@ public sealed class ReplicaReadsTests
         var reads = new ReplicaReads(TimeoutMs, firstContext: 0, static () => new NotLeaderException(null));
         var reader = new TaskCompletionSource();
         reads.Add(reader);
-        reads.Ask(member.Core, 100);
+        reads.Request(member.Core, 100);
         reads.Decided([new ReadState(1, index)], 100);
         return (reads, reader.Task);
     }

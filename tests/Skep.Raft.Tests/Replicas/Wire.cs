@@ -69,7 +69,7 @@ internal sealed class Wire : IAsyncDisposable
         : there.Id == to.Id ? there.Host
         : throw new OtherMemberException($"member {there.Id} answers at {to.Address}");
 
-    // A dial that was under way when a member was cut off must not go through: a leader would keep the majority it was to lose.
+    // A dial that was in progress when a member was cut off must not go through: a leader would keep the majority it was to lose.
     private void Join(ulong from, RaftMember to, Stream ours, Stream theirs)
     {
         lock (_gate)

@@ -6,7 +6,7 @@ namespace Skep.Raft.Tests.Simulation;
 
 /// <summary>
 /// Drives a log over a simulated disk through random work and faults; one seed fixes everything. After each crash the
-/// log must hold all that was acknowledged, and of the call under way at most a beginning.
+/// log must hold all that was acknowledged, and of the call in progress at most a beginning.
 /// </summary>
 internal sealed class LogStorm(int seed, SectorDisk.FaultKinds faults)
 {

@@ -23,7 +23,7 @@ public sealed class AddressMessageTests
             AddressMessage.Read(Payload([.. Enumerable.Range(1, 200).Select(static i => new RaftMember((ulong)i, "a:1"))])).Count);
 
     [Fact]
-    public void What_is_cut_short_anywhere_too_much_or_no_address_is_refused()
+    public void What_is_truncated_too_long_or_not_an_address_is_rejected()
     {
         byte[] payload = Payload([new(2, "two:1"), new(3, "three:1")]);
         for (int length = 0; length < payload.Length; length++)

@@ -51,7 +51,7 @@ public sealed class MessageCodecTests
         Messages.Sample(static m => Assert.Equal(Encode(m).Length, MessageCodec.SizeOf(m)));
 
     [Fact]
-    public void What_is_cut_or_changed_is_refused_or_is_another_message() =>
+    public void What_is_truncated_or_changed_is_rejected_or_is_another_message() =>
         Gen.Select(Messages, Gen.Int[0, 10_000], Gen.Byte, Gen.Bool).Sample(static (m, at, with, cut) =>
         {
             byte[] bytes = Encode(m);

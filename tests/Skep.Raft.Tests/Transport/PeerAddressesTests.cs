@@ -94,7 +94,7 @@ public sealed class PeerAddressesTests
         addresses.Hear(3, "told");
         addresses.See(4, "met");
         addresses.See(5, "a stranger's");
-        Assert.Equal([new(1, "own"), new RaftMember(4, "met")], addresses.ToTell());
+        Assert.Equal([new(1, "own"), new RaftMember(4, "met")], addresses.ToShare());
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class PeerAddressesTests
             addresses.Configure(1, [new(1, "own"), new(2, "two")]);
             addresses.See(2, hint);
             Assert.Equal([hint, "two"], addresses.Of(2, 0));
-            Assert.Equal([new(1, "own")], addresses.ToTell());
+            Assert.Equal([new(1, "own")], addresses.ToShare());
         }
     }
 

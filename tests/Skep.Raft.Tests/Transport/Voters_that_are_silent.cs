@@ -15,7 +15,7 @@ public sealed class Voters_that_are_silent
         AskEachSecond(0, Timeout - 1000);
         Assert.False(_silent.Has(Peer, Timeout - 1000));
 
-        _silent.Asked(Peer, Timeout);
+        _silent.Requested(Peer, Timeout);
         Assert.True(_silent.Has(Peer, Timeout));
         Assert.False(_silent.Has(Peer + 1, Timeout));
     }
@@ -25,18 +25,18 @@ public sealed class Voters_that_are_silent
     {
         AskEachSecond(0, Timeout);
         _silent.Heard(Peer);
-        _silent.Asked(Peer, Timeout + 1);
+        _silent.Requested(Peer, Timeout + 1);
 
         Assert.False(_silent.Has(Peer, Timeout + 1));
     }
 
     [Fact]
-    public void Count_again_when_the_election_is_over_and_start_the_next_one_anew()
+    public void Count_again_when_the_election_is_over_and_restart_for_the_next_one()
     {
         AskEachSecond(0, Timeout);
         Assert.False(_silent.Has(Peer, 2 * Timeout));
 
-        _silent.Asked(Peer, 2 * Timeout);
+        _silent.Requested(Peer, 2 * Timeout);
         Assert.False(_silent.Has(Peer, 2 * Timeout));
     }
 
@@ -44,7 +44,7 @@ public sealed class Voters_that_are_silent
     {
         for (long nowMs = fromMs; nowMs <= toMs; nowMs += 1000)
         {
-            _silent.Asked(Peer, nowMs);
+            _silent.Requested(Peer, nowMs);
         }
     }
 }

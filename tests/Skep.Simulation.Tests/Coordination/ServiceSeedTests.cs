@@ -4,7 +4,7 @@ namespace Skep.Simulation.Tests;
 
 public sealed class ServiceSeedTests(ITestOutputHelper output)
 {
-    /// <summary>A count, not a time: every machine runs the same. bench/Skep.Bench.Simulate --coordination goes on from there.</summary>
+    /// <summary>A count, not a time: every machine runs the same. bench/Skep.Bench.Simulate --coordination continues from there.</summary>
     internal static readonly int Seeds = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 } ? 10_000 : 250;
 
     [Fact]

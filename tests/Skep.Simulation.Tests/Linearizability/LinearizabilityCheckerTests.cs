@@ -17,11 +17,11 @@ public sealed class LinearizabilityCheckerTests
         Assert.False(LinearizabilityChecker.IsLinearizable([Put(1, 0, 20), Put(2, 1, 21), Read(1, 2, 3), Read(2, 4, 5), Read(1, 6, 7)]));
 
     [Fact]
-    public void A_write_without_an_answer_may_happen_late() =>
+    public void A_write_without_a_response_may_happen_late() =>
         Assert.True(LinearizabilityChecker.IsLinearizable([Put(1, 0, null), Read(0, 1, 2), Put(2, 3, 4), Read(2, 5, 6), Read(1, 7, 8)]));
 
     [Fact]
-    public void A_write_without_an_answer_happens_once() =>
+    public void A_write_without_a_response_happens_once() =>
         Assert.False(
             LinearizabilityChecker.IsLinearizable(
                 [Put(1, 0, null), Read(1, 1, 2), Put(2, 3, 4), Read(1, 5, 6), Read(2, 7, 8), Read(1, 9, 10)]));

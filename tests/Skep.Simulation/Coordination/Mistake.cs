@@ -11,13 +11,13 @@ internal enum Mistake
     /// <summary>A session ends although it was taken up again after that was decided.</summary>
     ExpiryOfAnyEpoch,
 
-    /// <summary>Who comes to lead goes on with the deadlines that it knows.</summary>
+    /// <summary>Who comes to lead continues with the deadlines that it knows.</summary>
     DeadlinesKept,
 
     /// <summary>Nobody is asked whether this member has all that was committed.</summary>
     ReadsWithoutBarrier,
 
-    /// <summary>An answer overtakes the events of what it shows.</summary>
+    /// <summary>A response overtakes the events of what it shows.</summary>
     EventsAfterAnswers,
 
     /// <summary>Members do not tell their leader which clients they heard.</summary>
@@ -44,7 +44,7 @@ internal sealed record ServiceOptions
 {
     public Mistake Mistake { get; init; }
 
-    /// <summary>How long faults go on, in ms of virtual time.</summary>
+    /// <summary>How long faults continue, in ms of virtual time.</summary>
     public int StormMs { get; init; } = 20_000;
 
     public Action<string>? Trace { get; init; }

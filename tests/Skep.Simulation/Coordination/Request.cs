@@ -9,7 +9,7 @@ internal sealed class Request
 
     public required OpCode Op { get; init; }
 
-    /// <summary>Looks at the answer: its header, and the body where there is none of an error.</summary>
+    /// <summary>Looks at the response: its header, and the body if there is none of an error.</summary>
     public required Action<ReplyHeader, ReadOnlyMemory<byte>> Answered { get; init; }
 
     /// <summary>The connection was lost: nobody knows what became of it.</summary>
@@ -21,6 +21,6 @@ internal sealed class Request
     /// <summary>The highest zxid that any client had been shown when this was asked.</summary>
     public long ShownZxid { get; init; }
 
-    /// <summary>Whether its answer must show all that.</summary>
+    /// <summary>Whether its response must show all that.</summary>
     public bool IsFresh { get; init; }
 }

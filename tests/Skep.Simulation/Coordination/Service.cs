@@ -119,7 +119,7 @@ internal sealed class Service
             throw new SimulationFailure(
                 "expiry",
                 $"session {sessionId:x} of client {client.Number} expires, which member {link.NodeId} has connected and heard "
-                + $"{(World.NowUs - link.HeardUs) / 1000} ms ago; its time-out is {session.TimeoutMs} ms");
+                + $"{(World.NowUs - link.HeardUs) / 1000} ms ago; its timeout is {session.TimeoutMs} ms");
         }
     }
 

@@ -183,8 +183,8 @@ internal static class ServiceSimulation
                 Say(view.Tree.Sessions.Count, "sessions");
                 Say(view.Connections.Count, "connections");
                 Say(view.Watches.Count + view.Watches.Paths + view.Watches.Sessions, "watches");
-                Say(view.Figures.Outstanding, "requests that wait");
-                Say(view.Figures.OutstandingSizeBytes, "bytes that wait");
+                Say(view.Stats.Outstanding, "requests that wait");
+                Say(view.Stats.OutstandingSizeBytes, "bytes that wait");
                 return 0;
             });
             var counted = new HashSet<object>(ReferenceEqualityComparer.Instance) { member };

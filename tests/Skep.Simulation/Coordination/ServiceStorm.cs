@@ -54,7 +54,7 @@ internal sealed class ServiceStorm
         Next();
     }
 
-    /// <summary>Mends everything.</summary>
+    /// <summary>Repairs everything.</summary>
     public void End()
     {
         _over = true;

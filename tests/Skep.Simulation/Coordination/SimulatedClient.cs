@@ -98,7 +98,7 @@ internal sealed class SimulatedClient(Service service, int number)
             if (!IsOver)
             {
                 (IsSilent, AwakeSinceUs) = (false, _world.NowUs);
-                _world.Say(() => $"client {number} goes on");
+                _world.Say(() => $"client {number} continues");
                 Keep(++_life);
                 while (_unread.TryDequeue(out Action? read))
                 {
@@ -108,7 +108,7 @@ internal sealed class SimulatedClient(Service service, int number)
         });
     }
 
-    /// <summary>Does nothing more, for good.</summary>
+    /// <summary>Does nothing more, permanently.</summary>
     public void Vanish()
     {
         (IsOver, IsSilent) = (true, true);
@@ -136,7 +136,7 @@ internal sealed class SimulatedClient(Service service, int number)
         long? freshSince = null) =>
         Ask(++_xid, op, body, answered, lost, value, freshSince);
 
-    /// <summary>An answer must be one of these.</summary>
+    /// <summary>A response must be one of these.</summary>
     public void Expect(ReplyHeader header, string path, params ReadOnlySpan<ErrorCode> expected)
     {
         if (!expected.Contains((ErrorCode)header.Err))

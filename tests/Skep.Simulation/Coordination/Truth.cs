@@ -14,7 +14,7 @@ internal readonly record struct Moment(long Zxid, bool IsThere, int Value, Stat 
 
 /// <summary>
 /// What the group agreed on, write by write, as soon as the first member applies it: what any client is shown must be of this, at the
-/// zxid that its answer names.
+/// zxid that its response names.
 /// </summary>
 internal sealed class Truth : IOutcomes
 {
@@ -89,14 +89,14 @@ internal sealed class Truth : IOutcomes
         }
     }
 
-    /// <summary>Since when a node that was a member is none any more; null where it is one, or never was.</summary>
+    /// <summary>Since when a node that was a member is none any more; null if it is one, or never was.</summary>
     public long? LeftUs(ulong id) => _left.TryGetValue(id, out long us) ? us : null;
 
     public bool HasEnded(long sessionId) => _ended.Contains(sessionId);
 
     public bool IsDone(int value) => _values.Contains(value);
 
-    /// <summary>The zxid of the write of a value; 0 where it is not done.</summary>
+    /// <summary>The zxid of the write of a value; 0 if it is not done.</summary>
     public long ZxidOf(int value, string path) => _done.GetValueOrDefault((value, PlaceOf(path)));
 
     /// <summary>What was asked on a connection before another took the session up, and is not done by then, is never done.</summary>
@@ -106,7 +106,7 @@ internal sealed class Truth : IOutcomes
         _nodes.TryGetValue(path, out List<Moment>? moments) ? moments.LastOrDefault(m => m.Zxid <= zxid) : default;
 
     /// <summary>
-    /// The first change of a node, or of a list of children, after a zxid; <see cref="long.MaxValue"/> where there is none yet.
+    /// The first change of a node, or of a list of children, after a zxid; <see cref="long.MaxValue"/> if there is none yet.
     /// </summary>
     public long NextChange(string path, bool ofChildren, long after)
     {
@@ -129,7 +129,7 @@ internal sealed class Truth : IOutcomes
         }
     }
 
-    void IOutcomes.Answered(long sessionId, int epoch, long number, in Answer answer)
+    void IOutcomes.Completed(long sessionId, int epoch, long number, in WriteResult answer)
     {
     }
 
@@ -137,7 +137,7 @@ internal sealed class Truth : IOutcomes
 
     void IOutcomes.Changed(Change change) => _changes.Add(change);
 
-    void IOutcomes.WentOver(in Skep.Coordination.Tree.OverQuota over)
+    void IOutcomes.ExceededQuota(in Skep.Coordination.Tree.OverQuota over)
     {
     }
 
@@ -175,7 +175,7 @@ internal sealed class Truth : IOutcomes
             {
                 throw new SimulationFailure(
                     "expiry",
-                    $"session {expiring:x} expires {livedMs} ms after a connection took it up; its time-out is {session.TimeoutMs} ms");
+                    $"session {expiring:x} expires {livedMs} ms after a connection took it up; its timeout is {session.TimeoutMs} ms");
             }
             _service.World.Say(() => $"session {expiring:x} expires at zxid {Tree.LastZxid}");
             _service.Expired(expiring, session);

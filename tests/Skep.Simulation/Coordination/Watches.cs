@@ -37,7 +37,7 @@ internal sealed class Watches(Truth truth)
         }
     }
 
-    /// <summary>An answer shows the tree at a zxid: all that happened up to there must have been told.</summary>
+    /// <summary>A response shows the tree at a zxid: all that happened up to there must have been told.</summary>
     public void Shown(int client, long zxid)
     {
         foreach (Armed armed in _armed)

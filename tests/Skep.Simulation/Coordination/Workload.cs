@@ -41,13 +41,13 @@ internal sealed class Workload
         _ephemerals.Clear();
         if (_client.Number % 2 == 0)
         {
-            WatchForGood("/r0");
-            WatchForGood("/c");
+            WatchPersistently("/r0");
+            WatchPersistently("/c");
         }
     }
 
     // Others that fire once come and go at the same paths.
-    private void WatchForGood(string path) => _client.Ask(
+    private void WatchPersistently(string path) => _client.Ask(
         OpCode.AddWatch,
         (ref JuteWriter w) => new AddWatchRequest(path, 0).Write(ref w),
         (header, _) =>

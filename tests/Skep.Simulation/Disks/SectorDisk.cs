@@ -7,8 +7,8 @@ namespace Skep.Simulation;
 public sealed class SimulatedCrashException() : Exception("simulated crash");
 
 /// <summary>
-/// A folder on a disk that keeps what was synced, and of the rest what chance decides: single sectors in any order,
-/// torn ones, and a prefix of the folder's changes (as a journal would).
+/// A directory on a disk that keeps what was synced, and of the rest what chance decides: single sectors in any order,
+/// torn ones, and a prefix of the directory's changes (as a journal would).
 /// </summary>
 internal sealed class SectorDisk : IDisk
 {

@@ -10,7 +10,7 @@ internal static class LinearizabilityChecker
 
     public static bool IsLinearizable(IReadOnlyList<Operation> history)
     {
-        // A write without an answer that nobody read may as well never have happened.
+        // A write without a response that nobody read may as well never have happened.
         var read = history.Where(o => !o.IsPut).Select(o => o.Value).ToHashSet();
         Operation[] operations = history.Where(o => o.IsPut ? o.Ended is not null || read.Contains(o.Value) : o.Ended is not null)
             .OrderBy(o => o.Began).ToArray();

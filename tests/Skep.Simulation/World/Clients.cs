@@ -97,7 +97,7 @@ internal sealed class Clients(World world, int count)
             }
         }
 
-        // An answer takes its time, and does not come from a process that is gone.
+        // A response takes its time, and does not come from a process that is gone.
         void Reply(int life, Action answer) =>
             world.At(world.NowUs + world.Spread(300), () =>
             {

@@ -6,7 +6,7 @@ namespace Skep.Simulation;
 
 /// <summary>
 /// The product's own log over a disk of sectors: a crash comes at any write or sync, also while the log is being opened again, tears and
-/// reorders sectors, and now and then turns a bit of what lay on the disk for good.
+/// reorders sectors, and now and then turns a bit of what lay on the disk permanently.
 /// </summary>
 /// <param name="flips">Whether bits turn here. On one member only: a majority that loses what it has promised can do nothing.</param>
 /// <param name="liesAboutSync">The disk's syncs do nothing: a mistake that must be found.</param>
@@ -121,7 +121,7 @@ internal sealed class EngineDisk(Random random, bool flips, bool liesAboutSync) 
         Reopen(chance);
     }
 
-    public void Mend() => WhyNotOpen = null;
+    public void Repair() => WhyNotOpen = null;
 
     private void Reopen(Random chance)
     {
@@ -141,7 +141,7 @@ internal sealed class EngineDisk(Random random, bool flips, bool liesAboutSync) 
             }
             catch (Exception e) when (e is LogCorruptException or WrongDataKeyException or LogVersionException && _whole is not null)
             {
-                // What was promised is there for those who look, and for the member once people have mended its disk.
+                // What was promised is there for those who look, and for the member once users have repaired its disk.
                 WhyNotOpen = e.Message;
                 _disk = _whole!;
                 Open();

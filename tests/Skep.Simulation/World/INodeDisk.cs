@@ -47,6 +47,6 @@ internal interface INodeDisk : IEntrySource
     /// <summary>Power fails: of what was not synced chance decides.</summary>
     void Crash(Random random);
 
-    /// <summary>People put right what no program may repair.</summary>
-    void Mend();
+    /// <summary>An operator repairs what the program must not.</summary>
+    void Repair();
 }

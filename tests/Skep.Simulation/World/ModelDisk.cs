@@ -102,7 +102,7 @@ internal sealed class ModelDisk : INodeDisk
 
     public string? WhyNotOpen => null;
 
-    public void Mend()
+    public void Repair()
     {
     }
 

@@ -14,7 +14,7 @@ internal abstract class NodeState
     /// <summary>As it is now, for a snapshot; nothing that is applied later is seen in it.</summary>
     public abstract NodeState Clone();
 
-    /// <summary>What goes on from another member's snapshot.</summary>
+    /// <summary>What continues from another member's snapshot.</summary>
     public virtual NodeState Install(NodeState snapshot) => snapshot.Clone();
 
     /// <summary>What another member says beside the group's messages.</summary>

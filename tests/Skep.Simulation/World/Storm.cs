@@ -53,7 +53,7 @@ internal sealed class Storm
         Next();
     }
 
-    /// <summary>Mends everything.</summary>
+    /// <summary>Repairs everything.</summary>
     public void End()
     {
         _over = true;
@@ -63,7 +63,7 @@ internal sealed class Storm
         {
             node.PausedUntilUs = 0;
             node.Disk.SyncUs = 200;
-            node.Disk.Mend();
+            node.Disk.Repair();
             if (!node.IsUp)
             {
                 node.Start();

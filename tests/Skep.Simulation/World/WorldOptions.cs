@@ -7,7 +7,7 @@ internal sealed record WorldOptions
 {
     public CoreFaults Faults { get; init; }
 
-    /// <summary>How long faults go on, in ms of virtual time; then all is mended and the group must work again.</summary>
+    /// <summary>How long faults continue, in ms of virtual time; then all is repaired and the group must work again.</summary>
     public int StormMs { get; init; } = 3000;
 
     /// <summary>
@@ -22,7 +22,7 @@ internal sealed record WorldOptions
     /// <summary>A sync of the real log's disks does nothing: a mistake that must be found.</summary>
     public bool DisksLie { get; init; }
 
-    /// <summary>What a member that starts runs: from its snapshot, or anew.</summary>
+    /// <summary>What a member that starts runs: from its snapshot, or again.</summary>
     public Func<World, SimulatedNode, NodeState?, NodeState> Machine { get; init; } = static (
         _, _, snapshot) => snapshot?.Clone() ?? new RegisterState();
 

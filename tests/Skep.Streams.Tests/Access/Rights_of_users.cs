@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Tests.Access;
 
-/// <summary>What the managers agree on about users and their rights, and what follows from it.</summary>
+/// <summary>What the managers agree on about users and their ACLs, and what follows from it.</summary>
 public sealed class Rights_of_users
 {
     private readonly ManagersAtWork _managers = new();

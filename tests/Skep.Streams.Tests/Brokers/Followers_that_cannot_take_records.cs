@@ -12,10 +12,10 @@ public sealed class Followers_that_cannot_take_records
         partition.Send(Batches.Of("a"));
         ReplicaRequest request = partition[2].NextRequest()!;
 
-        LeaderAnswer? answer = partition.Leader.MakeAnswer(request with { IsFull = true }, new byte[1000], out int length);
+        LeaderResponse? answer = partition.Leader.BuildResponse(request with { IsFull = true }, new byte[1000], out int length);
 
         Assert.Equal((true, 0), (answer?.HasMore, length));
-        partition.Leader.MakeAnswer(request, new byte[1000], out length);
+        partition.Leader.BuildResponse(request, new byte[1000], out length);
         Assert.NotEqual(0, length);
     }
 }

@@ -5,7 +5,7 @@ using Skep.Streams.Brokers;
 
 namespace Skep.Streams.Tests.Brokers;
 
-/// <summary>How requests are cut out of what a connection brings.</summary>
+/// <summary>How requests are truncated out of what a connection brings.</summary>
 public sealed class Frames_of_a_connection
 {
     private const int MaxBytes = 1_000_000;
@@ -31,7 +31,7 @@ public sealed class Frames_of_a_connection
     }
 
     [Fact]
-    public async Task Are_whole_however_they_are_cut()
+    public async Task Are_reassembled_however_they_are_split()
     {
         for (int seed = 0; seed < 20; seed++)
         {
@@ -63,7 +63,7 @@ public sealed class Frames_of_a_connection
     }
 
     [Fact]
-    public async Task Get_room_as_their_bytes_come()
+    public async Task Get_buffer_space_as_their_bytes_arrive()
     {
         const int Length = 64 * 1024 * 1024;
         byte[] begin = new byte[1000];

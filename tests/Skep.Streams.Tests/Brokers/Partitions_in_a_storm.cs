@@ -47,7 +47,7 @@ public sealed class Partitions_in_a_storm
                     break;
                 case 16 when away is null:
                     away = 1 + random.Next(Brokers);
-                    partition.Cut(away.Value);
+                    partition.Truncate(away.Value);
                     break;
                 case 17 when away is { } missed:
                     partition.Miss(missed);

@@ -71,19 +71,19 @@ public sealed class Producers_that_number_their_batches
     }
 
     [Fact]
-    public void Send_again_what_was_cut_off()
+    public void Resend_what_was_truncated()
     {
         for (int i = 0; i < 5; i++)
         {
             Send(0, i, "a");
         }
 
-        _table.Cut(2);
+        _table.Truncate(2);
 
         Assert.Equal(SequenceResult.OutOfOrder, Check(0, 3, "a").Result);
         Assert.Equal(SequenceResult.Next, Check(0, 2, "a").Result);
         Assert.Equal((SequenceResult.Repeated, 1), Check(0, 1, "a"));
-        _table.Cut(0);
+        _table.Truncate(0);
         Assert.Equal(0, _table.Count);
     }
 

@@ -126,7 +126,7 @@ public sealed class Readers_of_a_partition
     [Fact]
     public void Never_see_what_only_a_former_leader_had()
     {
-        _partition.Cut(1);
+        _partition.Truncate(1);
         _partition.Send(Batches.Of("lost"));
         _partition.Miss(1);
         _partition.Settle();

@@ -16,7 +16,7 @@ public sealed class Replicas_that_come_and_go
         int epoch = partition.State.LeaderEpoch;
         partition.Send(Batches.Of("before"));
         partition.Settle();
-        Write under = partition.Send(Batches.Of("under way"));
+        Write under = partition.Send(Batches.Of("in flight"));
 
         partition.Move(1, 3, 4);
         partition.Settle();
@@ -84,8 +84,8 @@ public sealed class Replicas_that_come_and_go
     public void Are_copied_at_the_rate_that_the_user_wants_and_not_onto_a_full_disk()
     {
         var now = TimeSpan.FromHours(1);
-        var room = new DiskCapacity(1000, 500);
-        var pace = new MoveThrottle(bytesPerSecond: 100, () => now, () => room);
+        var capacity = new DiskCapacity(1000, 500);
+        var pace = new MoveThrottle(bytesPerSecond: 100, () => now, () => capacity);
         Assert.True(pace.Wait() <= TimeSpan.Zero);
         pace.Take(50);
         pace.Take(100);
@@ -93,7 +93,7 @@ public sealed class Replicas_that_come_and_go
         Assert.Equal(TimeSpan.FromSeconds(1.5), pace.Wait());
         now += TimeSpan.FromSeconds(2);
         Assert.True(pace.Wait() <= TimeSpan.Zero);
-        room = room with { FreeBytes = 10 };
+        capacity = capacity with { FreeBytes = 10 };
         Assert.True(pace.Wait() > TimeSpan.Zero);
     }
 }

@@ -120,7 +120,7 @@ internal sealed class ReplicatedPartition
     public void Freeze(int broker) => _away.Add(broker);
 
     /// <summary>A broker hears and says nothing. The managers may learn of it later.</summary>
-    public void Cut(int broker)
+    public void Truncate(int broker)
     {
         Freeze(broker);
         foreach (((int follower, int leader), Link link) in _links.Where(l => l.Key.Follower == broker || l.Key.Leader == broker))
@@ -135,14 +135,14 @@ internal sealed class ReplicatedPartition
     {
         if (!_away.Contains(broker))
         {
-            Cut(broker);
+            Truncate(broker);
         }
 
         _missed.Add(broker);
         Decide(PartitionDecisions.Elect(PartitionDecisions.Leave(State, broker, IsAlive), IsAlive));
     }
 
-    /// <summary>A broker can hear and speak again. If the managers have given it up, it registers anew.</summary>
+    /// <summary>A broker can hear and speak again. If the managers have given it up, it registers again.</summary>
     public void Return(int broker)
     {
         _away.Remove(broker);
@@ -220,18 +220,18 @@ internal sealed class ReplicatedPartition
     // Both ends of a connection.
     private sealed class Link(ReplicatedPartition partition, int follower, int leader) : ILeaderLink, IFollowerLink
     {
-        void ILeaderLink.Ask(Replica replica) => Send(() =>
+        void ILeaderLink.RequestFetch(Replica replica) => Send(() =>
         {
             if (replica.NextRequest() is { } request)
             {
-                Send(() => partition[leader].Ask(request, this));
+                Send(() => partition[leader].HandleFetch(request, this));
             }
         });
 
-        void IFollowerLink.Answer(Replica replica, ReplicaRequest request) => Send(() =>
+        void IFollowerLink.Respond(Replica replica, ReplicaRequest request) => Send(() =>
         {
             byte[] records = new byte[100_000];
-            if (replica.MakeAnswer(request, records, out int length) is { } answer)
+            if (replica.BuildResponse(request, records, out int length) is { } answer)
             {
                 Send(() => partition[follower].Take(answer, records.AsSpan(0, length)));
             }
@@ -252,7 +252,7 @@ internal sealed class Write : Acknowledgement
 {
     public bool Waits { get; private set; } = true;
 
-    protected override void OnEnd()
+    protected override void OnComplete()
     {
         Assert.True(Waits, "a write was answered twice");
         Waits = false;

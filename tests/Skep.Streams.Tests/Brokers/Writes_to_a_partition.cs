@@ -79,9 +79,9 @@ public sealed class Writes_to_a_partition
     }
 
     [Fact]
-    public void Time_out_each_at_its_own_time()
+    public void Expire_each_at_its_own_deadline()
     {
-        _partition.Cut(2);
+        _partition.Truncate(2);
         Write patient = _partition.Send(Batches.Of("a"), seconds: 8);
         Write hasty = _partition.Send(Batches.Of("b"), seconds: 1);
 
@@ -95,9 +95,9 @@ public sealed class Writes_to_a_partition
     }
 
     [Fact]
-    public void Go_on_without_a_replica_that_does_not_keep_up()
+    public void Continue_without_a_replica_that_does_not_keep_up()
     {
-        _partition.Cut(2);
+        _partition.Truncate(2);
         Write write = _partition.Send(Batches.Of("a"));
         _partition.Settle();
         Assert.True(write.Waits);

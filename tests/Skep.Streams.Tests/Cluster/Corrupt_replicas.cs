@@ -178,7 +178,7 @@ public sealed class Corrupt_replicas
     });
 
     [Fact]
-    public void Answer_no_lookup_by_time_with_a_record_after_a_corrupt_one() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    public void Return_no_record_after_a_corrupt_one_for_a_lookup_by_time() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
     {
         ModelPartition partition = cluster.Create([1, 2, 3], ("segment.bytes", "100000"));
         partition.HasTimestamps = true;

@@ -49,8 +49,8 @@ public sealed class Disks_that_are_full_or_fail
         cluster.Scheduler.Run(2);
         foreach (SimulatedBroker broker in cluster.Brokers)
         {
-            Assert.InRange(broker.Disk.Room.FreeBytes, broker.Disk.Room.MarginBytes / 2, long.MaxValue);
-            broker.Disk.BallastBytes = toTheLastByte ? broker.Disk.Room.FreeBytes : 0;
+            Assert.InRange(broker.Disk.Capacity.FreeBytes, broker.Disk.Capacity.MarginBytes / 2, long.MaxValue);
+            broker.Disk.BallastBytes = toTheLastByte ? broker.Disk.Capacity.FreeBytes : 0;
             broker.Kill();
             broker.Start();
         }

@@ -64,7 +64,7 @@ public sealed class Logs_of_the_release
 
             broker.Disk.Files.Spoil(name, _ => kept.ToArray());
             broker.Disk.WriteMetadata(
-                "partitions", ListOf(partition.Id, end, kept.Length, epoch), new DiskSpace(broker.Disk, () => broker.Disk.Room));
+                "partitions", ListOf(partition.Id, end, kept.Length, epoch), new DiskSpace(broker.Disk, () => broker.Disk.Capacity));
         }
 
         cluster.Heal();

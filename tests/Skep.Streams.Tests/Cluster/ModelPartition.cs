@@ -293,6 +293,6 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
 
     private sealed class Result(Action<Acknowledgement> onEnd) : Acknowledgement
     {
-        protected override void OnEnd() => onEnd(this);
+        protected override void OnComplete() => onEnd(this);
     }
 }

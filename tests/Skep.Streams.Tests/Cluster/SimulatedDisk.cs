@@ -23,7 +23,7 @@ internal sealed class SimulatedDisk : IDisk
 
     public long UsedBytes => Files.List().Sum(name => (long)Files.Content(name).Length);
 
-    public DiskCapacity Room => new(TotalBytes, Math.Max(0, TotalBytes - BallastBytes - UsedBytes));
+    public DiskCapacity Capacity => new(TotalBytes, Math.Max(0, TotalBytes - BallastBytes - UsedBytes));
 
     public string Directory => Files.Directory;
 
@@ -45,7 +45,7 @@ internal sealed class SimulatedDisk : IDisk
 
     private void Need(long bytes)
     {
-        if (bytes > 0 && BallastBytes > 0 && bytes > Room.FreeBytes)
+        if (bytes > 0 && BallastBytes > 0 && bytes > Capacity.FreeBytes)
         {
             throw new DiskException("write", Directory, Libc.ENOSPC, "No space left on device");
         }

@@ -75,7 +75,7 @@ internal sealed class Storm(SimulatedCluster cluster)
             7 => ("sees a manager freeze", (Random.Next(2) == 0 ? cluster.Managers.Leader.Process : all[0]).Freeze),
             8 => ($"cannot send to {to}", () => cluster.Network.Block(from, to)),
             9 => ($"cannot receive from {to}", () => cluster.Network.Block(to, from)),
-            10 => ("has a full disk", () => broker.Disk.BallastBytes += broker.Disk.Room.FreeBytes - (Random.Next(2) * 300_000)),
+            10 => ("has a full disk", () => broker.Disk.BallastBytes += broker.Disk.Capacity.FreeBytes - (Random.Next(2) * 300_000)),
             11 => ("has I/O errors", () => broker.Disk.HasFailed = true),
             12 or 13 => ($"sees {partition.Id} move", () => partition.Move(AnyThree())),
             _ => ("sees corruption", Corrupt),

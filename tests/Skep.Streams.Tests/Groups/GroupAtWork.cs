@@ -115,7 +115,7 @@ internal sealed class GroupAtWork
         return [.. replies.Select(static r => r.Value.Assignment.Span[0])];
     }
 
-    /// <summary>Another manager goes on with what is stored.</summary>
+    /// <summary>Another manager continues with what is stored.</summary>
     public void MoveToAnotherManager()
     {
         Group.Resign();
@@ -146,7 +146,7 @@ internal sealed class GroupAtWork
     }
 }
 
-/// <summary>What becomes of a request: it waits, or has its one answer.</summary>
+/// <summary>What becomes of a request: it waits, or has its one response.</summary>
 internal sealed class Reply<T>
     where T : class
 {

@@ -9,7 +9,7 @@ public sealed class Members_of_a_group
     private readonly GroupAtWork _group = new();
 
     [Fact]
-    public void Get_their_ids_before_they_join_so_that_a_lost_answer_leaves_nobody_behind()
+    public void Get_their_ids_before_they_join_so_that_a_lost_response_leaves_nobody_behind()
     {
         JoinGroupResponse answer = _group.Join().Value;
 
@@ -97,7 +97,7 @@ public sealed class Members_of_a_group
     }
 
     [Fact]
-    public void Repeat_their_request_for_an_assignment_without_leaving_the_first_one_unanswered()
+    public void Repeat_their_request_for_an_assignment_and_the_first_one_still_gets_a_response()
     {
         _group.Enter();
         _group.Enter();
@@ -112,7 +112,7 @@ public sealed class Members_of_a_group
     }
 
     [Fact]
-    public void Share_anew_when_one_joins()
+    public void Rebalance_when_one_joins()
     {
         string[] members = _group.Begin(2);
         (string third, Reply<JoinGroupResponse> joined) = _group.Enter();
@@ -128,7 +128,7 @@ public sealed class Members_of_a_group
     }
 
     [Fact]
-    public void Share_anew_when_one_leaves()
+    public void Rebalance_when_one_leaves()
     {
         string[] members = _group.Begin(3);
 
@@ -210,7 +210,7 @@ public sealed class Members_of_a_group
     }
 
     [Fact]
-    public void Get_the_last_answer_again_when_they_join_unchanged()
+    public void Get_the_last_response_again_when_they_join_unchanged()
     {
         string[] members = _group.Begin(2);
 
@@ -222,7 +222,7 @@ public sealed class Members_of_a_group
     }
 
     [Fact]
-    public void Share_anew_when_their_leader_joins_again_or_one_wants_other_topics()
+    public void Rebalance_when_their_leader_rejoins_or_one_changes_its_topics()
     {
         string[] members = _group.Begin(2);
         _group.Join(members[0]);
@@ -345,7 +345,7 @@ public sealed class Members_of_a_group
     }
 
     [Fact]
-    public void Go_on_at_another_manager()
+    public void Continue_at_another_manager()
     {
         string[] members = _group.Begin(2);
         _group.MoveToAnotherManager();

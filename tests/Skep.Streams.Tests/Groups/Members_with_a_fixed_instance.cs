@@ -25,7 +25,7 @@ public sealed class Members_with_a_fixed_instance
     }
 
     [Fact]
-    public void Do_not_assign_anew_when_they_come_back_as_leader()
+    public void Do_not_reassign_when_they_come_back_as_leader()
     {
         (string leader, string member) = Begin();
 
@@ -50,7 +50,7 @@ public sealed class Members_with_a_fixed_instance
     }
 
     [Fact]
-    public void Share_anew_if_they_come_back_with_other_topics()
+    public void Rebalance_if_they_come_back_with_other_topics()
     {
         (string leader, _) = Begin();
 

@@ -158,8 +158,8 @@ internal sealed class StormOfClients
             }
         }
 
-        // Only the answer to the latest request counts: the connections of the others are closed.
-        private void Ask(TimeSpan timeout, Action<Action<Action>> request)
+        // Only the response to the latest request counts: the connections of the others are closed.
+        private void RequestFetch(TimeSpan timeout, Action<Action<Action>> request)
         {
             int number = ++_asked;
             _again = storm._now + timeout;
@@ -186,7 +186,7 @@ internal sealed class StormOfClients
                 ProtocolType = "consumer",
                 Protocols = [new JoinProtocol { Name = "range" }],
             };
-            Ask(TimeSpan.FromSeconds(25), answer => storm._group.Join(
+            RequestFetch(TimeSpan.FromSeconds(25), answer => storm._group.Join(
                 request, 9, ("client", "host"), $"member-{++storm._lastId}", ClusterDefaults.None, storm._now,
                 r => answer(() => Take(r))));
         }
@@ -222,7 +222,7 @@ internal sealed class StormOfClients
                 GenerationId = _generation,
                 Assignments = assignments,
             };
-            Ask(Timeout, answer => storm._group.Sync(request, storm._now, r => answer(() => Take(r))));
+            RequestFetch(Timeout, answer => storm._group.Sync(request, storm._now, r => answer(() => Take(r))));
         }
 
         private void Take(SyncGroupResponse synced)
@@ -243,7 +243,7 @@ internal sealed class StormOfClients
             }
         }
 
-        private void Heartbeat() => Ask(HeartbeatPeriod, answer =>
+        private void Heartbeat() => RequestFetch(HeartbeatPeriod, answer =>
         {
             short error = storm._group.Heartbeat(Id, instance, _generation, storm._now);
             answer(() => Goes(error));

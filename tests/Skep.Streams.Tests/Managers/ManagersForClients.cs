@@ -10,7 +10,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Tests.Managers;
 
-/// <summary>The managers' leader with four brokers, as Kafka's clients reach it.</summary>
+/// <summary>The leading manager with four brokers, as Kafka's clients reach it.</summary>
 internal sealed class ManagersForClients
 {
     private readonly TopicCalls _topics;
@@ -49,7 +49,7 @@ internal sealed class ManagersForClients
             User = User,
             Body = Google.Protobuf.ByteString.CopyFrom(Call.Write(request, version).Span),
         };
-        ReadOnlyMemory<byte>? body = await _topics.AnswerAsync(call) ?? await _groups.AnswerAsync(call) ?? await _access.AnswerAsync(call);
+        ReadOnlyMemory<byte>? body = await _topics.HandleAsync(call) ?? await _groups.HandleAsync(call) ?? await _access.HandleAsync(call);
         var reader = new KafkaReader(body!.Value);
         return TResponse.Read(ref reader, version);
     }

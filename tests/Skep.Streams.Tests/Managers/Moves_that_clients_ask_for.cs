@@ -66,7 +66,7 @@ public sealed class Moves_that_clients_ask_for
         _managers.ChangeInSync(1, 0, 1, 2);
 
         var request = new ElectLeadersRequest();
-        ElectLeadersResponse answer = await Ask<ElectLeadersRequest, ElectLeadersResponse>(43, 2, request);
+        ElectLeadersResponse answer = await RequestFetch<ElectLeadersRequest, ElectLeadersResponse>(43, 2, request);
 
         Assert.Equal((0, 0), Assert.Single(Assert.Single(answer.ReplicaElectionResults).PartitionResult) is var p
             ? (p.PartitionId, p.ErrorCode) : default);
@@ -74,7 +74,7 @@ public sealed class Moves_that_clients_ask_for
     }
 
     private Task<ListPartitionReassignmentsResponse> List() =>
-        Ask<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(46, 0, new ListPartitionReassignmentsRequest());
+        RequestFetch<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(46, 0, new ListPartitionReassignmentsRequest());
 
     private async Task<short> Move(int[]? brokers, int partition = 0, string topic = "a", bool mayChangeCount = true)
     {
@@ -83,15 +83,15 @@ public sealed class Moves_that_clients_ask_for
             AllowReplicationFactorChange = mayChangeCount,
             Topics = [new ReassignTopic { Name = topic, Partitions = [new ReassignPartition { Index = partition, Replicas = brokers }] }],
         };
-        return (await Ask<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(45, 1, request))
+        return (await RequestFetch<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(45, 1, request))
             .Responses[0].Partitions[0].ErrorCode;
     }
 
-    private async Task<TResponse> Ask<TRequest, TResponse>(int api, short version, TRequest request)
+    private async Task<TResponse> RequestFetch<TRequest, TResponse>(int api, short version, TRequest request)
         where TRequest : IKafkaStructure
         where TResponse : IKafkaMessage<TResponse>
     {
-        ReadOnlyMemory<byte>? answer = await _calls.AnswerAsync(new KafkaCall
+        ReadOnlyMemory<byte>? answer = await _calls.HandleAsync(new KafkaCall
         {
             ApiKey = api,
             ApiVersion = version,

@@ -15,7 +15,7 @@ public sealed class Partitions_that_are_spread
     private static readonly DiskCapacity Ample = new(TotalBytes: 1000, FreeBytes: 900);
 
     private readonly ManagersAtWork _managers = new();
-    private readonly Dictionary<int, BrokerSight> _sights = [];
+    private readonly Dictionary<int, BrokerView> _views = [];
 
     [Theory]
     [InlineData(BrokerStanding.Drained)]
@@ -73,16 +73,16 @@ public sealed class Partitions_that_are_spread
     }
 
     [Fact]
-    public void Do_not_go_to_a_broker_whose_disk_lacks_room_or_that_has_just_come()
+    public void Do_not_go_to_a_broker_whose_disk_lacks_space_or_that_has_just_come()
     {
         _managers.StartBrokers(5);
         _managers.Create("1", 1, [1, 2], [2, 1], [1, 2], [2, 1]);
-        See(3, new BrokerSight(IsSteady: true, IsGone: false, Ample with { FreeBytes = 150 }));
-        See(4, new BrokerSight(IsSteady: false, IsGone: false, Ample));
-        See(5, new BrokerSight(IsSteady: true, IsGone: false, null));
+        See(3, new BrokerView(IsSteady: true, IsGone: false, Ample with { FreeBytes = 150 }));
+        See(4, new BrokerView(IsSteady: false, IsGone: false, Ample));
+        See(5, new BrokerView(IsSteady: true, IsGone: false, null));
 
         Assert.Empty(Next(size: 60));
-        See(3, new BrokerSight(IsSteady: true, IsGone: false, Ample));
+        See(3, new BrokerView(IsSteady: true, IsGone: false, Ample));
         Assert.Contains(Next(size: 60), static c => c.Move.Target.Contains(3));
     }
 
@@ -100,7 +100,7 @@ public sealed class Partitions_that_are_spread
             _managers.Miss(4);
         }
         Assert.Empty(Next());
-        BrokerSight failed = new(IsSteady: true, hasDied, hasDied ? Ample : Ample with { FreeBytes = 10 });
+        BrokerView failed = new(IsSteady: true, hasDied, hasDied ? Ample : Ample with { FreeBytes = 10 });
         See(4, failed);
         StreamsCommand elsewhere = Assert.Single(Next());
         Assert.Equal([1, 2, 5], elsewhere.Move.Target);
@@ -114,7 +114,7 @@ public sealed class Partitions_that_are_spread
     }
 
     [Fact]
-    public void Have_copies_in_as_many_racks_as_there_are()
+    public void Have_replicas_in_as_many_racks_as_there_are()
     {
         _managers.StartBrokers(4, static b => b < 3 ? "east" : "west");
         _managers.Create("1", 1, [1, 2], [2, 1], [1, 2], [2, 1]);
@@ -152,7 +152,7 @@ public sealed class Partitions_that_are_spread
         }
         Settle();
 
-        int[] able = [.. _managers.State.Brokers.Values.Where(static b => b.TakesCopies).Select(static b => b.Id)];
+        int[] able = [.. _managers.State.Brokers.Values.Where(static b => b.AcceptsReplicas).Select(static b => b.Id)];
         if (able.Length >= replicas)
         {
             Assert.Equal(0, Copies().Where((_, i) => !able.Contains(i + 1)).Sum());
@@ -169,14 +169,14 @@ public sealed class Partitions_that_are_spread
         _managers.State.Topics.Values.SelectMany(static t => t.Partitions),
         static p => Assert.Equal(p.Replicas.Order(), p.InSync.Order()));
 
-    private void See(int broker, BrokerSight sight) => _sights[broker] = sight;
+    private void See(int broker, BrokerView sight) => _views[broker] = sight;
 
     private void Stand(int broker, BrokerStanding standing) =>
         _managers.Do(new StreamsCommand { Standing = new ChangeStanding { Broker = broker, Standing = standing } });
 
     private IReadOnlyList<StreamsCommand> Next(long size = 1) => Balancer.Next(
         _managers.State,
-        _managers.State.Brokers.Keys.ToDictionary(static b => b, b => _sights.GetValueOrDefault(b, new BrokerSight(true, false, Ample))),
+        _managers.State.Brokers.Keys.ToDictionary(static b => b, b => _views.GetValueOrDefault(b, new BrokerView(true, false, Ample))),
         _ => size);
 
     // Does what the balancer says, and lets copies come in, until there is nothing to do.

@@ -74,7 +74,7 @@ public sealed class Standings_of_brokers
     }
 
     [Fact]
-    public void Let_a_broker_vanish_whose_node_was_removed_once_it_has_no_copies()
+    public void Let_a_broker_vanish_whose_node_was_removed_once_it_has_no_replicas()
     {
         _managers.Create("a", 1, [1, 2]);
         _nodes["node 1"] = BrokerStanding.Removed;

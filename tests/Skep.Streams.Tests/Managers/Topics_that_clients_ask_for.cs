@@ -54,7 +54,7 @@ public sealed class Topics_that_clients_ask_for
     public async Task Are_checked_without_being_made_if_the_client_wants_only_that()
     {
         var request = new CreateTopicsRequest { Topics = [Sized("a", 2), Sized("b/c", 1)], ValidateOnly = true };
-        CreateTopicsResponse answer = await Ask<CreateTopicsRequest, CreateTopicsResponse>(19, 7, request);
+        CreateTopicsResponse answer = await RequestFetch<CreateTopicsRequest, CreateTopicsResponse>(19, 7, request);
 
         Assert.Equal([(short)0, KafkaError.InvalidTopic], answer.Topics.Select(static t => t.ErrorCode));
         Assert.Empty(_managers.State.Topics);
@@ -64,7 +64,7 @@ public sealed class Topics_that_clients_ask_for
     public async Task Are_refused_if_a_request_names_them_twice()
     {
         var request = new CreateTopicsRequest { Topics = [Sized("a", 1), Sized("a", 2), Sized("b", 1)] };
-        CreateTopicsResponse answer = await Ask<CreateTopicsRequest, CreateTopicsResponse>(19, 7, request);
+        CreateTopicsResponse answer = await RequestFetch<CreateTopicsRequest, CreateTopicsResponse>(19, 7, request);
 
         Assert.Equal([("a", KafkaError.InvalidRequest), ("b", (short)0)], answer.Topics.Select(static t => (t.Name, t.ErrorCode)));
     }
@@ -177,13 +177,13 @@ public sealed class Topics_that_clients_ask_for
     private string? Given(string setting) => _managers.State.Find("a")!.Settings.Given.GetValueOrDefault(setting);
 
     private async Task<CreatedTopic> Create(NewTopic topic) =>
-        (await Ask<CreateTopicsRequest, CreateTopicsResponse>(19, 7, new CreateTopicsRequest { Topics = [topic] })).Topics[0];
+        (await RequestFetch<CreateTopicsRequest, CreateTopicsResponse>(19, 7, new CreateTopicsRequest { Topics = [topic] })).Topics[0];
 
     private async Task<GrownTopic> Grow(string name, int count, params int[][] brokers)
     {
         GrowAssignment[]? assignments = brokers.Length == 0 ? null : [.. brokers.Select(static b => new GrowAssignment { BrokerIds = b })];
         var request = new CreatePartitionsRequest { Topics = [new GrowTopic { Name = name, Count = count, Assignments = assignments }] };
-        return (await Ask<CreatePartitionsRequest, CreatePartitionsResponse>(37, 3, request)).Results[0];
+        return (await RequestFetch<CreatePartitionsRequest, CreatePartitionsResponse>(37, 3, request)).Results[0];
     }
 
     private async Task<short> Alter(params (string Name, string Value)[] settings)
@@ -193,7 +193,7 @@ public sealed class Topics_that_clients_ask_for
         {
             Resources = [new AlterResource { ResourceType = TopicResource, ResourceName = "a", Configs = configs }],
         };
-        return (await Ask<AlterConfigsRequest, AlterConfigsResponse>(33, 2, request)).Responses[0].ErrorCode;
+        return (await RequestFetch<AlterConfigsRequest, AlterConfigsResponse>(33, 2, request)).Responses[0].ErrorCode;
     }
 
     private async Task<short> AlterOne(string name, sbyte operation, string? value, sbyte resource = TopicResource)
@@ -203,24 +203,24 @@ public sealed class Topics_that_clients_ask_for
         {
             Resources = [new IncrementalResource { ResourceType = resource, ResourceName = "a", Configs = configs }],
         };
-        return (await Ask<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(44, 1, request)).Responses[0].ErrorCode;
+        return (await RequestFetch<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(44, 1, request)).Responses[0].ErrorCode;
     }
 
     // As a broker passes a client's request on.
-    private async Task<TResponse> Ask<TRequest, TResponse>(int api, short version, TRequest request)
+    private async Task<TResponse> RequestFetch<TRequest, TResponse>(int api, short version, TRequest request)
         where TRequest : IKafkaStructure
         where TResponse : IKafkaMessage<TResponse>
     {
-        ReadOnlyMemory<byte>? answer = await _calls.AnswerAsync(new KafkaCall
+        ReadOnlyMemory<byte>? answer = await _calls.HandleAsync(new KafkaCall
         {
             ApiKey = api,
             ApiVersion = version,
             Body = Google.Protobuf.ByteString.CopyFrom(Call.Write(request, version).Span),
         });
-        return ReadAnswer<TResponse>(answer!.Value, version);
+        return ReadResponse<TResponse>(answer!.Value, version);
     }
 
-    private static TResponse ReadAnswer<TResponse>(ReadOnlyMemory<byte> bytes, short version)
+    private static TResponse ReadResponse<TResponse>(ReadOnlyMemory<byte> bytes, short version)
         where TResponse : IKafkaMessage<TResponse>
     {
         var reader = new KafkaReader(bytes);

@@ -101,7 +101,7 @@ public sealed class Brokers_by_the_managers_rules
     }
 
     [Fact]
-    public void Lead_again_with_their_own_folder_if_nobody_else_has_all_records()
+    public void Lead_again_with_their_own_directory_if_nobody_else_has_all_records()
     {
         long former = LeaveAlone(1);
         Assert.Equal(PartitionState.NoLeader, _managers.Partition(1).Leader);
@@ -115,9 +115,9 @@ public sealed class Brokers_by_the_managers_rules
     }
 
     [Theory]
-    [InlineData(9, 0)] // another folder
+    [InlineData(9, 0)] // another directory
     [InlineData(1, 1)] // a copy of the own one, from before the last start
-    public void Do_not_lead_with_a_folder_that_lacks_records(byte directory, long directoryEpoch)
+    public void Do_not_lead_with_a_directory_that_lacks_records(byte directory, long directoryEpoch)
     {
         _managers.Start("node 1", 1, _managers.EpochOf(1));
         _managers.Serve(1);

@@ -18,7 +18,7 @@ internal sealed class ManagersAtWork
         return outcome;
     }
 
-    /// <summary>A broker starts with a folder in which it finds the epoch of its last start.</summary>
+    /// <summary>A broker starts with a directory in which it finds the epoch of its last start.</summary>
     public Outcome Start(string node, byte directory, long directoryEpoch = 0, string rack = "") => Do(new StreamsCommand
     {
         StartBroker = new StartBroker
@@ -34,7 +34,7 @@ internal sealed class ManagersAtWork
     public Outcome Miss(int broker, long? epoch = null) =>
         Do(new StreamsCommand { Miss = new BrokerEpoch { Broker = broker, Epoch = epoch ?? EpochOf(broker) } });
 
-    /// <summary>So many brokers start, and serve: 1, 2 and so on, each with the folder of its number.</summary>
+    /// <summary>So many brokers start, and serve: 1, 2 and so on, each with the directory of its number.</summary>
     public void StartBrokers(int count, Func<int, string>? rackOf = null)
     {
         for (int broker = 1; broker <= count; broker++)

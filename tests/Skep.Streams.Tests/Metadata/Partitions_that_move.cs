@@ -123,7 +123,7 @@ public sealed class Partitions_that_move
         Assert.Equal(KafkaError.InvalidReplicaAssignment, _managers.Move(1, first, second).Error);
 
     [Fact]
-    public void Are_not_moved_to_a_broker_that_does_not_answer()
+    public void Are_not_moved_to_a_broker_that_does_not_respond()
     {
         _managers.Miss(4);
 

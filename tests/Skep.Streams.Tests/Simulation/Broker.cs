@@ -76,7 +76,7 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
         }
     }
 
-    /// <summary>The managers tell the partition's state, in answer to what this broker said in an epoch.</summary>
+    /// <summary>The managers tell the partition's state, in response to what this broker said in an epoch.</summary>
     public void Learn(PartitionState state, long heardIn, TimeSpan now)
     {
         _servedEpoch = Math.Max(_servedEpoch, heardIn);
@@ -99,7 +99,7 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
         {
             if (state.Leader != PartitionState.NoLeader && state.Left.Contains(Id))
             {
-                Cut(0);
+                Truncate(0);
             }
             return;
         }
@@ -113,7 +113,7 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
 
         if (mistake == Mistake.CutAtHighWatermark && _knownWatermark < _log.Count)
         {
-            Cut(_knownWatermark);
+            Truncate(_knownWatermark);
         }
         _follower = new PartitionFollower(id, Epoch, state.LeaderEpoch, _epochs);
     }
@@ -125,7 +125,7 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
     }
 
     /// <summary>Writes a record as the leader.</summary>
-    /// <returns>The offset behind it.</returns>
+    /// <returns>The offset after it.</returns>
     public long Write(int value, TimeSpan now)
     {
         Append(new Record(State!.LeaderEpoch, value));
@@ -153,20 +153,20 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
             : null;
     }
 
-    public ReplicaRequest? Ask() => _follower?.Next(_log.Count, mistake == Mistake.FollowerDoesNotSync ? _log.Count : _synced);
+    public ReplicaRequest? RequestFetch() => _follower?.Next(_log.Count, mistake == Mistake.FollowerDoesNotSync ? _log.Count : _synced);
 
-    public (ReplicaAnswer Answer, Record[] Records) Answer(ReplicaRequest request, TimeSpan now)
+    public (ReplicaResponse Answer, Record[] Records) Answer(ReplicaRequest request, TimeSpan now)
     {
         ReplicaRequest seen = mistake == Mistake.DivergingLogsKept && request.End > 0 && request.End <= _log.Count
             ? request with { LastEpoch = _log[(int)request.End - 1].Epoch }
             : request;
         _heard.RemoveAll(r => r.Broker == request.Broker);
         _heard.Add(request);
-        ReplicaAnswer answer = Leader!.Fetch(seen, now) with { To = request };
+        ReplicaResponse answer = Leader!.Fetch(seen, now) with { To = request };
         return (answer, answer.Result == ReplicaResult.Records ? [.. _log.Skip((int)request.End).Take(20)] : []);
     }
 
-    public void Take(ReplicaAnswer answer, Record[] records)
+    public void Take(ReplicaResponse answer, Record[] records)
     {
         bool isLate = _follower is null || !_follower.IsFor(answer, _log.Count);
         if (_follower is null || answer.Result == ReplicaResult.OtherEpoch || (isLate && mistake != Mistake.LateAnswersTaken))
@@ -176,7 +176,7 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
 
         if (answer.Result == ReplicaResult.Diverges)
         {
-            Cut(_follower.CutAt(answer, _log.Count));
+            Truncate(_follower.TruncationOffset(answer, _log.Count));
             return;
         }
 
@@ -192,10 +192,10 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
         _log.Add(record);
     }
 
-    private void Cut(long offset)
+    private void Truncate(long offset)
     {
         _log.RemoveRange((int)offset, _log.Count - (int)offset);
-        _epochs.Cut(offset);
+        _epochs.Truncate(offset);
         _synced = Math.Min(_synced, _log.Count);
     }
 }

@@ -23,7 +23,7 @@ public enum Mistake
     /// <summary>The managers change the in-sync replicas whatever version the leader knows.</summary>
     VersionIgnored,
 
-    /// <summary>A broker keeps its place in the in-sync replicas with an empty or older folder.</summary>
+    /// <summary>A broker keeps its place in the in-sync replicas with an empty or older directory.</summary>
     LostDataIgnored,
 
     /// <summary>Any replica may lead, as with Kafka's unclean elections.</summary>

@@ -209,14 +209,14 @@ internal sealed class World
             Send(broker.Id, Managers, () => _managers.Change(change));
         }
 
-        if (broker.Ask() is { } request && broker.State!.Leader >= 0)
+        if (broker.RequestFetch() is { } request && broker.State!.Leader >= 0)
         {
             Broker leader = _brokers[broker.State.Leader];
             SendTo(leader, broker.Id, () =>
             {
                 if (leader.Leader is not null)
                 {
-                    (ReplicaAnswer answer, Record[] records) = leader.Answer(request, _now);
+                    (ReplicaResponse answer, Record[] records) = leader.Respond(request, _now);
                     SendTo(broker, leader.Id, () => broker.Take(answer, records));
                 }
             });

@@ -42,7 +42,7 @@ internal sealed class LogsOnADisk
                 Array.ForEach(_cutOff, static c => c.Clear());
                 break;
             case < 85:
-                Cut(i, log);
+                Truncate(i, log);
                 break;
             case < 90:
                 long start = _start[i] + _random.NextInt64((_durable[i] - _start[i]) + 1);
@@ -50,7 +50,7 @@ internal sealed class LogsOnADisk
                 _start[i] = Math.Max(start, _start[i]);
                 break;
             case < 93:
-                log.Rest();
+                log.CloseFiles();
                 _directory.Journal.EndFile();
                 _directory.CheckpointIfDue();
                 break;
@@ -89,7 +89,7 @@ internal sealed class LogsOnADisk
         log.Append(batches.ToArray());
     }
 
-    private void Cut(int i, PartitionLog log)
+    private void Truncate(int i, PartitionLog log)
     {
         if (log.End.Offset <= _start[i])
         {
@@ -97,7 +97,7 @@ internal sealed class LogsOnADisk
         }
 
         long offset = _start[i] + _random.NextInt64(log.End.Offset - _start[i]);
-        log.Cut(offset);
+        log.Truncate(offset);
         _cutOff[i].AddRange(_written[i].Where(w => w.Offset >= log.End.Offset));
         _written[i].RemoveAll(w => w.Offset >= log.End.Offset);
         _durable[i] = Math.Min(_durable[i], log.End.Offset);

@@ -4,7 +4,7 @@ namespace Skep.Streams.Tests.Storage;
 public sealed class Logs_that_lose_power
 {
     [Fact]
-    public void Have_all_that_was_on_disk_and_nothing_that_was_cut_off()
+    public void Have_all_that_was_on_disk_and_nothing_that_was_truncated()
     {
         for (int seed = 0; seed < 150; seed++)
         {

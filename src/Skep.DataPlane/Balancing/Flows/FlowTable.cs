@@ -120,7 +120,7 @@ internal sealed unsafe class FlowTable : IDisposable
         nint first = (nint)Bucket(hash) * Ways;
         bool isFlood = Embryonic >= _maxEmbryonic;
         uint free = isFlood ? 0 : Matches(first, 0);
-        nint at = free != 0 ? first + BitOperations.TrailingZeroCount(free) : MakeRoom(first, nowMs, evenExpired: !isFlood);
+        nint at = free != 0 ? first + BitOperations.TrailingZeroCount(free) : Evict(first, nowMs, evenExpired: !isFlood);
         if (at < 0)
         {
             RefusedEmbryonic += isFlood ? 1 : 0;
@@ -175,7 +175,7 @@ internal sealed unsafe class FlowTable : IDisposable
 
     // Replaces an expired flow first, then the oldest flow with only one packet. Active flows stay. If there are too many flows with only
     // one packet, replacing an expired one of another kind would add one more.
-    private nint MakeRoom(nint first, uint nowMs, bool evenExpired)
+    private nint Evict(nint first, uint nowMs, bool evenExpired)
     {
         nint oldest = -1;
         uint oldestAge = 0;

@@ -12,12 +12,12 @@ internal sealed class PeerFlows
     /// <summary>The result if no worker knows the flow.</summary>
     public const int Nobody = -1;
     private FlowTable[] _tables = [];
-    private FlowTable[] _asked = [];
+    private FlowTable[] _queried = [];
 
     /// <summary>The tables of the other workers, by the numbers that <see cref="Find"/> returns. Set before the first packet.</summary>
     public IReadOnlyList<FlowTable> Tables
     {
-        set => _asked = _tables = [.. value];
+        set => _queried = _tables = [.. value];
     }
 
     /// <summary>
@@ -26,13 +26,13 @@ internal sealed class PeerFlows
     public bool IsFinal
     {
         get;
-        set => (field, _asked) = (value, value ? [] : _tables);
+        set => (field, _queried) = (value, value ? [] : _tables);
     }
 
     /// <summary>Finds the worker that seems to know a flow.</summary>
     public int Find(in FlowKey key, ulong hash)
     {
-        FlowTable[] tables = _asked;
+        FlowTable[] tables = _queried;
         for (int i = 0; i < tables.Length; i++)
         {
             if (tables[i].SeemsToHold(key, hash))

@@ -9,7 +9,7 @@ public sealed class Neighbor(IpAddr address, int port)
 {
     private long _mac;
     private long _confirmedMs = long.MinValue;
-    private long _askedMs = long.MinValue;
+    private long _probedMs = long.MinValue;
 
     /// <summary>Its IP address.</summary>
     public IpAddr Address { get; } = address;
@@ -32,15 +32,15 @@ public sealed class Neighbor(IpAddr address, int port)
     /// Whether to resolve its Ethernet address now: every second while it is unknown, and otherwise in time to confirm it within
     /// <paramref name="confirmEveryMs"/>.
     /// </summary>
-    internal bool ShouldAsk(long nowMs, long askEveryMs, long confirmEveryMs)
+    internal bool ShouldProbe(long nowMs, long probeEveryMs, long confirmEveryMs)
     {
-        long confirmed = Volatile.Read(ref _confirmedMs), asked = Volatile.Read(ref _askedMs);
+        long confirmed = Volatile.Read(ref _confirmedMs), asked = Volatile.Read(ref _probedMs);
         bool stale = confirmed == long.MinValue || nowMs - confirmed >= confirmEveryMs;
-        if (!stale || (asked != long.MinValue && nowMs - asked < askEveryMs))
+        if (!stale || (asked != long.MinValue && nowMs - asked < probeEveryMs))
         {
             return false;
         }
-        Volatile.Write(ref _askedMs, nowMs);
+        Volatile.Write(ref _probedMs, nowMs);
         return true;
     }
 }

@@ -9,7 +9,7 @@ namespace Skep.DataPlane.Balancing.Neighbors;
 /// <summary>Resolves the Ethernet addresses of next hops before a packet needs them, and confirms known ones regularly.</summary>
 internal sealed class NeighborProber(IReadOnlyList<MacAddress> ports)
 {
-    private const long AskEveryMs = 1_000;
+    private const long ProbeEveryMs = 1_000;
     private const long ConfirmEveryMs = 20_000;
     private int _next;
 
@@ -26,20 +26,20 @@ internal sealed class NeighborProber(IReadOnlyList<MacAddress> ports)
         {
             Neighbor neighbor = neighbors[(int)((uint)_next++ % (uint)neighbors.Length)];
             if (table.Routes.SourceFor(neighbor.Port, neighbor.Address) is not { } source
-                || !neighbor.ShouldAsk(nowMs, AskEveryMs, ConfirmEveryMs))
+                || !neighbor.ShouldProbe(nowMs, ProbeEveryMs, ConfirmEveryMs))
             {
                 continue;
             }
             port = neighbor.Port;
             return neighbor.Address.IsV4
-                ? TryAskV4(pool, ports[port], source, neighbor.Address, out packet)
-                : TryAskV6(pool, ports[port], source, neighbor.Address, out packet);
+                ? TryProbeV4(pool, ports[port], source, neighbor.Address, out packet)
+                : TryProbeV6(pool, ports[port], source, neighbor.Address, out packet);
         }
         (packet, port) = (default, 0);
         return false;
     }
 
-    private static bool TryAskV4(PacketPool pool, MacAddress ours, IpAddr source, IpAddr target, out Packet packet)
+    private static bool TryProbeV4(PacketPool pool, MacAddress ours, IpAddr source, IpAddr target, out Packet packet)
     {
         if (!pool.TryRent(PacketParser.EthernetBytes + ArpFields.SizeBytes, out packet))
         {
@@ -57,9 +57,9 @@ internal sealed class NeighborProber(IReadOnlyList<MacAddress> ports)
         return true;
     }
 
-    private static bool TryAskV6(PacketPool pool, MacAddress ours, IpAddr source, IpAddr target, out Packet packet)
+    private static bool TryProbeV6(PacketPool pool, MacAddress ours, IpAddr source, IpAddr target, out Packet packet)
     {
-        const int messageBytes = LinkAnswers.SolicitationBytes + LinkAnswers.OptionBytes;
+        const int messageBytes = LinkReplies.SolicitationBytes + LinkReplies.OptionBytes;
         if (!pool.TryRent(PacketParser.EthernetBytes + IpParser.V6Bytes + messageBytes, out packet))
         {
             return false;
@@ -80,7 +80,7 @@ internal sealed class NeighborProber(IReadOnlyList<MacAddress> ports)
         source.Write(ip[8..]);
         group.Write(ip[24..]);
         Span<byte> message = ip[IpParser.V6Bytes..];
-        message[0] = LinkAnswers.Solicitation;
+        message[0] = LinkReplies.Solicitation;
         target.Write(message[8..]);
         message[24] = 1;
         message[25] = 1;

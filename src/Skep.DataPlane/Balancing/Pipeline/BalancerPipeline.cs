@@ -96,7 +96,7 @@ internal sealed class BalancerPipeline : IDisposable
             }
             else if (verdicts[i].Kind == VerdictKind.Kernel)
             {
-                verdicts[i] = Rest(table, ref burst[i], _headers[i], port, nowMs);
+                verdicts[i] = HandleOther(table, ref burst[i], _headers[i], port, nowMs);
             }
         }
     }
@@ -119,7 +119,7 @@ internal sealed class BalancerPipeline : IDisposable
             verdict = Drop(DropReason.OtherStation);
             return;
         }
-        if (h.Network == NetworkKind.IPv4 && !IsHeaderRight(frame[h.NetworkOffset..]))
+        if (h.Network == NetworkKind.IPv4 && !IsHeaderValid(frame[h.NetworkOffset..]))
         {
             verdict = Drop(DropReason.BadChecksum);
             return;
@@ -158,8 +158,8 @@ internal sealed class BalancerPipeline : IDisposable
     private static FlowKey ForwardKey(in PacketHeaders h) => new(h.Source, h.Destination, h.SourcePort, h.DestinationPort, h.Protocol);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool IsHeaderRight(ReadOnlySpan<byte> ip) =>
-        ip[0] == 0x45 ? Checksum.IsRight(ip) : Checksum.Of(ip[..((ip[0] & 0x0F) * 4)]) == 0;
+    private static bool IsHeaderValid(ReadOnlySpan<byte> ip) =>
+        ip[0] == 0x45 ? Checksum.IsValid(ip) : Checksum.Of(ip[..((ip[0] & 0x0F) * 4)]) == 0;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private Verdict Forward(BalancerTable table, Span<byte> frame, in PacketHeaders h, in Work work, int port, long nowMs, int weight)
@@ -249,13 +249,13 @@ internal sealed class BalancerPipeline : IDisposable
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private Verdict Rest(BalancerTable table, ref Packet packet, in PacketHeaders h, int port, long nowMs)
+    private Verdict HandleOther(BalancerTable table, ref Packet packet, in PacketHeaders h, int port, long nowMs)
     {
         Span<byte> frame = packet.Bytes;
         Verdict verdict = Verdict.ToKernel;
         if (h.Network == NetworkKind.Arp)
         {
-            verdict = Counted(LinkAnswers.Arp(table, frame, h, port, _ports[port], nowMs));
+            verdict = Counted(LinkReplies.Arp(table, frame, h, port, _ports[port], nowMs));
         }
         else if (h.Fragment == FragmentKind.Later)
         {
@@ -275,14 +275,14 @@ internal sealed class BalancerPipeline : IDisposable
     private Verdict Query(BalancerTable table, ref Packet packet, in PacketHeaders h, int port, long nowMs)
     {
         bool v6 = h.Network == NetworkKind.IPv6;
-        if (v6 && h.MessageType is LinkAnswers.Solicitation or LinkAnswers.Advertisement)
+        if (v6 && h.MessageType is LinkReplies.Solicitation or LinkReplies.Advertisement)
         {
-            return Counted(LinkAnswers.Discovery(table, ref packet, h, port, _ports[port], nowMs));
+            return Counted(LinkReplies.Discovery(table, ref packet, h, port, _ports[port], nowMs));
         }
         bool echo = h.MessageType == (v6 ? 128 : 8) && h.MessageCode == 0 && h.Fragment == FragmentKind.Whole;
         // If the kernel has the same address, the kernel replies.
         return echo && table.ServiceAddresses.Contains(h.Destination) && !table.Routes.IsOurs(port, h.Destination)
-            ? Counted(LinkAnswers.Echo(packet.Bytes, h, port, _ports[port]))
+            ? Counted(LinkReplies.Echo(packet.Bytes, h, port, _ports[port]))
             : Verdict.ToKernel;
     }
 
@@ -348,7 +348,7 @@ internal sealed class BalancerPipeline : IDisposable
     private Verdict TooBig(ref Packet packet, in PacketHeaders h, int port, int mtuBytes, long nowMs)
     {
         Verdict dropped = Drop(DropReason.TooBig);
-        if (!_messages.TryTellTooBig(ref packet, h, _ports[port], mtuBytes, nowMs))
+        if (!_messages.TryReplyTooBig(ref packet, h, _ports[port], mtuBytes, nowMs))
         {
             return dropped;
         }
@@ -364,7 +364,7 @@ internal sealed class BalancerPipeline : IDisposable
         {
             return TcpReset.TryMake(ref packet, h, _ports[port]) ? Counted(Verdict.Send(port)) : dropped;
         }
-        if (!_messages.TryTellUnreachable(ref packet, h, _ports[port], nowMs))
+        if (!_messages.TryReplyUnreachable(ref packet, h, _ports[port], nowMs))
         {
             return dropped;
         }

@@ -26,7 +26,7 @@ internal sealed class IcmpMessages
     /// <returns>
     /// False if no message should be sent: the packet may be fragmented, or another message was sent in this millisecond.
     /// </returns>
-    public bool TryTellTooBig(ref Packet packet, in PacketHeaders h, MacAddress ours, int mtuBytes, long nowMs)
+    public bool TryReplyTooBig(ref Packet packet, in PacketHeaders h, MacAddress ours, int mtuBytes, long nowMs)
     {
         bool v4 = h.Network == NetworkKind.IPv4;
         return (!v4 || (BinaryPrimitives.ReadUInt16BigEndian(packet.Bytes[(h.NetworkOffset + 6)..]) & DontFragment) != 0)
@@ -34,9 +34,9 @@ internal sealed class IcmpMessages
     }
 
     /// <summary>Turns a datagram into the message that no backend serves its port.</summary>
-    /// <inheritdoc cref="TryTellTooBig"/>
+    /// <inheritdoc cref="TryReplyTooBig"/>
     /// <returns>False if another message was sent in this millisecond.</returns>
-    public bool TryTellUnreachable(ref Packet packet, in PacketHeaders h, MacAddress ours, long nowMs) =>
+    public bool TryReplyUnreachable(ref Packet packet, in PacketHeaders h, MacAddress ours, long nowMs) =>
         TryMake(ref packet, h, ours, h.Network == NetworkKind.IPv4 ? PortUnreachableV4 : PortUnreachableV6, 0, packet.RoomBytes, nowMs);
 
     private bool TryMake(
@@ -62,7 +62,7 @@ internal sealed class IcmpMessages
         Rewriter.SetLink(frame, MacAddress.Read(frame[MacAddress.SizeBytes..]), ours);
         Span<byte> ip = frame[h.NetworkOffset..];
         ip[..(ipBytes + IcmpBytes)].Clear();
-        AnswerHeader.Write(ip, h, v4 ? IpProtocol.Icmp : IpProtocol.IcmpV6, Ttl);
+        ReplyHeader.Write(ip, h, v4 ? IpProtocol.Icmp : IpProtocol.IcmpV6, Ttl);
         Span<byte> message = ip[ipBytes..];
         (message[0], message[1]) = kind;
         BinaryPrimitives.WriteUInt32BigEndian(message[4..], detail);

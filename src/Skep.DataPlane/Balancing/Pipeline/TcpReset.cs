@@ -33,7 +33,7 @@ internal static class TcpReset
         frame = packet.Bytes;
         Rewriter.SetLink(frame, MacAddress.Read(frame[MacAddress.SizeBytes..]), ours);
         frame[h.NetworkOffset..].Clear();
-        AnswerHeader.Write(frame[h.NetworkOffset..], h, IpProtocol.Tcp, Ttl);
+        ReplyHeader.Write(frame[h.NetworkOffset..], h, IpProtocol.Tcp, Ttl);
         Span<byte> tcp = frame[transport..];
         BinaryPrimitives.WriteUInt16BigEndian(tcp, h.DestinationPort);
         BinaryPrimitives.WriteUInt16BigEndian(tcp[2..], h.SourcePort);

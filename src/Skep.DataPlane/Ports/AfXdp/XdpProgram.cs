@@ -64,10 +64,10 @@ internal sealed class XdpProgram : IDisposable
         _program = Bpf.LoadXdp(Label, instructions, log);
         if (_program < 0)
         {
-            string said = Encoding.UTF8.GetString(log.AsSpan(0, Math.Max(0, log.AsSpan().IndexOf((byte)0)))).Trim();
+            string message = Encoding.UTF8.GetString(log.AsSpan(0, Math.Max(0, log.AsSpan().IndexOf((byte)0)))).Trim();
             throw Libc.Failed(
                 $"the kernel refuses the XDP program (this needs root, or CAP_BPF and CAP_NET_ADMIN); its verifier reports: "
-                + $"{(said.Length == 0 ? "nothing" : said)}",
+                + $"{(message.Length == 0 ? "nothing" : message)}",
                 error);
         }
     }

@@ -6,7 +6,7 @@ namespace Skep.DataPlane.Ports.Dpdk;
 /// <param name="ReceivedBytes">The bytes of the received frames, as counted by the device.</param>
 /// <param name="SentBytes">The bytes of the sent frames.</param>
 /// <param name="Missed">Frames lost because the queues were full, since the ports were not polled often enough.</param>
-/// <param name="ReceiveErrors">Damaged frames that were received.</param>
+/// <param name="ReceiveErrors">Corrupt frames that were received.</param>
 /// <param name="SendErrors">Frames that could not be sent.</param>
 /// <param name="NoBuffers">How often a frame could not be received because the pool was empty.</param>
 public readonly record struct DpdkStatistics(

@@ -23,7 +23,7 @@ public sealed unsafe class TapPort : IPort
     /// Creates the device in the network namespace of the calling thread, and sets it up. This needs root, or CAP_NET_ADMIN.
     /// </summary>
     /// <param name="name">The name of the device.</param>
-    /// <param name="mac">Its address, which must be the same as that of the port it belongs to, so that answers arrive.</param>
+    /// <param name="mac">Its address, which must be the same as that of the port it belongs to, so that replies arrive.</param>
     /// <param name="pool">The pool for received frames.</param>
     /// <exception cref="IOException">The device cannot be created; the message says what failed.</exception>
     public TapPort(string name, MacAddress mac, PacketPool pool)

@@ -3,15 +3,15 @@ using Skep.Linux;
 namespace Skep.Raft.Log;
 
 /// <summary>A corrupt record in data that was durable.</summary>
-internal sealed record SegmentDamage(long OffsetBytes, string Reason);
+internal sealed record SegmentCorruption(long OffsetBytes, string Reason);
 
 /// <summary>What a segment holds, and whether it may be trusted.</summary>
 /// <param name="Frames">The valid frames from the start on; their tags have not been verified.</param>
 /// <param name="DurableEndBytes">Everything before this was durable for certain; the last batch follows, if there is one.</param>
 /// <param name="IsTorn">Whether there are bytes after the last valid frame.</param>
-/// <param name="Damage">Set when the segment must be refused.</param>
+/// <param name="Corruption">Set when the segment must be refused.</param>
 internal sealed record SegmentScan(
-    IReadOnlyList<FrameHeader> Frames, long DurableEndBytes, bool IsTorn, SegmentDamage? Damage)
+    IReadOnlyList<FrameHeader> Frames, long DurableEndBytes, bool IsTorn, SegmentCorruption? Corruption)
 {
     /// <summary>
     /// Reads a segment and decides, at the first bad record, between a torn tail and corruption. Writers sync batch by batch, and each
@@ -27,7 +27,7 @@ internal sealed record SegmentScan(
         if (knownEnd is { } end && (end > length || end < header.InitialEndBytes))
         {
             return new SegmentScan(
-                [], 0, false, new SegmentDamage(length, $"the file has {length} bytes, but the next segment expects {end}"));
+                [], 0, false, new SegmentCorruption(length, $"the file has {length} bytes, but the next segment expects {end}"));
         }
 
         var window = new SegmentWindow(file, knownEnd ?? length);
@@ -54,9 +54,9 @@ internal sealed record SegmentScan(
         }
 
         bool isTorn = knownEnd is null && window.NextNonZero(offset) < window.EndBytes;
-        bool isDamage = knownEnd is null ? offset < durable || (isTorn && LaterBatch(window, offset)) : wrong is not null;
-        SegmentDamage? damage = isDamage ? new SegmentDamage(offset, wrong ?? "the file ends here") : null;
-        return new SegmentScan(frames, knownEnd is null ? durable : offset, isTorn, damage);
+        bool isCorrupt = knownEnd is null ? offset < durable || (isTorn && LaterBatch(window, offset)) : wrong is not null;
+        SegmentCorruption? corruption = isCorrupt ? new SegmentCorruption(offset, wrong ?? "the file ends here") : null;
+        return new SegmentScan(frames, knownEnd is null ? durable : offset, isTorn, corruption);
     }
 
     /// <summary>Whether a valid record follows whose batch starts after the bad record.</summary>

@@ -38,7 +38,7 @@ public sealed class DpdkBalancing
                 new FakeTimeProvider());
             var got = new List<byte[]>();
             var burst = new Packet[32];
-            // The worker's questions to its neighbours, which it asks once in this standing time.
+            // The worker's questions to its neighbors, which it asks once in this standing time.
             worker.RunOnce();
             Array.ForEach([front, back], port => port.Return(burst.AsSpan(0, port.Receive(burst))));
             for (ushort client = 1; client <= clients; client++)
@@ -142,7 +142,7 @@ public sealed class DpdkBalancing
                 int count = to.Receive(burst);
                 foreach (Packet one in burst.AsSpan(0, count))
                 {
-                    // The workers ask for their neighbours, too.
+                    // The workers ask for their neighbors, too.
                     came = PacketParser.Parse(one.Bytes, out PacketHeaders h) == PacketFault.None
                         && h.Protocol == IpProtocol.Tcp ? h : came;
                 }

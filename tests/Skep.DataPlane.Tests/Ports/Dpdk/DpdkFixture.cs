@@ -11,7 +11,7 @@ internal static class DpdkFixture
     public static readonly DpdkOptions Options = new() { HugePages = false, MemoryMb = 128 };
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Skips the test where DPDK is not installed, or does not start for want of rights.</summary>
+    /// <summary>Skips the test where DPDK is not installed, or does not start for want of ACLs.</summary>
     public static void Require()
     {
         try

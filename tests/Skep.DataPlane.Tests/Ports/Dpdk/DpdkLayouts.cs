@@ -110,7 +110,7 @@ public sealed class DpdkLayouts
         }
     }
 
-    // What a program printed; null where it is not there or fails.
+    // What a program printed; null if it is not there or fails.
     private static string? Run(string program, params string[] arguments)
     {
         try

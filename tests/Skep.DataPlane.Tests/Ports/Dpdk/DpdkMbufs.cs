@@ -81,7 +81,7 @@ public sealed unsafe class DpdkMbufs
     }
 
     [Fact]
-    public void A_frame_so_far_behind_in_its_mbuf_that_no_answer_would_fit_is_dropped_and_counted()
+    public void A_frame_so_far_behind_in_its_mbuf_that_no_reply_would_fit_is_dropped_and_counted()
     {
         DpdkFixture.Require();
         using var pool = new MbufPool(512);

@@ -34,7 +34,7 @@ public sealed class DpdkPortOptionsTests
     }
 
     [Fact]
-    public void Without_dpdk_a_port_says_why_and_others_go_on_with_a_pool_of_their_own()
+    public void Without_dpdk_a_port_says_why_and_others_continue_with_a_pool_of_their_own()
     {
         var card = PortSpec.Parse("dpdk:ffff:ff:1f.7,fallback=eth1");
         IReadOnlyList<PacketPool> pools = DpdkPortOptions.MakePools([PortSpec.Parse("afpacket:eth0")], 64, workers: 2);

@@ -2,7 +2,7 @@ using Skep.DataPlane.Ports.Dpdk;
 
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
-/// <summary>What people are told when DPDK cannot be had.</summary>
+/// <summary>What users are told when DPDK cannot be had.</summary>
 [FullOnly]
 public sealed class DpdkStarting : IDisposable
 {

@@ -37,7 +37,7 @@ internal static unsafe class Mbuf
 
     /// <summary>
     /// Returns how many packets at the beginning are of the usual kind: one segment, the usual headroom at most (so that a reply has
-    /// room), and no removed tag. The next ones may be usual, too. A separate method, because beside a call to a driver the compiler would
+    /// space), and no removed tag. The next ones may be usual, too. A separate method, because beside a call to a driver the compiler would
     /// keep the loop's variables in memory.
     /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]

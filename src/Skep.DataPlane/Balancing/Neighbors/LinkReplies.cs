@@ -10,7 +10,7 @@ namespace Skep.DataPlane.Balancing.Neighbors;
 /// Replies to ARP (RFC 826), neighbor discovery (RFC 4861) and echo requests for service addresses, and learns the Ethernet addresses of
 /// neighbors.
 /// </summary>
-internal static class LinkAnswers
+internal static class LinkReplies
 {
     internal const byte Solicitation = 135;
     internal const byte Advertisement = 136;
@@ -29,7 +29,7 @@ internal static class LinkAnswers
         Span<byte> arp = frame[h.NetworkOffset..];
         var sender = MacAddress.Read(arp[ArpFields.SenderMac..]);
         Learn(table, h.Source, port, sender, nowMs);
-        if (h.MessageType != ArpFields.Request || !Answers(table, port, h.Destination))
+        if (h.MessageType != ArpFields.Request || !RepliesFor(table, port, h.Destination))
         {
             return Verdict.ToKernel;
         }
@@ -64,7 +64,7 @@ internal static class LinkAnswers
         {
             Learn(table, h.Source, port, sender, nowMs);
         }
-        if (!Answers(table, port, target))
+        if (!RepliesFor(table, port, target))
         {
             return Verdict.ToKernel;
         }
@@ -87,10 +87,10 @@ internal static class LinkAnswers
         h.Destination.Write(ip[(v4 ? 12 : 8)..]);
         h.Source.Write(ip[(v4 ? 16 : 24)..]);
         Span<byte> message = frame[h.TransportOffset..h.End];
-        byte answer = v4 ? (byte)0 : (byte)129;
+        byte reply = v4 ? (byte)0 : (byte)129;
         var delta = new ChecksumDelta();
-        delta.Replace16((ushort)(message[0] << 8), (ushort)(answer << 8));
-        message[0] = answer;
+        delta.Replace16((ushort)(message[0] << 8), (ushort)(reply << 8));
+        message[0] = reply;
         BinaryPrimitives.WriteUInt16BigEndian(message[2..], delta.Apply(BinaryPrimitives.ReadUInt16BigEndian(message[2..])));
         Rewriter.SetLink(frame, MacAddress.Read(frame[MacAddress.SizeBytes..]), ours);
         return Verdict.Send(port);
@@ -124,7 +124,7 @@ internal static class LinkAnswers
         Rewriter.SealIcmp(frame, sealing, target, to);
     }
 
-    private static bool Answers(BalancerTable table, int port, IpAddr address) =>
+    private static bool RepliesFor(BalancerTable table, int port, IpAddr address) =>
         table.ServiceAddresses.Contains(address) || table.Routes.IsOurs(port, address);
 
     private static void Learn(BalancerTable table, IpAddr address, int port, MacAddress mac, long nowMs)

@@ -12,17 +12,17 @@ namespace Skep.Coordination.Tree;
 /// <param name="Bytes">Bytes of their data.</param>
 /// <param name="CountHardLimit">The node limit if quotas are enforced.</param>
 /// <param name="ByteHardLimit">The byte limit if quotas are enforced.</param>
-internal readonly record struct QuotaFigures(long Count, long Bytes, long CountHardLimit, long ByteHardLimit)
+internal readonly record struct QuotaStats(long Count, long Bytes, long CountHardLimit, long ByteHardLimit)
 {
     private const int MaxChars = 1024;
     private static readonly SearchValues<char> Separators = SearchValues.Create(",;");
 
-    public static readonly QuotaFigures None = new(-1, -1, -1, -1);
+    public static readonly QuotaStats None = new(-1, -1, -1, -1);
 
     /// <summary>Parses text that clients may have written freely; invalid values count as unset.</summary>
-    public static QuotaFigures Parse(ReadOnlySpan<byte> data)
+    public static QuotaStats Parse(ReadOnlySpan<byte> data)
     {
-        QuotaFigures read = None;
+        QuotaStats read = None;
         string text = data.Length > MaxChars ? "" : Encoding.UTF8.GetString(data);
         foreach (Range range in text.AsSpan().SplitAny(Separators))
         {

@@ -4,8 +4,8 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Tests;
 
-/// <summary>A line in the log for each fault: what was wrong, what was expected, how to mend it.</summary>
-public sealed class Why_clients_are_turned_away
+/// <summary>A line in the log for each fault: what was wrong, what was expected, how to fix it.</summary>
+public sealed class Why_clients_are_rejected
 {
     private const string Client = "Warning: The coordination client at 10.0.0.1:1 was rejected: ";
     private readonly FakeGroup _group = new() { GroupStatus = new GroupStatus(1, 1, Leads: true, 1) };
@@ -48,11 +48,11 @@ public sealed class Why_clients_are_turned_away
         var refusals = new Refusals(log, () => nowMs);
         for (int i = 0; i < 1_200; i++)
         {
-            refusals.Tell($"{i}", $"{i}:1", "wrong", "mend");
+            refusals.Report($"{i}", $"{i}:1", "wrong", "fix");
         }
         Assert.Equal(100, log.Lines.Count);
         nowMs += 60_000;
-        refusals.Tell("1199", "1199:1", "wrong", "mend");
+        refusals.Report("1199", "1199:1", "wrong", "fix");
         Assert.Equal(101, log.Lines.Count);
     }
 

@@ -3,7 +3,7 @@ using Skep.Jute;
 namespace Skep.Coordination.Serving;
 
 /// <summary>The statistics of a connection, which also count towards its member's.</summary>
-internal sealed class ConnectionFigures(MemberFigures ofMember)
+internal sealed class ConnectionStats(MemberStats ofMember)
 {
     public long Received { get; private set; }
 
@@ -26,7 +26,7 @@ internal sealed class ConnectionFigures(MemberFigures ofMember)
         ofMember.Sent++;
     }
 
-    public void Answer(OpCode op, int xid, long zxid, long cameMs, long nowMs)
+    public void RecordResponse(OpCode op, int xid, long zxid, long cameMs, long nowMs)
     {
         Last = (op, xid, zxid, nowMs - cameMs, nowMs);
         Latencies.Add(nowMs - cameMs);

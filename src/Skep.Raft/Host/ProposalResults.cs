@@ -4,7 +4,7 @@ namespace Skep.Raft;
 /// Completes proposals. Their continuations run on another thread than the group's, and all of a turn's are dispatched together: a thread
 /// switch for each would dominate the cost of a proposal. A few short continuations run on the group's own thread.
 /// </summary>
-internal sealed class ProposalAnswers
+internal sealed class ProposalResults
 {
     /// <summary>A blocking continuation delays at most this many others.</summary>
     private const int MaxTogether = 512;
@@ -24,7 +24,7 @@ internal sealed class ProposalAnswers
         if (_together is { } together)
         {
             _together = null;
-            if (together.IsBrief && together.Answers.Count <= Few)
+            if (together.IsBrief && together.Results.Count <= Few)
             {
                 together.Execute();
                 return;
@@ -37,9 +37,9 @@ internal sealed class ProposalAnswers
     private void Add(Proposal proposal, ulong index, Exception? error)
     {
         _together ??= new Together();
-        _together.Answers.Add((proposal, index, error));
+        _together.Results.Add((proposal, index, error));
         _together.IsBrief &= proposal.IsAwaitedBriefly;
-        if (_together.Answers.Count == MaxTogether)
+        if (_together.Results.Count == MaxTogether)
         {
             Release();
         }
@@ -47,13 +47,13 @@ internal sealed class ProposalAnswers
 
     private sealed class Together : IThreadPoolWorkItem
     {
-        public List<(Proposal Proposal, ulong Index, Exception? Error)> Answers { get; } = [];
+        public List<(Proposal Proposal, ulong Index, Exception? Error)> Results { get; } = [];
 
         public bool IsBrief { get; set; } = true;
 
         public void Execute()
         {
-            foreach ((Proposal proposal, ulong index, Exception? error) in Answers)
+            foreach ((Proposal proposal, ulong index, Exception? error) in Results)
             {
                 if (error is null)
                 {

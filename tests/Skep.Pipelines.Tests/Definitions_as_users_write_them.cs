@@ -3,7 +3,7 @@ using Skep.Pipelines.Definition;
 
 namespace Skep.Pipelines.Tests;
 
-public sealed class Definitions_as_people_write_them
+public sealed class Definitions_as_users_write_them
 {
     private const string Plain = "source = requests\nfield = user.id\nsketch = distinct\nwindow = 1m\ntarget = visitors\n";
 
@@ -47,7 +47,7 @@ public sealed class Definitions_as_people_write_them
     [InlineData("field = user.id", "tasks = none", "line 2: tasks = none: expected a number from 1 to 1000")]
     [InlineData("field = user.id", "memory = lots", "line 2: memory = lots: invalid size")]
     [InlineData("field = user.id", "name = a b", "line 2: \"a b\" is not a valid pipeline name")]
-    public void Say_in_which_line_they_are_wrong_and_how_to_mend_it(string line, string wrong, string error)
+    public void Say_in_which_line_they_are_wrong_and_how_to_fix_it(string line, string wrong, string error)
     {
         DefinitionException e = Assert.Throws<DefinitionException>(
             () => Text.Definition(Plain.Replace(line, wrong, StringComparison.Ordinal)));

@@ -13,7 +13,7 @@ namespace Skep.Coordination.Tests.Differential;
 /// of Stat but the two times, and the events of watches in their order.
 /// </summary>
 [FullOnly]
-public sealed class The_tree_answers_as_zookeeper_does : IDisposable
+public sealed class The_tree_responds_as_zookeeper_does : IDisposable
 {
     private static readonly string[] Strange =
     [
@@ -234,7 +234,7 @@ public sealed class The_tree_answers_as_zookeeper_does : IDisposable
             {
                 continue;
             }
-            // A read behind the write: whatever the write fired is there before its answer.
+            // A read behind the write: whatever the write fired is there before its response.
             _clients[who].Call(OpCode.Exists, new PathWatchRequest("/", false));
             IEnumerable<string> theirs = _clients[who].Events.Select(e => e.ToString());
             IEnumerable<string> own = ours.Where(e => e.SessionId == _clients[who].SessionId).Select(e => e.ToString());

@@ -1,7 +1,7 @@
 namespace Skep.Coordination.Serving;
 
 /// <summary>A member's counters since its start, or since <c>srst</c>.</summary>
-internal sealed class MemberFigures
+internal sealed class MemberStats
 {
     public long Received { get; set; }
 
@@ -19,7 +19,7 @@ internal sealed class MemberFigures
     public long ConnectionsRefused { get; set; }
 
     /// <summary>Failed authentications.</summary>
-    public long ProofsFailed { get; set; }
+    public long AuthFailures { get; set; }
 
     /// <summary>How often the leader was lost.</summary>
     public long LeadersLost { get; set; }

@@ -12,14 +12,14 @@ namespace Skep.Offers.Reading;
 
 /// <summary>Writes the responses of Mesos's older endpoints. There agents are slaves, ids are strings, and resources one object.</summary>
 /// <param name="query">A parameter of the request, or null.</param>
-internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func<string, string?> query)
+internal sealed class LegacyResponses(Utf8JsonWriter json, MasterSnapshot state, Func<string, string?> query)
 {
     private const int UsualTaskCount = 100;
 
     private Dictionary<string, string> Addresses => field ??= state.Addresses();
 
     /// <summary>The response of an endpoint, by the first part of its path; null if there is no such endpoint.</summary>
-    public static Action<OldAnswers>? Find(string name) => name switch
+    public static Action<LegacyResponses>? Find(string name) => name switch
     {
         "state" or "state.json" => static a => a.Object(a.State),
         "state-summary" => static a => a.Object(a.Summary),
@@ -41,8 +41,8 @@ internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func
         json.WriteString("pid", state.Master.Pid);
         json.WriteString("leader", state.Master.Pid);
         Message("leader_info", state.Master);
-        json.WriteNumber("start_time", OperatorAnswers.Seconds(state.ElectedAt));
-        json.WriteNumber("elected_time", OperatorAnswers.Seconds(state.ElectedAt));
+        json.WriteNumber("start_time", OperatorResponses.Seconds(state.ElectedAt));
+        json.WriteNumber("elected_time", OperatorResponses.Seconds(state.ElectedAt));
         json.WriteNumber("activated_slaves", state.Nodes.Count(static n => n.IsActive));
         json.WriteNumber("deactivated_slaves", state.Registered.Count(static n => !n.IsActive));
         json.WriteNumber("unreachable_slaves", state.Nodes.Count(static n => n.Facts.IsDown));
@@ -77,13 +77,13 @@ internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func
 
     private void Slaves()
     {
-        Objects("slaves", state.Registered.Where(n => IsAskedFor("slave_id", n.Id)), Slave);
+        Objects("slaves", state.Registered.Where(n => IsRequested("slave_id", n.Id)), Slave);
         Strings("recovered_slaves", []);
     }
 
     private void Frameworks()
     {
-        FrameworkView[] asked = [.. state.Frameworks.Where(f => IsAskedFor("framework_id", f.Id))];
+        FrameworkView[] asked = [.. state.Frameworks.Where(f => IsRequested("framework_id", f.Id))];
         Objects("frameworks", asked.Where(static f => !f.IsRemoved), Framework);
         Objects("completed_frameworks", asked.Where(static f => f.IsRemoved), Framework);
     }
@@ -91,7 +91,7 @@ internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func
     private void Tasks()
     {
         IEnumerable<TaskRecord> oldestFirst = state.Tasks
-            .Where(t => IsAskedFor("task_id", t.MesosId) && IsAskedFor("framework_id", t.FrameworkId))
+            .Where(t => IsRequested("task_id", t.MesosId) && IsRequested("framework_id", t.FrameworkId))
             .OrderBy(static t => t.Stored.Meta?.CreatedAt).ThenBy(static t => t.Stored.Slot);
         IEnumerable<TaskRecord> ordered = query("order") == "asc" ? oldestFirst : oldestFirst.Reverse();
         Objects("tasks", ordered.Skip(Number("offset", 0)).Take(Number("limit", UsualTaskCount)), Task);
@@ -101,9 +101,9 @@ internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func
     {
         ILookup<string, Quantities> reserved = state.Nodes.SelectMany(static n => n.Reserved.Reserved)
             .ToLookup(static r => r.Key.Role, static r => r.Portion.Quantities);
-        Objects("roles", OperatorAnswers.RolesOf(state), role =>
+        Objects("roles", OperatorResponses.RolesOf(state), role =>
         {
-            QuotaConfig quota = OperatorAnswers.QuotaOf(role.Setting);
+            QuotaConfig quota = OperatorResponses.QuotaOf(role.Setting);
             json.WriteString("name", role.Setting.Name);
             json.WriteNumber("weight", role.Setting.Weight);
             Object("quota", () =>
@@ -119,11 +119,11 @@ internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func
         });
     }
 
-    private void Quota() => Message(null, OperatorAnswers.QuotasOf(state));
+    private void Quota() => Message(null, OperatorResponses.QuotasOf(state));
 
-    private void Weights() => MessageList(null, OperatorAnswers.WeightsOf(state));
+    private void Weights() => MessageList(null, OperatorResponses.WeightsOf(state));
 
-    private void Metrics() => Numbers(OperatorAnswers.MetricsOf(state));
+    private void Metrics() => Numbers(OperatorResponses.MetricsOf(state));
 
     private void Slave(NodeView node)
     {
@@ -202,7 +202,7 @@ internal sealed class OldAnswers(Utf8JsonWriter json, MasterSnapshot state, Func
         Numbers(Enum.GetValues<RunState>().Select(each => (TaskStatuses.NameOf(each), (double)counts.GetValueOrDefault(each))));
     }
 
-    private bool IsAskedFor(string parameter, string id) => query(parameter) is not { } asked || asked == id;
+    private bool IsRequested(string parameter, string id) => query(parameter) is not { } asked || asked == id;
 
     private int Number(string parameter, int usual) => query(parameter) is not { } text ? usual
         : int.TryParse(text, CultureInfo.InvariantCulture, out int number) ? number < 0 && parameter == "limit" ? int.MaxValue : number

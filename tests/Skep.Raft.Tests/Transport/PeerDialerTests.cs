@@ -22,7 +22,7 @@ public sealed class PeerDiallingTests
         await DialledAsync("silent");
         Assert.Single(_dialled);
 
-        _clock.Advance(PeerDialling.HeadStart);
+        _clock.Advance(PeerDialer.HeadStart);
         (await DialledAsync("old")).SetException(new IOException("refused"));
         var stream = new MemoryStream();
         (await DialledAsync("hint")).SetResult(stream);
@@ -34,7 +34,7 @@ public sealed class PeerDiallingTests
     {
         Task<(Stream Stream, string Address)> found = FindAsync();
         TaskCompletionSource<Stream> late = await DialledAsync("silent");
-        _clock.Advance(PeerDialling.HeadStart);
+        _clock.Advance(PeerDialer.HeadStart);
         (await DialledAsync("old")).SetResult(new MemoryStream());
         await found.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         var unused = new Closing();
@@ -58,19 +58,19 @@ public sealed class PeerDiallingTests
     public async Task An_address_from_which_nothing_is_heard_is_given_up_and_named()
     {
         var addresses = new PeerAddresses(new RaftMember(1, "own"), new KnownAddresses { Seen = [new(2, "silent")] });
-        Task<(Stream Stream, string Address)> found = PeerDialling.RunAsync(
+        Task<(Stream Stream, string Address)> found = PeerDialer.RunAsync(
             2,
             addresses,
             static (_, ct) => new TaskCompletionSource<Stream>().Task.WaitAsync(ct),
             _clock,
             TestContext.Current.CancellationToken);
-        _clock.Advance(PeerDialling.Timeout);
+        _clock.Advance(PeerDialer.Timeout);
         IOException why = await Assert.ThrowsAsync<IOException>(() => found.WaitAsync(Timeout, TestContext.Current.CancellationToken));
         Assert.Equal("silent: the peer was silent for 5 s", why.Message);
     }
 
     private Task<(Stream Stream, string Address)> FindAsync() =>
-        PeerDialling.RunAsync(2, _addresses, DialAsync, _clock, TestContext.Current.CancellationToken);
+        PeerDialer.RunAsync(2, _addresses, DialAsync, _clock, TestContext.Current.CancellationToken);
 
     private Task<Stream> DialAsync(RaftMember member, CancellationToken ct)
     {

@@ -12,7 +12,7 @@ using Skep.Scheduling;
 namespace Skep.Offers.Core;
 
 /// <summary>Handles ACCEPT and DECLINE.</summary>
-internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations reservations)
+internal sealed class OfferCalls(Books books, TaskKeeper tasks, Reservations reservations)
 {
     /// <summary>The limit on a framework's running or unacknowledged tasks.</summary>
     public const int MaxTasks = 100_000;
@@ -24,7 +24,8 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
     {
         foreach (IGrouping<(Client, Agent), OpenOffer> offers in Close(framework, call.OfferIds).GroupBy(static o => (o.Client, o.Agent)))
         {
-            Allocator.NoteAnswer(offers.Key.Item1, offers.Key.Item2, Sum(offers), RefuseMs(call.Filters), hasLaunched: false, books.NowMs);
+            Allocator.RecordResponse(
+                offers.Key.Item1, offers.Key.Item2, Sum(offers), RefuseMs(call.Filters), hasLaunched: false, books.NowMs);
         }
     }
 
@@ -46,7 +47,7 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
         {
             Apply(accepted, operation);
         }
-        Allocator.NoteAnswer(
+        Allocator.RecordResponse(
             accepted.Client, accepted.Node.Agent, accepted.Left, RefuseMs(call.Filters), accepted.HasLaunched, books.NowMs);
     }
 
@@ -63,7 +64,7 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
     };
 
     // An id may be reused once its terminal update is sent: the acknowledgement may arrive on another connection.
-    private static bool IsUnderWay(Framework framework, TaskInfo task) =>
+    private static bool IsActive(Framework framework, TaskInfo task) =>
         framework.Tasks.TryGetValue(task.TaskId.Value, out LiveTask? known) && known.Unacknowledged?.State.IsEnd() != true;
 
     private List<OpenOffer> Close(Framework framework, IEnumerable<MesosId> ids)
@@ -153,7 +154,7 @@ internal sealed class OfferAnswers(Books books, TaskKeeper tasks, Reservations r
     {
         (Framework framework, Client client, NodeBook node, Launcher launcher) = accepted;
         Bundle resources = TaskRules.Check(info, node.Agent.Id, client.Role);
-        string? fault = IsUnderWay(framework, info) ? "the framework has a task with this id: an id can be reused after its terminal update"
+        string? fault = IsActive(framework, info) ? "the framework has a task with this id: an id can be reused after its terminal update"
             : !accepted.Left.Contains(resources) ? $"it uses more resources ({resources}) than available ({accepted.Left})"
             : framework.Tasks.Count >= MaxTasks ? $"the framework has {MaxTasks} running or unacknowledged tasks"
             : null;

@@ -4,7 +4,7 @@ using Skep.DataPlane.Packets;
 namespace Skep.DataPlane.Balancing.Pipeline;
 
 /// <summary>Writes the IP header of a reply: source and destination of the original packet are swapped.</summary>
-internal static class AnswerHeader
+internal static class ReplyHeader
 {
     /// <summary>Writes the header; the bytes must be zero before.</summary>
     /// <param name="ip">The reply, from the IP header to the end.</param>

@@ -4,7 +4,7 @@ namespace Skep.Raft.Transport;
 /// Opens a stream to a member at one of its addresses. An address that does not respond must not hold up the next one, so each is tried a
 /// moment after the one before, or as soon as that has failed. The first stream wins.
 /// </summary>
-internal static class PeerDialling
+internal static class PeerDialer
 {
     /// <summary>The time after which the next address is tried, too.</summary>
     public static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(250);

@@ -4,7 +4,7 @@ namespace Skep.Coordination.Sockets;
 /// <param name="wrong">What was wrong, and what was expected.</param>
 /// <param name="remedy">How to fix it.</param>
 /// <param name="cause">The underlying exception.</param>
-internal sealed class TurnedAwayException(string wrong, string remedy, Exception? cause = null)
+internal sealed class ClientRejectedException(string wrong, string remedy, Exception? cause = null)
     : Exception(string.Concat(wrong.Take(MaxCharacters).Select(static c => char.IsControl(c) ? '?' : c)), cause)
 {
     private const int MaxCharacters = 500;

@@ -1,7 +1,7 @@
 namespace Skep.Streams.Storage;
 
 /// <summary>Whether recovery lost records at the end of logs. If it may have, the broker must not lead based on its own data.</summary>
-internal enum DataDamage : sbyte
+internal enum DataCorruption : sbyte
 {
     None,
 

@@ -4,7 +4,7 @@ namespace Skep.Streams.Clients;
 
 /// <summary>The response to a request. It is sent after the responses to all earlier requests.</summary>
 /// <param name="correlationId">The client's number for the request.</param>
-internal sealed class Answer(ClientConnection connection, int correlationId, KafkaApi api, short version)
+internal sealed class PendingResponse(ClientConnection connection, int correlationId, KafkaApi api, short version)
 {
     private IKafkaStructure? _body;
     private ReadOnlyMemory<byte> _bytes;
@@ -27,24 +27,24 @@ internal sealed class Answer(ClientConnection connection, int correlationId, Kaf
 
     /// <summary>Completes the response.</summary>
     /// <param name="written">Called when its bytes have been copied.</param>
-    public void End(IKafkaStructure body, Action? written = null)
+    public void Complete(IKafkaStructure body, Action? written = null)
     {
         (_body, _written) = (body, written ?? _written);
-        End();
+        Complete();
     }
 
     /// <summary>Completes the response with a serialized body.</summary>
-    public void End(ReadOnlyMemory<byte> body)
+    public void Complete(ReadOnlyMemory<byte> body)
     {
         _bytes = body;
-        End();
+        Complete();
     }
 
     /// <summary>Completes the request without a response, as with acks=0.</summary>
-    public void End()
+    public void Complete()
     {
         _isDone = true;
-        connection.OnAnswer();
+        connection.OnResponse();
     }
 
     public void Write(KafkaWriter writer)

@@ -5,7 +5,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Tests;
 
-public sealed class Clients_of_a_member_that_is_cut_off
+public sealed class Clients_of_a_partitioned_member
 {
     // What bee:honey is in ACLs.
     private static readonly Acl[] Bees = [new(31, new AclId("digest", "bee:0JJI1/0Nylpu4u/dM61X4kpX4v0="))];
@@ -21,7 +21,7 @@ public sealed class Clients_of_a_member_that_is_cut_off
     }
 
     [Fact]
-    public void Are_let_go_where_they_have_seen_more_also_those_who_have_no_session_yet()
+    public void Are_disconnected_if_they_have_seen_a_later_zxid_even_without_a_session()
     {
         _group.Connect();
         CutOff();

@@ -6,43 +6,43 @@ using Skep.Offers.Holdings;
 using Skep.Offers.Tasks;
 using Skep.Scheduling;
 using Skep.V1;
-using Answer = Skep.Mesos.Operators.OperatorResponse.Types;
+using Parts = Skep.Mesos.Operators.OperatorResponse.Types;
 using Kind = Skep.Mesos.Operators.OperatorCall.Types.Type;
 
 namespace Skep.Offers.Reading;
 
 /// <summary>Handles the read-only calls of the operator API. Pure.</summary>
-internal static class OperatorAnswers
+internal static class OperatorResponses
 {
     /// <exception cref="CallRefusedException">Skep does not have the call.</exception>
     public static OperatorResponse Of(Kind call, MasterSnapshot state) => call switch
     {
-        Kind.GetHealth => new() { Type = Answer.Type.GetHealth, GetHealth = new() { Healthy = true } },
-        Kind.GetFlags => new() { Type = Answer.Type.GetFlags, GetFlags = new() },
+        Kind.GetHealth => new() { Type = Parts.Type.GetHealth, GetHealth = new() { Healthy = true } },
+        Kind.GetFlags => new() { Type = Parts.Type.GetFlags, GetFlags = new() },
         Kind.GetVersion =>
-            new() { Type = Answer.Type.GetVersion, GetVersion = new() { VersionInfo = new() { Version = Messages.MesosVersion } } },
+            new() { Type = Parts.Type.GetVersion, GetVersion = new() { VersionInfo = new() { Version = Messages.MesosVersion } } },
         Kind.GetMetrics => new()
         {
-            Type = Answer.Type.GetMetrics,
-            GetMetrics = new() { Metrics_ = { MetricsOf(state).Select(static m => new Answer.Metric { Name = m.Name, Value = m.Value }) } },
+            Type = Parts.Type.GetMetrics,
+            GetMetrics = new() { Metrics_ = { MetricsOf(state).Select(static m => new Parts.Metric { Name = m.Name, Value = m.Value }) } },
         },
-        Kind.GetLoggingLevel => new() { Type = Answer.Type.GetLoggingLevel, GetLoggingLevel = new() { Level = 0 } },
-        Kind.GetState => new() { Type = Answer.Type.GetState, GetState = StateOf(state) },
-        Kind.GetAgents => new() { Type = Answer.Type.GetAgents, GetAgents = AgentsOf(state) },
-        Kind.GetFrameworks => new() { Type = Answer.Type.GetFrameworks, GetFrameworks = FrameworksOf(state) },
-        Kind.GetExecutors => new() { Type = Answer.Type.GetExecutors, GetExecutors = new() },
-        Kind.GetTasks => new() { Type = Answer.Type.GetTasks, GetTasks = TasksOf(state) },
-        Kind.GetRoles => new() { Type = Answer.Type.GetRoles, GetRoles = new() { Roles_ = { RolesOf(state).Select(RoleStateOf) } } },
-        Kind.GetWeights => new() { Type = Answer.Type.GetWeights, GetWeights = new() { WeightInfos = { WeightsOf(state) } } },
-        Kind.GetQuota => new() { Type = Answer.Type.GetQuota, GetQuota = new() { Status = QuotasOf(state) } },
+        Kind.GetLoggingLevel => new() { Type = Parts.Type.GetLoggingLevel, GetLoggingLevel = new() { Level = 0 } },
+        Kind.GetState => new() { Type = Parts.Type.GetState, GetState = StateOf(state) },
+        Kind.GetAgents => new() { Type = Parts.Type.GetAgents, GetAgents = AgentsOf(state) },
+        Kind.GetFrameworks => new() { Type = Parts.Type.GetFrameworks, GetFrameworks = FrameworksOf(state) },
+        Kind.GetExecutors => new() { Type = Parts.Type.GetExecutors, GetExecutors = new() },
+        Kind.GetTasks => new() { Type = Parts.Type.GetTasks, GetTasks = TasksOf(state) },
+        Kind.GetRoles => new() { Type = Parts.Type.GetRoles, GetRoles = new() { Roles_ = { RolesOf(state).Select(RoleStateOf) } } },
+        Kind.GetWeights => new() { Type = Parts.Type.GetWeights, GetWeights = new() { WeightInfos = { WeightsOf(state) } } },
+        Kind.GetQuota => new() { Type = Parts.Type.GetQuota, GetQuota = new() { Status = QuotasOf(state) } },
         Kind.GetMaster => new()
         {
-            Type = Answer.Type.GetMaster,
+            Type = Parts.Type.GetMaster,
             GetMaster = new() { MasterInfo = state.Master, StartTime = Seconds(state.ElectedAt), ElectedTime = Seconds(state.ElectedAt) },
         },
-        Kind.GetMaintenanceStatus => new() { Type = Answer.Type.GetMaintenanceStatus, GetMaintenanceStatus = new() { Status = new() } },
+        Kind.GetMaintenanceStatus => new() { Type = Parts.Type.GetMaintenanceStatus, GetMaintenanceStatus = new() { Status = new() } },
         Kind.GetMaintenanceSchedule =>
-            new() { Type = Answer.Type.GetMaintenanceSchedule, GetMaintenanceSchedule = new() { Schedule = new() } },
+            new() { Type = Parts.Type.GetMaintenanceSchedule, GetMaintenanceSchedule = new() { Schedule = new() } },
         _ => throw new CallRefusedException(
             501, "Skep does not have this call: it has no files, volumes, operations or maintenance schedules"),
     };
@@ -55,7 +55,7 @@ internal static class OperatorAnswers
     public static IEnumerable<WeightInfo> WeightsOf(MasterSnapshot state) =>
         state.Settings.Where(static s => s.Weight != 1).Select(static s => new WeightInfo { Role = s.Name, Weight = s.Weight });
 
-    public static Answer.QuotaStatus QuotasOf(MasterSnapshot state) =>
+    public static Parts.QuotaStatus QuotasOf(MasterSnapshot state) =>
         new() { Configs = { state.Settings.Select(QuotaOf).Where(static q => q.Limits.Count + q.Guarantees.Count > 0) } };
 
     /// <summary>The roles that have settings, frameworks or reservations.</summary>

@@ -62,7 +62,7 @@ public sealed class Clients_that_ask_again_at_once
         bool isAwaited = _delay.Await(here: 1, nowMs: 10);
         if (isAwaited && !isBack)
         {
-            _delay.GiveUp();
+            _delay.EndWait();
         }
         if (isAwaited)
         {

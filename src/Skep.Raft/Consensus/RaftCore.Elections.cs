@@ -16,7 +16,7 @@ internal sealed partial class RaftCore
     /// stream is open. So a member that is alone in losing the leader cannot win an election.
     /// </summary>
     private bool KeepsLeader =>
-        HasPromised || (!_hasLeaderStreamEnded && _nowMs - _leaderHeardMs < _options.ElectionTimeoutMs + TimeoutMs);
+        HasPromised || (!_hasLeaderStreamEnded && _nowMs - _leaderHeardMs < _options.ElectionTimeoutMs + ExtraTimeoutMs);
 
     /// <summary>
     /// Whether this member may become a candidate: as a voter. One that is being removed may lead until its removal is committed, since

@@ -46,7 +46,7 @@ internal sealed partial class RaftCore
         _hasLeaderStreamEnded = false;
         _promiseMs = promiseMs == 0 ? _options.ElectionTimeoutMs : (long)Math.Min(promiseMs, int.MaxValue);
         RestartTimer();
-        _electionTimeoutMs += TimeoutMs;
+        _electionTimeoutMs += ExtraTimeoutMs;
     }
 
     private void HandleAppend(Message m)

@@ -83,7 +83,7 @@ internal sealed partial class RaftCore
     private void TickLeader()
     {
         long heard = Quorum.Reached(_log.Configuration, id => id == Id ? _nowMs : _progress[id].HeardMs);
-        if (_nowMs - heard >= _options.ElectionTimeoutMs + TimeoutMs)
+        if (_nowMs - heard >= _options.ElectionTimeoutMs + ExtraTimeoutMs)
         {
             // No quorum has responded for an election timeout (check quorum). Waiting callers get an error and try another member.
             BecomeFollower(Term, 0);

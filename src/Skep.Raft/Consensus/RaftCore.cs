@@ -100,7 +100,7 @@ internal sealed partial class RaftCore
     /// How much longer than the election timeout a follower waits for a silent leader, and a leader for a silent majority. Members may
     /// differ in it: no lease or promise depends on it.
     /// </summary>
-    public int TimeoutMs { get; set; }
+    public int ExtraTimeoutMs { get; set; }
 
     public bool HasFault(CoreFaults fault) => (_options.Faults & fault) != 0;
 

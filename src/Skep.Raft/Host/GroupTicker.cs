@@ -15,7 +15,7 @@ internal sealed class GroupTicker : IDisposable
     private const long Never = long.MaxValue;
 
     /// <summary>When one group has used the thread for this long, the others get threads of their own.</summary>
-    private const int TimeoutMs = 5;
+    private const int TimeSliceMs = 5;
 
     /// <summary>The standby thread's polling period: several times per election timeout.</summary>
     private const int StandbyPeriodMs = 100;
@@ -68,7 +68,7 @@ internal sealed class GroupTicker : IDisposable
     {
         while (!_isDisposed)
         {
-            if (Volatile.Read(ref _armedMs) < NowMs - TimeoutMs)
+            if (Volatile.Read(ref _armedMs) < NowMs - TimeSliceMs)
             {
                 Tick();
             }
@@ -122,7 +122,7 @@ internal sealed class GroupTicker : IDisposable
         using DelayedFlush together = _transport.DelayFlush();
         foreach (Ticked group in due)
         {
-            group.Tick(NowMs - now < TimeoutMs);
+            group.Tick(NowMs - now < TimeSliceMs);
         }
     }
 

@@ -44,7 +44,7 @@ public sealed partial class ReplicaGroup
 
     private void TakeInputs()
     {
-        _core.TimeoutMs = _options.TimeoutMs?.Invoke() ?? 0;
+        _core.ExtraTimeoutMs = _options.ExtraTimeoutMs?.Invoke() ?? 0;
         while (_reports.TryDequeue(out ReplicaInput? report))
         {
             Handle(report);

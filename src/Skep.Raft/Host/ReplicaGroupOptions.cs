@@ -22,7 +22,7 @@ public sealed record ReplicaGroupOptions
     /// Returns by how many milliseconds a silence may exceed the election timeout before it ends a leadership. A leader whose streams end
     /// is replaced as fast as without it. Called often, and never while the state machine changes.
     /// </summary>
-    public Func<int>? TimeoutMs { get; init; }
+    public Func<int>? ExtraTimeoutMs { get; init; }
 
     /// <summary>How often a leader sends heartbeats, in milliseconds; in an idle group only every fourth time.</summary>
     public int HeartbeatMs { get; init; } = 50;

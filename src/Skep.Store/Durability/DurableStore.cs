@@ -72,7 +72,7 @@ public sealed class DurableStore
                     GroupId = GroupId,
                     Founders = options.Founds ? [host.Member] : [],
                     SnapshotEveryEntries = options.SnapshotEveryEntries,
-                    TimeoutMs = () => Math.Clamp((store.NodeCount - NodesWithoutTimeout) * TimeoutPerNodeMs, 0, MaxTimeoutMs),
+                    ExtraTimeoutMs = () => Math.Clamp((store.NodeCount - NodesWithoutTimeout) * TimeoutPerNodeMs, 0, MaxTimeoutMs),
                     Aside = (from, message) => opened?.Heard?.Invoke(from, message),
                 },
                 new StoreStateMachine(store),

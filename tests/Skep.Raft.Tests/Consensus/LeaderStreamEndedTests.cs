@@ -38,7 +38,7 @@ public sealed class LeaderStreamEndedTests
     public void The_extended_timeout_is_for_a_silent_leader_and_not_for_one_whose_stream_has_ended()
     {
         HandDrivenMember member = Follower(1, voters: 3);
-        member.Core.TimeoutMs = 10 * HandDrivenMember.ElectionMs;
+        member.Core.ExtraTimeoutMs = 10 * HandDrivenMember.ElectionMs;
         Hear(member, PromiseMs);
         member.Tick(5 * HandDrivenMember.ElectionMs);
         Assert.Equal((Role.Follower, Leader), (member.Core.Role, member.Core.Leader));
@@ -52,7 +52,7 @@ public sealed class LeaderStreamEndedTests
     public void A_follower_with_an_extended_timeout_grants_no_pre_vote_until_it_expires()
     {
         HandDrivenMember member = Follower(1, voters: 3);
-        member.Core.TimeoutMs = 10 * HandDrivenMember.ElectionMs;
+        member.Core.ExtraTimeoutMs = 10 * HandDrivenMember.ElectionMs;
         Hear(member, PromiseMs);
         member.Tick(5 * HandDrivenMember.ElectionMs);
         Assert.False(IsGranted());

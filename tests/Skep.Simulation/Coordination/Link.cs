@@ -118,7 +118,7 @@ internal sealed class Link : IClientLink
     {
         long nowUs = _service.World.NowUs;
         // What a leader of the past said is heard first by who stood still.
-        if (connection is { State: ConnectionState.Attaching, Asked.ReadOnly: true }
+        if (connection is { State: ConnectionState.Attaching, ConnectRequest.ReadOnly: true }
             && nowUs - Math.Max(_service.LedUs, Math.Max(_member!.BornUs, _node.PausedUntilUs)) > NoLeaderUs)
         {
             throw new SimulationFailure(

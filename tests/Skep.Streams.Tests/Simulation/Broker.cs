@@ -155,7 +155,7 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
 
     public ReplicaRequest? RequestFetch() => _follower?.Next(_log.Count, mistake == Mistake.FollowerDoesNotSync ? _log.Count : _synced);
 
-    public (ReplicaResponse Answer, Record[] Records) Answer(ReplicaRequest request, TimeSpan now)
+    public (ReplicaResponse Answer, Record[] Records) Respond(ReplicaRequest request, TimeSpan now)
     {
         ReplicaRequest seen = mistake == Mistake.DivergingLogsKept && request.End > 0 && request.End <= _log.Count
             ? request with { LastEpoch = _log[(int)request.End - 1].Epoch }

@@ -111,7 +111,7 @@ internal static class Tables
         {
             try
             {
-                return (await ours.SwarmctlAsync("why", one)).Contains("All is well", StringComparison.Ordinal);
+                return (await ours.SwarmctlAsync("why", one)).Contains("is healthy", StringComparison.Ordinal);
             }
             catch (InvalidOperationException)
             {

@@ -19,7 +19,7 @@ internal static class ArgumentNormalizer
             }
             else if (!args[i].StartsWith('-'))
             {
-                return args[i] == "svc" ? "service" : args[i];
+                return args[i] switch { "svc" => "service", "role" => "share", var name => name };
             }
         }
         return null;

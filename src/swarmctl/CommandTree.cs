@@ -3,7 +3,6 @@ using System.CommandLine.Help;
 using System.Reflection;
 using Skep.CommandLine;
 using Swarmctl.Clusters;
-using Swarmctl.Configs;
 using Swarmctl.Connection;
 using Swarmctl.Coordination;
 using Swarmctl.DataPlane;
@@ -37,7 +36,7 @@ internal static class CommandTree
     [
         ("audit", AuditCommand.Make),
         ("cluster", ClusterCommands.All),
-        ("config", ConfigCommands.All),
+        ("config", () => new ConfigCommands().All("Config management")),
         ("console", ConsoleCommand.Make),
         ("coordination", CoordinationCommands.All),
         ("dataplane", DataPlaneCommands.All),
@@ -48,9 +47,9 @@ internal static class CommandTree
         ("node", NodeCommands.All),
         ("pipeline", PipelineCommands.All),
         ("port-forward", PortForwardCommand.Make),
-        ("role", RoleCommands.All),
-        ("secret", SecretCommands.All),
+        ("secret", () => new SecretCommands().All("Secrets management")),
         ("service", ServiceCommands.All),
+        ("share", ShareCommands.All),
         ("sketch", SketchCommands.All),
         ("streams", StreamsCommands.All),
         ("task", () => TaskCommands.All(ServiceLogs.OfTasks())),
@@ -59,6 +58,7 @@ internal static class CommandTree
         ("volume", VolumeCommands.All),
         ("completion", () => CompletionCommand.Make(Program)),
         ("manual", () => ManualCommand.Make(new Manual(Program, 1, Version), Build)),
+        ("reference", ReferenceCommand),
         ("version", VersionCommand),
         (DialCommand.Name, DialCommand.Make),
         ("help", () => new Command("help", "Help about any command")),
@@ -125,8 +125,8 @@ internal static class CommandTree
                 || (first == "service" && parsed.GetResult(FollowFlags.Detach) is { } detach
                     && !detach.GetValueOrDefault<bool>() && around.IsTerminal()))
             {
-                // On an interrupt, live progress must show the cursor again, a capture must close its file, a program with windows must
-                // end, and so must the connections to machines that are being added.
+                // On an interrupt, live progress must show the cursor again, a capture must close its file, a GUI application must end, and
+                // so must the connections to machines that are being added.
                 around.ProcessTerminationTimeout = TimeSpan.FromSeconds(2);
             }
             return await parsed.InvokeAsync(around);
@@ -136,6 +136,14 @@ internal static class CommandTree
             around.Error.WriteLine("Error: " + e.Message);
             return CommandFactory.FailureExitCode;
         }
+    }
+
+    private static Command ReferenceCommand()
+    {
+        const string Note = "This page is generated from the help texts: `swarmctl reference > docs/reference/swarmctl.md`.";
+        var reference = new Command("reference", "Print the command reference as Markdown") { Hidden = true };
+        reference.SetAction(parsed => parsed.InvocationConfiguration.Output.Write(MarkdownReference.Of(Build(), Program, Note)));
+        return reference;
     }
 
     private static Command VersionCommand()

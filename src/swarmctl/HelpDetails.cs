@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Skep.CommandLine;
+using Swarmctl.Coordination;
 using Swarmctl.Services;
+using Swarmctl.Streams;
 
 namespace Swarmctl;
 
@@ -15,6 +17,15 @@ internal static class HelpDetails
             {
                 command.FlagGroup(group.Key, group);
             }
+        }
+        Option[] connection = [.. StreamsRun.Connection.Concat(ServerFlags.All).Cast<Option>()];
+        foreach (Command command in root.Subcommands.SelectMany(c => c.Subcommands))
+        {
+            command.FlagGroup("Connection Flags", [.. command.Options.Intersect(connection)]);
+        }
+        foreach ((string path, string[] lines) in HelpExamples.ByCommand)
+        {
+            Find(root, path).Examples(lines);
         }
         return root;
     }

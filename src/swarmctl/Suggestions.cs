@@ -16,7 +16,7 @@ internal static class Suggestions
             "to join a machine to the cluster, run there: swarmd -d STATE_DIRECTORY --join-addr MANAGER:4242 --join-token TOKEN",
         ["swarmctl swarm join-token"] =
             "`swarmctl cluster inspect default` shows the join tokens, `swarmctl cluster update default --rotate-join-token "
-            + "worker` makes a new one",
+            + "worker` generates a new one",
         ["swarmctl swarm leave"] = "stop swarmd on the machine, then run `swarmctl node remove NODE`",
         ["swarmctl swarm unlock"] = "did you mean `swarmctl cluster unlock`?",
         ["swarmctl swarm unlock-key"] = "did you mean `swarmctl cluster unlock-key default`?",
@@ -61,7 +61,6 @@ internal static class Suggestions
     /// <summary>The text to add to the error about an unknown command; empty if nothing is similar.</summary>
     /// <param name="path">The commands before the unknown one, such as <c>swarmctl service</c>.</param>
     /// <param name="group">The command whose subcommands were searched.</param>
-    /// <param name="word">The unknown word.</param>
     /// <param name="next">The argument after it, or null.</param>
     public static string ForCommand(string path, Command group, string word, string? next)
     {
@@ -73,7 +72,7 @@ internal static class Suggestions
         {
             return "; " + known;
         }
-        string[] names = [.. group.Subcommands.Select(c => c.Name)];
+        string[] names = [.. group.Subcommands.Where(c => !c.Hidden).Select(c => c.Name)];
         string? meant = OtherWords.GetValueOrDefault(word) is { } other && names.Contains(other) ? other : Nearest(word, names);
         return meant is null ? "" : $"; did you mean \"{meant}\"?";
     }

@@ -19,24 +19,24 @@ internal static class ClusterBackupCommand
     private static readonly Argument<string[]> Words = CommandFactory.Words("file");
     private static readonly Option<string> PassphraseFile = CommonFlags.Text(
         "--passphrase-file",
-        "Encrypt the backup with the passphrase in this file (without this flag and --with-unlock-key, the command asks for a passphrase)");
+        "Encrypt the backup with the passphrase in this file (default: prompt for a passphrase)");
     private static readonly Option<bool> WithUnlockKey = new("--with-unlock-key")
     {
         Description = "Encrypt the backup with the cluster's unlock key (managers must be autolocked)",
     };
-    private static readonly Option<bool> Force = new("--force", "-f") { Description = "Replace the file if it exists" };
+    private static readonly Option<bool> Force = new("--force", "-f") { Description = "Overwrite the file if it exists" };
     private static readonly Option<bool> Inspect = new("--inspect")
     {
         Description = "Show the header of an existing backup, and check that it is not truncated; this needs no key",
     };
 
     public static Command Make() => CommandFactory.Make(
-        "backup", "Save the cluster's whole state in an encrypted file", RunAsync, Words, Force, Inspect, PassphraseFile, WithUnlockKey);
+        "backup", "Back up the cluster state to an encrypted file", RunAsync, Words, Force, Inspect, PassphraseFile, WithUnlockKey);
 
     private static Task RunAsync(Session s, CancellationToken ct)
     {
         string path = s.One(
-            Words, "file missing: name the file to write the backup to, for instance swarmctl cluster backup cluster.skep");
+            Words, "file missing: specify the backup file, for example swarmctl cluster backup cluster.skep");
         if (s.Flags.GetValue(Inspect))
         {
             Show(s, path, ReadHeader(path));
@@ -45,7 +45,7 @@ internal static class ClusterBackupCommand
         if (s.Has(PassphraseFile) && s.Flags.GetValue(WithUnlockKey))
         {
             throw new UserException(
-                "a backup is encrypted with a passphrase or with the unlock key: give --passphrase-file or --with-unlock-key");
+                "a backup is encrypted with a passphrase or with the unlock key: specify --passphrase-file or --with-unlock-key");
         }
         OutputFile.CheckFree(path, s.Flags.GetValue(Force));
         return SaveAsync(s, path, ct);
@@ -84,7 +84,7 @@ internal static class ClusterBackupCommand
             s.WriteJson(header);
             return;
         }
-        s.Output.WriteLine($"{path}: cluster {header.ClusterId} at index {header.Index}, {size} bytes, encrypted to {KeyOf(header)}");
+        s.Output.WriteLine($"{path}: cluster {header.ClusterId} at index {header.Index}, {size} bytes, encrypted with {KeyOf(header)}");
     }
 
     private static string Passphrase(Session s)

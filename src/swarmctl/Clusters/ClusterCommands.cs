@@ -34,7 +34,7 @@ internal static class ClusterCommands
         "--rotate-join-token", "Rotate join token for worker or manager");
     private static readonly Option<bool> RotateUnlockKey = new("--rotate-unlock-key") { Description = "Rotate manager unlock key" };
     private static readonly Option<string> Silence = CommonFlags.Text(
-        "--silence-timeout", "Time for which nodes that fell silent together keep their tasks (default 10m0s)", "duration");
+        "--silence-timeout", "How long nodes keep their tasks when most become unreachable together (default 10m0s)", "duration");
     private static readonly Option<long> TaskHistory = CommonFlags.Integer(
         "--taskhistory", "Number of historic task entries to retain per slot or node");
 
@@ -44,7 +44,7 @@ internal static class ClusterCommands
         CommandFactory.Make("inspect", "Inspect a cluster", InspectAsync, Words),
         CommandFactory.Make("ls", "List clusters", ListAsync, Filter, Quiet),
         ClusterMarkDownCommand.Make(),
-        CommandFactory.Make("status", "Show the managers, and how many of them may fail", ClusterStatusCommand.RunAsync),
+        CommandFactory.Make("status", "Show the health of the managers, quorum, nodes and services", ClusterStatusCommand.RunAsync),
         ClusterUnlockCommand.Make(),
         ClusterUpgradeCommand.Make(),
         CommandFactory.Make("unlock-key", "Get the unlock key for a cluster", UnlockKeyAsync, Words),
@@ -100,12 +100,12 @@ internal static class ClusterCommands
     private static async Task UnlockKeyAsync(Session s, CancellationToken ct)
     {
         s.One(Words, "cluster name missing");
-        GetUnlockKeyResponse answer = await new CA.CAClient(s.Connection.Invoker).GetUnlockKeyAsync(new(), cancellationToken: ct);
-        if (answer.UnlockKey.IsEmpty)
+        GetUnlockKeyResponse response = await new CA.CAClient(s.Connection.Invoker).GetUnlockKeyAsync(new(), cancellationToken: ct);
+        if (response.UnlockKey.IsEmpty)
         {
             throw new UserException("Managers not auto-locked");
         }
-        s.Output.WriteLine("SWMKEY-1-" + Convert.ToBase64String(answer.UnlockKey.Span).TrimEnd('='));
+        s.Output.WriteLine("SWMKEY-1-" + Convert.ToBase64String(response.UnlockKey.Span).TrimEnd('='));
     }
 
     private static async Task UpdateAsync(Session s, CancellationToken ct)

@@ -11,7 +11,7 @@ namespace Swarmctl.Clusters;
 internal static class ClusterMarkDownCommand
 {
     public static Command Make() => CommandFactory.Make(
-        "mark-down", "Mark the nodes that fell silent together as down, so that their tasks are replaced", RunAsync);
+        "mark-down", "Mark nodes that became unreachable together as down, so that their tasks are replaced", RunAsync);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
@@ -22,7 +22,8 @@ internal static class ClusterMarkDownCommand
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
-            throw new UserException("the leader is Docker Swarm or an earlier version of Skep, which marks silent nodes down by itself");
+            throw new UserException(
+                "the leader is Docker Swarm or an earlier version of Skep, which marks silent nodes down automatically");
         }
         if (s.Json)
         {

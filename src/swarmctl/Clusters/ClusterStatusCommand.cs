@@ -23,19 +23,19 @@ internal static class ClusterStatusCommand
         s.Output.Write(Table(status, s.Now));
         s.Output.WriteLine();
         s.Output.WriteLine(
-            $"Term {status.Term}, {(status.Leader.Length > 0 ? "led by " + NameOf(status, status.Leader) : "no leader known")}, "
-            + $"committed up to entry {status.CommitIndex}");
+            $"Term {status.Term}, {(status.Leader.Length > 0 ? "leader " + NameOf(status, status.Leader) : "no leader known")}, "
+            + $"commit index {status.CommitIndex}");
         s.Output.WriteLine(ManagersSummary.Of(status));
         foreach (AwaitedManager awaited in status.Awaited)
         {
             s.Output.WriteLine(
-                $"{(awaited.Hostname.Length > 0 ? awaited.Hostname : awaited.NodeId)} should be a manager and is not "
-                + $"one yet: {awaited.Why}");
+                $"{(awaited.Hostname.Length > 0 ? awaited.Hostname : awaited.NodeId)} is not a manager "
+                + $"yet: {awaited.Why}");
         }
         if (status.MayBeStale)
         {
             s.Output.WriteLine(
-                $"{NameOf(status, status.AnsweredBy)}, the manager that answered, knows of no leader: this is the last state it received");
+                $"{NameOf(status, status.AnsweredBy)}, the responding manager, has no leader: this is its last known state");
         }
         if (status.Workload is { } workload)
         {
@@ -76,7 +76,7 @@ internal static class ClusterStatusCommand
         m.Leader && m.Reachable ? "LEADER"
         : m.Reachable ? "REACHABLE"
         : m.UnreachableSince is null ? "UNREACHABLE"
-        : "UNREACHABLE, heard " + HumanTime.Ago(m.UnreachableSince, now);
+        : "UNREACHABLE, last seen " + HumanTime.Ago(m.UnreachableSince, now);
 
     private static string NameOf(ManagersStatus status, string nodeId) =>
         status.Members.FirstOrDefault(m => m.NodeId == nodeId)?.Hostname is { Length: > 0 } name ? name : nodeId;

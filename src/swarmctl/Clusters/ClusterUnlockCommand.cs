@@ -16,7 +16,7 @@ internal static class ClusterUnlockCommand
     private const int MaxBytes = 4096;
     private static readonly Option<string> KeyFile = CommonFlags.Text(
         "--key-file",
-        "Read the key from this file (without this flag, the command asks for the key, or reads STDIN if that is not a terminal)");
+        "Read the key from this file (default: prompt for it, or read STDIN if that is not a terminal)");
 
     public static Command Make() => CommandFactory.Make("unlock", "Unlock a locked manager", RunAsync, KeyFile);
 
@@ -26,7 +26,7 @@ internal static class ClusterUnlockCommand
         if (key.Length == 0)
         {
             throw new UserException(
-                "no key was given: expected SWMKEY-1-…, which another manager's `swarmctl cluster unlock-key default` shows");
+                "no key was given: expected SWMKEY-1-…; run `swarmctl cluster unlock-key default` on another manager to get it");
         }
         try
         {
@@ -36,7 +36,7 @@ internal static class ClusterUnlockCommand
         {
             throw new UserException("this manager is not locked");
         }
-        s.Output.WriteLine("The manager is unlocked and starts");
+        s.Output.WriteLine("The manager is unlocked and starting");
     }
 
     private static async Task<string> KeyAsync(Session s, CancellationToken ct)

@@ -11,28 +11,28 @@ using Swarmctl.Flags;
 namespace Swarmctl.Clusters;
 
 /// <summary>
-/// <c>cluster upgrade</c>: gives the cluster a package, and has its nodes exchange their programs for it: one manager after the other, then
-/// the workers. The nodes' labels hold what is wanted, so a node that is away catches up when it returns.
+/// <c>cluster upgrade</c>: uploads a package, and makes the nodes replace their binaries: one manager at a time, then the workers. Node
+/// labels record the desired package, so a node that is down catches up when it reconnects.
 /// </summary>
 internal static class ClusterUpgradeCommand
 {
     private const int PieceBytes = 256 * 1024;
     private const long DefaultWorkersAtATime = 10;
 
-    // Longer than a node needs to fetch the package, and to go back to its former programs.
+    // Longer than a node needs to fetch the package, and to roll back to its previous binaries.
     private static readonly TimeSpan NodeWithin = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
     private static readonly Argument<string[]> Words = CommandFactory.Words("file");
     private static readonly Option<long> WorkersAtATime = CommonFlags.Integer(
-        "--parallel", $"Number of workers to upgrade at the same time (default {DefaultWorkersAtATime})");
+        "--parallel", $"Number of workers to upgrade in parallel (default {DefaultWorkersAtATime})");
 
     public static Command Make() => CommandFactory.Make(
-        "upgrade", "Upgrade all nodes to the programs in a package, one manager after the other", RunAsync, Words, WorkersAtATime);
+        "upgrade", "Upgrade all nodes to the binaries in a package, one manager at a time", RunAsync, Words, WorkersAtATime);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
-        string path = s.One(Words, "file missing: name the package, for instance swarmctl cluster upgrade skep_0.2.0_amd64.deb");
+        string path = s.One(Words, "file missing: specify the package, for example swarmctl cluster upgrade skep_0.2.0_amd64.deb");
         long atATime = s.Has(WorkersAtATime) ? s.Flags.GetValue(WorkersAtATime) : DefaultWorkersAtATime;
         if (atATime is < 1 or > 1000)
         {
@@ -42,13 +42,13 @@ internal static class ClusterUpgradeCommand
         IReadOnlyList<Node> nodes = await NodesAsync(s, ct);
         var plan = UpgradePlan.Of(nodes, digest, (int)atATime);
         await TellAsync(s, plan, ct);
-        s.Connection.TriesAgain = true;
+        s.Connection.Retries = true;
         string request = PackageLabels.Request(digest, UpgradePlan.NextAttempt(nodes, s.Now));
         int all = plan.Steps.Sum(step => step.Count);
         var done = new HashSet<string>();
-        foreach (Node away in plan.Away)
+        foreach (Node down in plan.Down)
         {
-            await RequestAsync(s, away.Id, request, ct);
+            await RequestAsync(s, down.Id, request, ct);
         }
         foreach (IReadOnlyList<Node> step in plan.Steps)
         {
@@ -61,8 +61,8 @@ internal static class ClusterUpgradeCommand
             if (await FollowAsync(s, step, request, done, ct) is { } problem)
             {
                 throw new UserException(
-                    $"{problem}\n{done.Count} of {all} nodes were upgraded; both builds work together. To go on when this is mended, run "
-                    + "the same command again. To go back, give it the former package.");
+                    $"{problem}\n{done.Count} of {all} nodes were upgraded; both builds work together. To continue, fix this and run "
+                    + "the same command again. To roll back, run it with the previous package.");
             }
         }
         if (s.Json)
@@ -73,12 +73,12 @@ internal static class ClusterUpgradeCommand
         {
             s.Output.WriteLine(
                 all > 0 ? $"{all} nodes were upgraded."
-                : plan.Done.Count > 0 && plan.Unable.Count == 0 ? "Every node runs these programs already."
+                : plan.Done.Count > 0 && plan.Unsupported.Count == 0 ? "Every node already runs these binaries."
                 : "No node was upgraded.");
         }
-        foreach (Node node in plan.Unable)
+        foreach (Node node in plan.Unsupported)
         {
-            s.Fail($"{ObjectNames.Of(node)} was left out: {PackageLabels.WhyUnable(node)}");
+            s.Fail($"{ObjectNames.Of(node)} was skipped: {PackageLabels.WhyUnable(node)}");
         }
     }
 
@@ -100,15 +100,15 @@ internal static class ClusterUpgradeCommand
         ListClustersResponse clusters = await s.Control.ListClustersAsync(new(), cancellationToken: ct);
         if (clusters.Clusters.FirstOrDefault()?.Spec?.EncryptionConfig?.AutoLockManagers == true && plan.Steps.Count > 0)
         {
-            s.Around.Warn("managers are locked when they start again: unlock each on its machine, with swarmctl cluster unlock");
+            s.Around.Warn("managers are locked after a restart: unlock each on its machine, with swarmctl cluster unlock");
         }
         if (plan.Foreign.Count > 0)
         {
-            s.Around.Warn($"Docker Engines are left out: {Names(plan.Foreign)}");
+            s.Around.Warn($"Docker Engines are skipped: {Names(plan.Foreign)}");
         }
-        if (plan.Away.Count > 0)
+        if (plan.Down.Count > 0)
         {
-            s.Around.Warn($"{Names(plan.Away)} {(plan.Away.Count == 1 ? "is" : "are")} down, and will be upgraded on return");
+            s.Around.Warn($"{Names(plan.Down)} {(plan.Down.Count == 1 ? "is" : "are")} down, and will be upgraded on reconnecting");
         }
     }
 
@@ -129,7 +129,7 @@ internal static class ClusterUpgradeCommand
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
         {
-            // It is given now.
+            // The package is uploaded below.
         }
         using AsyncClientStreamingCall<PackagePiece, PackageDescription> call = packages.Keep(cancellationToken: ct);
         await using FileStream file = File.OpenRead(path);
@@ -146,7 +146,7 @@ internal static class ClusterUpgradeCommand
         }
         catch (RpcException)
         {
-            // The answer says why the leader did not want more.
+            // The response explains why the leader stopped the upload.
         }
         await call.ResponseAsync;
     }
@@ -163,11 +163,11 @@ internal static class ClusterUpgradeCommand
         },
         node => node.Spec?.Annotations?.Labels.TryGetValue(PackageLabels.Wanted, out string? has) == true && has == request);
 
-    // Waits until every node of a step serves with the new programs. Returns the first problem.
+    // Waits until every node of a step runs the new binaries. Returns the first problem.
     private static async Task<string?> FollowAsync(
         Session s, IReadOnlyList<Node> step, string request, HashSet<string> done, CancellationToken ct)
     {
-        long began = s.Time.GetTimestamp();
+        long start = s.Time.GetTimestamp();
         var waiting = step.ToDictionary(n => n.Id, ObjectNames.Of);
         while (true)
         {
@@ -179,7 +179,7 @@ internal static class ClusterUpgradeCommand
                 }
                 if (PackageLabels.WhyFailed(node, request) is { } why)
                 {
-                    return $"{name} runs its former programs again: {why}";
+                    return $"{name} rolled back to its previous binaries: {why}";
                 }
                 if (node.Status?.State == NodeStatus.Types.State.Ready
                     && PackageLabels.InstalledOn(node) == request)
@@ -188,7 +188,7 @@ internal static class ClusterUpgradeCommand
                     done.Add(node.Id);
                     if (!s.Json)
                     {
-                        s.Output.WriteLine($"{name} serves with the new programs after {s.Time.GetElapsedTime(began).TotalSeconds:0} s");
+                        s.Output.WriteLine($"{name} runs the new binaries after {s.Time.GetElapsedTime(start).TotalSeconds:0} s");
                         await s.Output.FlushAsync(ct);
                     }
                 }
@@ -197,10 +197,10 @@ internal static class ClusterUpgradeCommand
             {
                 return null;
             }
-            if (s.Time.GetElapsedTime(began) > NodeWithin)
+            if (s.Time.GetElapsedTime(start) > NodeWithin)
             {
-                return $"{string.Join(", ", waiting.Values.Take(5))} did not exchange the programs within "
-                    + $"{NodeWithin.TotalMinutes:0} minutes: is swarmd running there? Its log says more";
+                return $"{string.Join(", ", waiting.Values.Take(5))} did not replace the binaries within "
+                    + $"{NodeWithin.TotalMinutes:0} minutes: is swarmd running there? Check its log";
             }
             await Task.Delay(Pause, s.Time, ct);
         }
@@ -208,27 +208,27 @@ internal static class ClusterUpgradeCommand
 
     private static async Task WaitForManagersAsync(Session s, CancellationToken ct)
     {
-        long began = s.Time.GetTimestamp();
+        long start = s.Time.GetTimestamp();
         while (true)
         {
             ManagersStatus? status = await TryAsync(async () => await new Managers.ManagersClient(s.Connection.Invoker)
                 .StatusAsync(new(), cancellationToken: ct));
-            string? trouble = status is null ? "no manager answers" : UpgradePlan.Trouble(status);
+            string? trouble = status is null ? "no manager responds" : UpgradePlan.FindProblem(status);
             if (trouble is null)
             {
                 return;
             }
-            if (s.Time.GetElapsedTime(began) > TimeSpan.FromMinutes(1))
+            if (s.Time.GetElapsedTime(start) > TimeSpan.FromMinutes(1))
             {
                 throw new UserException(
-                    $"{trouble}. An upgrade of another manager could cost the majority: mend this first (swarmctl cluster status), and run "
+                    $"{trouble}. Upgrading another manager could lose quorum: fix this first (swarmctl cluster status), and run "
                     + "the same command again");
             }
             await Task.Delay(Pause, s.Time, ct);
         }
     }
 
-    // A manager that starts again does not answer for a moment.
+    // A restarting manager is briefly unavailable.
     private static async Task<T?> TryAsync<T>(Func<Task<T>> ask)
         where T : class
     {

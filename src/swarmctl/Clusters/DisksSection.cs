@@ -31,7 +31,8 @@ internal static class DisksSection
         }
         catch (RpcException e) when (!ct.IsCancellationRequested)
         {
-            s.Around.Warn($"the state of the nodes' disks is unknown: {e.Status.Detail}");
+            string reason = e.StatusCode == StatusCode.DeadlineExceeded ? "the request timed out" : e.Status.Detail;
+            s.Around.Warn($"the state of the nodes' disks is unknown: {reason}");
             return null;
         }
     }

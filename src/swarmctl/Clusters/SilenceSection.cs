@@ -14,7 +14,7 @@ internal static class SilenceSection
         {
             output.WriteLine(
                 $"The leader was paused or overloaded for {GoDuration.Format(pause.Length)}, until {HumanTime.Ago(pause.EndedAt, now)}. "
-                + "That time does not count as silence of its nodes");
+                + "That time does not count toward the nodes' heartbeat timeouts");
         }
         if (status.SilentNodes == 0)
         {
@@ -25,10 +25,11 @@ internal static class SilenceSection
             $"Silent nodes: {status.SilentNodes} of {status.TotalNodes} "
             + $"({string.Join(", ", status.Names.Select(UserText.Short))}{(unnamed > 0 ? $" and {unnamed} more" : "")})");
         output.WriteLine(
-            "  Most nodes fell silent together, so the managers may be cut off. These nodes keep their tasks and get no new ones");
+            "  Most nodes became unreachable together, possibly by a network partition. These nodes keep their tasks and get no new ones");
         output.WriteLine(
             GoDuration.ToNanoseconds(status.DownIn) > 0
-                ? $"  They are marked down in {GoDuration.Format(status.DownIn)}. If they are really down, run swarmctl cluster mark-down"
+                ? $"  They will be marked down in {GoDuration.Format(status.DownIn)}. If they are really down, run "
+                    + "swarmctl cluster mark-down"
                 : "  They are being marked down, a few per second");
     }
 }

@@ -5,23 +5,21 @@ using Skep.V1;
 
 namespace Swarmctl.Clusters;
 
-/// <summary>In which order the nodes of a cluster get the programs of a package. Pure.</summary>
-/// <param name="Steps">Nodes that may be without their daemon at the same time, step by step.</param>
-/// <param name="Done">Nodes that run these programs already.</param>
+/// <summary>Plans the order in which nodes are upgraded. Pure.</summary>
+/// <param name="Steps">The steps; the nodes of one step may restart concurrently.</param>
+/// <param name="Done">Nodes that already run these binaries.</param>
 /// <param name="Foreign">Nodes that are not Skep's, such as Docker Engines.</param>
-/// <param name="Unable">Nodes that cannot exchange their own programs.</param>
-/// <param name="Away">Workers that are down. They exchange their programs when they return.</param>
+/// <param name="Unsupported">Nodes that cannot replace their own binaries.</param>
+/// <param name="Down">Workers that are down. They are upgraded when they reconnect.</param>
 internal sealed record UpgradePlan(
     IReadOnlyList<IReadOnlyList<Node>> Steps,
     IReadOnlyList<Node> Done,
     IReadOnlyList<Node> Foreign,
-    IReadOnlyList<Node> Unable,
-    IReadOnlyList<Node> Away)
+    IReadOnlyList<Node> Unsupported,
+    IReadOnlyList<Node> Down)
 {
     /// <summary>Managers come first, one at a time, the leader as the last of them. The workers follow in groups.</summary>
-    /// <param name="nodes">All nodes.</param>
-    /// <param name="digest">The package.</param>
-    /// <param name="workersAtATime">How many workers are upgraded at the same time.</param>
+    /// <param name="workersAtATime">How many workers are upgraded in parallel.</param>
     public static UpgradePlan Of(IEnumerable<Node> nodes, string digest, int workersAtATime)
     {
         ILookup<Kind, Node> kinds = nodes.OrderBy(ObjectNames.Of, StringComparer.Ordinal).ToLookup(n => KindOf(n, digest));
@@ -33,13 +31,13 @@ internal sealed record UpgradePlan(
             ],
             [.. kinds[Kind.Done]],
             [.. kinds[Kind.Foreign]],
-            [.. kinds[Kind.Unable]],
-            [.. kinds[Kind.Away]]);
+            [.. kinds[Kind.Unsupported]],
+            [.. kinds[Kind.Down]]);
     }
 
     /// <summary>
-    /// The number of a new request: the time, but above every number that the nodes know. A node refuses a request with a lower number
-    /// than its last one, and that may have come from a machine whose clock was ahead.
+    /// The number of a new request: the time, but above every number that the nodes know. A node rejects a request with a lower number than
+    /// its last one, and that may have come from a machine whose clock was ahead.
     /// </summary>
     public static long NextAttempt(IEnumerable<Node> nodes, DateTimeOffset now) => nodes
         .SelectMany(static n => (string?[])[PackageLabels.InstalledOn(n), WantedOn(n)])
@@ -47,19 +45,19 @@ internal sealed record UpgradePlan(
         .Append(now.ToUnixTimeMilliseconds())
         .Max();
 
-    /// <summary>Why a step must not begin, or is not over yet; null if all managers are well.</summary>
-    public static string? Trouble(ManagersStatus managers)
+    /// <summary>Why a step must not start, or is not finished; null if all managers are healthy.</summary>
+    public static string? FindProblem(ManagersStatus managers)
     {
         if (!managers.HasQuorum || managers.MayBeStale)
         {
             return managers.Why.Length > 0 ? managers.Why : "the managers have no leader";
         }
-        if (managers.Members.FirstOrDefault(m => !m.Reachable) is { } away)
+        if (managers.Members.FirstOrDefault(m => !m.Reachable) is { } down)
         {
-            return $"the manager {(away.Hostname.Length > 0 ? away.Hostname : away.NodeId)} does not answer";
+            return $"the manager {(down.Hostname.Length > 0 ? down.Hostname : down.NodeId)} is unreachable";
         }
         return managers.Awaited.FirstOrDefault() is { } awaited
-            ? $"{awaited.Hostname} should be a manager and is not one yet: {awaited.Why}"
+            ? $"{awaited.Hostname} is not a manager yet: {awaited.Why}"
             : null;
     }
 
@@ -70,9 +68,9 @@ internal sealed record UpgradePlan(
 
     private static Kind KindOf(Node node, string digest) =>
         !SkepMark.IsOn(node) ? Kind.Foreign
-        : PackageLabels.InstalledOn(node) is not { } installed ? Kind.Unable
+        : PackageLabels.InstalledOn(node) is not { } installed ? Kind.Unsupported
         : PackageLabels.DigestOf(installed) == digest ? Kind.Done
-        : !IsManager(node) && node.Status?.State == NodeStatus.Types.State.Down ? Kind.Away
+        : !IsManager(node) && node.Status?.State == NodeStatus.Types.State.Down ? Kind.Down
         : Kind.ToDo;
 
     private enum Kind
@@ -80,7 +78,7 @@ internal sealed record UpgradePlan(
         ToDo,
         Done,
         Foreign,
-        Unable,
-        Away,
+        Unsupported,
+        Down,
     }
 }

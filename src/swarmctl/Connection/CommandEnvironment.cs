@@ -52,12 +52,12 @@ internal sealed class CommandEnvironment : InvocationConfiguration
     public string AskPassphraseTwice()
     {
         string first = AskSecret("Passphrase: ")
-            ?? throw new UserException("there is no terminal to ask for a passphrase on; give --passphrase-file or --with-unlock-key");
-        return AskSecret("Once more: ") == first ? first : throw new UserException("the two passphrases differ; try again");
+            ?? throw new UserException("there is no terminal to prompt for a passphrase; specify --passphrase-file or --with-unlock-key");
+        return AskSecret("Repeat passphrase: ") == first ? first : throw new UserException("the two passphrases differ; try again");
     }
 
     /// <summary>
-    /// Warns about an effect that the user may not expect. A repeated warning is printed once, for instance when the change has to be sent
+    /// Warns about an effect that the user may not expect. A repeated warning is printed once, for example when the change has to be sent
     /// again.
     /// </summary>
     public void Warn(string text)
@@ -68,7 +68,7 @@ internal sealed class CommandEnvironment : InvocationConfiguration
         }
     }
 
-    /// <summary>Warns that an answer may be out of date: once for each command.</summary>
+    /// <summary>Warns, once per command, that a response may be stale.</summary>
     public void WarnOfStale(string text)
     {
         if (Interlocked.Exchange(ref _warned, 1) == 0)
@@ -77,7 +77,7 @@ internal sealed class CommandEnvironment : InvocationConfiguration
         }
     }
 
-    /// <summary>Standard input as it comes. .NET's own stream for it waits for whole lines where it is a terminal.</summary>
+    /// <summary>Unbuffered standard input. .NET's own stream waits for complete lines on a terminal.</summary>
     public Stream OpenInput() => Input ?? new FileStream(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read, bufferSize: 0);
 
     /// <summary>The bytes of standard input. They are kept, because a change may have to be sent again.</summary>

@@ -15,30 +15,30 @@ namespace Swarmctl.Connection;
 /// </summary>
 internal sealed class ControlConnection : IDisposable
 {
-    private readonly HttpMessageInvoker _http;
+    private readonly ManagerHandler _http;
 
-    /// <param name="socket">The control socket's path.</param>
-    /// <param name="stale">Called with the reason when an answer may be out of date.</param>
+    /// <param name="stale">Called with the reason when a response may be stale.</param>
     public ControlConnection(string socket, Action<string> stale)
     {
         Socket = socket;
-        _http = new HttpMessageInvoker(new SocketsHttpHandler
+        var http = new SocketsHttpHandler
         {
-            ConnectCallback = (_, ct) => OpenAsync(socket, TriesAgain, ct),
+            ConnectCallback = (_, ct) => OpenAsync(socket, Retries, ct),
             UseProxy = false,
             // No clean-up of idle connections: its timer would need a thread, and the process ends long before.
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
-        });
-        Invoker = new HttpInvoker(_http, stale);
+        };
+        _http = new ManagerHandler(http, stale);
+        Invoker = _http.CreateInvoker();
         Control = new Control.ControlClient(Invoker);
     }
 
     public string Socket { get; }
 
-    /// <summary>Whether the command tries again when the manager cannot be reached, and so needs no error of it.</summary>
-    public bool TriesAgain { get; set; }
+    /// <summary>Whether the command retries an unreachable manager, so that ssh's errors should not be printed.</summary>
+    public bool Retries { get; set; }
 
     public CallInvoker Invoker { get; }
 
@@ -47,7 +47,7 @@ internal sealed class ControlConnection : IDisposable
     /// <summary>The error message if the socket could not be reached; null if it was reached.</summary>
     public static string? Unreachable(RpcException e, string socket) => WhyUnreachable(e, socket) is not { } why ? null
         : SshConnection.IsFor(socket) ? $"cannot connect to {socket}: {why}"
-        : $"cannot connect to {socket}: {why}. Is swarmd running, and is its control socket named by --socket or SWARM_SOCKET?";
+        : $"cannot connect to {socket}: {why}. Is swarmd running, and does --socket or SWARM_SOCKET point to its control socket?";
 
     /// <summary>Why the socket could not be reached; null if it was reached.</summary>
     public static string? WhyUnreachable(RpcException e, string socket)
@@ -70,14 +70,14 @@ internal sealed class ControlConnection : IDisposable
     public static string WhyRefused(SocketException e, string path) => e.SocketErrorCode switch
     {
         SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported => "no such file",
-        SocketError.ConnectionRefused => "nobody listens on it",
+        SocketError.ConnectionRefused => "connection refused",
         SocketError.AccessDenied => "permission denied; use sudo, or an account in the socket's group",
         _ => File.Exists(path) ? e.Message : "no such file",
     };
 
     /// <summary>
-    /// The id of the node whose manager listens on a control socket. Every manager, Docker's too, answers a TLS connection there with its
-    /// node's certificate. Null if the id cannot be read from it.
+    /// The id of the node whose manager listens on a control socket. Every manager, Docker's too, presents in the TLS handshake its node's
+    /// certificate. Null if the id cannot be read from it.
     /// </summary>
     public static async Task<string?> NodeIdAsync(string path, CancellationToken ct)
     {
@@ -90,7 +90,7 @@ internal sealed class ControlConnection : IDisposable
         }
         catch (Exception e) when (e is SocketException or UnreachableException)
         {
-            throw ResponseMessages.Broken(e.Message, e);
+            throw CallFailures.Unavailable(e.Message, e);
         }
         catch (Exception e) when (e is IOException or AuthenticationException)
         {

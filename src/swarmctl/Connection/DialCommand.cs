@@ -7,7 +7,7 @@ namespace Swarmctl.Connection;
 
 /// <summary>
 /// <c>swarmctl dial-stdio</c>: connects standard input and output to the control socket. <see cref="SshConnection"/> runs it on the
-/// manager's machine; people do not need it.
+/// manager's machine; users do not call it.
 /// </summary>
 internal static class DialCommand
 {
@@ -30,7 +30,7 @@ internal static class DialCommand
         }
         catch (SocketException e)
         {
-            // Not 255, by which ssh says that it has failed itself.
+            // Not 255, which ssh uses for its own errors.
             string reason = ControlConnection.WhyRefused(e, path);
             around.Error.WriteLine($"Error: cannot connect to {path}: {reason}. Is swarmd running on that machine?");
             return 1;

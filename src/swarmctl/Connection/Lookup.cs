@@ -4,7 +4,7 @@ using Grpc.Core;
 
 namespace Swarmctl.Connection;
 
-/// <summary>Finds an object by what the user typed: its whole id, its name, or the beginning of its id, in this order.</summary>
+/// <summary>Finds an object by its full ID, its name, or an ID prefix, in this order.</summary>
 internal static class Lookup
 {
     public static Task<Cluster> ClusterAsync(this Session s, string input, CancellationToken ct) => FindAsync(
@@ -75,7 +75,7 @@ internal static class Lookup
         }
         catch (RpcException e) when (e.StatusCode is StatusCode.NotFound or StatusCode.InvalidArgument)
         {
-            // Not an id, so it may be a name or the beginning of an id.
+            // Not an ID, so it may be a name or an ID prefix.
         }
         TList found = await byName();
         found = found.Count == 0 ? await byPrefix() : found;

@@ -4,14 +4,14 @@ using Grpc.Core;
 
 namespace Swarmctl.Connection;
 
-/// <summary>A port on this machine's loopback whose connections a command carries into the cluster.</summary>
+/// <summary>A port on this machine's loopback whose connections a command forwards into the cluster.</summary>
 internal static class LoopbackPort
 {
     private const int MaxConnections = 200;
 
-    /// <summary>Listens; port 0 takes any free one.</summary>
-    /// <param name="example">How the user names another.</param>
-    /// <exception cref="UserException">The port is taken.</exception>
+    /// <summary>Listens; port 0 picks any free one.</summary>
+    /// <param name="example">An example of how to specify another port.</param>
+    /// <exception cref="UserException">The port is in use.</exception>
     public static TcpListener Listen(int port, string example)
     {
         var listener = new TcpListener(IPAddress.Loopback, port);
@@ -23,11 +23,11 @@ internal static class LoopbackPort
         catch (SocketException e)
         {
             listener.Dispose();
-            throw new UserException($"cannot listen on 127.0.0.1:{port}: {e.Message}; name another port, as in {example}");
+            throw new UserException($"cannot listen on 127.0.0.1:{port}: {e.Message}; specify another port, as in {example}");
         }
     }
 
-    /// <summary>Carries each connection, until the command is interrupted. One that fails is reported, and the others go on.</summary>
+    /// <summary>Forwards connections until the command is interrupted. A failed one is reported, and the others continue.</summary>
     public static async Task ServeAsync(Session s, TcpListener listener, Func<TcpClient, Task> carry, CancellationToken ct)
     {
         using var free = new SemaphoreSlim(MaxConnections);
@@ -54,7 +54,7 @@ internal static class LoopbackPort
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {
-                // This machine's side has gone.
+                // The local client disconnected.
             }
             finally
             {

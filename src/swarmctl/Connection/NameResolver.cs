@@ -4,8 +4,8 @@ using Grpc.Core;
 namespace Swarmctl.Connection;
 
 /// <summary>
-/// Finds the names of nodes, services and other objects by id, and asks the manager once for each. An object without a name, or one that
-/// was removed, is shown by its id.
+/// Finds the names of nodes, services and other objects by id, and caches them. An object without a name, or one that was removed, is shown
+/// by its id.
 /// </summary>
 internal sealed class NameResolver(Control.ControlClient control, bool keepIds)
 {
@@ -36,7 +36,7 @@ internal sealed class NameResolver(Control.ControlClient control, bool keepIds)
     public async Task<IReadOnlyList<Node>> AllNodesAsync(CancellationToken ct) =>
         _nodes ??= (await control.ListNodesAsync(new ListNodesRequest(), cancellationToken: ct)).Nodes;
 
-    /// <summary>Asks for all nodes in one call, for lists that need many of them.</summary>
+    /// <summary>Fetches all nodes in one call, for lists that need many of them.</summary>
     public async Task LearnNodesAsync(CancellationToken ct)
     {
         if (keepIds)

@@ -14,7 +14,7 @@ internal sealed class OpeningStream(Stream plain, Func<CancellationToken, Task<S
     private readonly SemaphoreSlim _writing = new(1);
     private Stream _inner = plain;
 
-    /// <summary>The bytes sent before the first answer; null after it. HTTP/2 allows a client 64 KiB of data until then.</summary>
+    /// <summary>The bytes sent before the first response; null after it. HTTP/2 allows a client 64 KiB of data until then.</summary>
     private MemoryStream? _sent = new();
 
     public override bool CanRead => true;

@@ -7,11 +7,8 @@ namespace Swarmctl.Connection;
 /// </summary>
 internal static class RemoveCommand
 {
-    /// <param name="description">The description for the help.</param>
-    /// <param name="words">The argument with the names.</param>
     /// <param name="missing">The error message if no name is given.</param>
     /// <param name="removeAsync">Removes the object that the user named, and returns its id.</param>
-    /// <param name="flags">The command's other flags.</param>
     public static Command Make(
         string description,
         Argument<string[]> words,

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Swarmctl.Connection;
 
-/// <summary>Opens connections to the ports of brokers and coordination servers.</summary>
+/// <summary>Opens connections to coordination servers.</summary>
 internal static class ServerConnection
 {
     /// <param name="via">The machine from which ssh connects; null to connect from this one.</param>

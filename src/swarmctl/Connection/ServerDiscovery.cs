@@ -5,13 +5,13 @@ using Skep.V1;
 
 namespace Swarmctl.Connection;
 
-/// <summary>The servers for a command that names none.</summary>
+/// <summary>The discovered servers for a command without <c>--server</c>.</summary>
 /// <param name="Addresses">Their host:port, in the order in which to try them.</param>
 /// <param name="Via">The machine from which ssh reaches them; null for this one.</param>
 /// <param name="Origin">For error messages: where the addresses are from, in parentheses after a space.</param>
 internal sealed record FoundServers(IReadOnlyList<string> Addresses, SshMachine? Via, string Origin);
 
-/// <summary>Asks the manager at the control socket where its cluster serves streams and coordination.</summary>
+/// <summary>Discovers the addresses of brokers and coordination servers through the manager's control socket.</summary>
 internal static class ServerDiscovery
 {
     // Longer than a manager waits for a leader before it responds with what it knows.
@@ -68,31 +68,31 @@ internal static class ServerDiscovery
         string reason;
         try
         {
-            // Addresses that may be out of date are good enough to try.
+            // Stale addresses are good enough to try.
             using var control = new ControlConnection(socket, stale: static _ => { });
             string[] addresses = [.. (await ask(control, timeout.Token)).Distinct()];
             if (addresses.Length > 0)
             {
-                return new FoundServers(addresses, via, $" (as {socket} names them)");
+                return new FoundServers(addresses, via, $" (discovered through {socket})");
             }
-            reason = "knows of none";
+            reason = "lists no server";
         }
         catch (RpcException e) when (ControlConnection.WhyUnreachable(e, socket) is { } why)
         {
-            // A port of this machine must not stand in for a cluster elsewhere.
+            // Never fall back to a local port for a remote cluster.
             reason = SshConnection.IsFor(socket)
                 ? throw new UserException(ControlConnection.Unreachable(e, socket)!)
                 : $"cannot be reached: {why}";
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
-            reason = "cannot name one";
+            reason = "does not support discovery";
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException && !ct.IsCancellationRequested)
         {
             reason = timeout.IsCancellationRequested
                 ? "does not respond"
-                : $"names none: {(e as RpcException)?.Status.Detail ?? e.Message}";
+                : $"returned an error: {(e as RpcException)?.Status.Detail ?? e.Message}";
             ((CommandEnvironment)flags.InvocationConfiguration).Warn($"trying {fallback}, since {socket} {reason}");
         }
         return new FoundServers([fallback], via, $" (the default, since {socket} {reason})");

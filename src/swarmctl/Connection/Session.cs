@@ -3,24 +3,18 @@ using Docker.Swarmkit.V1;
 
 namespace Swarmctl.Connection;
 
-/// <summary>One run of a command: its connection, the values of the global flags, and its output.</summary>
-internal sealed class Session(ParseResult parsed, ControlConnection connection, CommandEnvironment around)
+/// <summary>One invocation of a command that calls a manager.</summary>
+internal sealed class Session(ParseResult parsed, ControlConnection connection, CommandEnvironment around) : CommandRun(parsed, around)
 {
-    public ParseResult Flags { get; } = parsed;
-
     public Control.ControlClient Control => connection.Control;
 
     public ControlConnection Connection => connection;
 
-    public CommandEnvironment Around => around;
-
-    public TextWriter Output => around.Output;
-
-    public TextWriter Errors => around.Error;
+    public TextWriter Errors => Around.Error;
 
     public DateTimeOffset Now => Time.GetUtcNow();
 
-    public TimeProvider Time => around.Time;
+    public TimeProvider Time => Around.Time;
 
     public NameResolver Names { get; } = new(connection.Control, parsed.GetValue(GlobalFlags.NoResolve));
 
@@ -36,6 +30,4 @@ internal sealed class Session(ParseResult parsed, ControlConnection connection, 
         HasFailed = true;
         Errors.WriteLine("Error: " + why);
     }
-
-    public bool Json => Flags.GetValue(GlobalFlags.Format) == "json";
 }

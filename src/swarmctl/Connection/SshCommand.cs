@@ -2,8 +2,8 @@ using System.Diagnostics;
 
 namespace Swarmctl.Connection;
 
-/// <summary>How a command ended that ran on another machine.</summary>
-/// <param name="ExitCode">Its own exit code; <see cref="Broken"/> where there was no connection, or it broke.</param>
+/// <summary>The result of a remote command.</summary>
+/// <param name="ExitCode">Its own exit code; <see cref="Broken"/> if the connection failed or was lost.</param>
 /// <param name="Errors">The last lines that it or <c>ssh</c> wrote to standard error.</param>
 internal sealed record SshResult(int ExitCode, IReadOnlyList<string> Errors)
 {
@@ -16,7 +16,7 @@ internal static class SshCommand
 {
     private const int MaxErrorLines = 20;
 
-    // It asks nothing: several machines may be reached at once, and their questions would mix. A connection that is cut off ends.
+    // No prompts, which would interleave when several machines are contacted concurrently. A dead connection times out.
     private static readonly string[] Settings =
     [
         "-T", "-o", "BatchMode=yes", "-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=10", "-o", "ServerAliveCountMax=3",

@@ -11,10 +11,10 @@ internal static class SshConnection
     /// <summary>The line that the other side writes once it has reached the socket.</summary>
     public const string Ready = "skep-connected\n";
 
-    /// <summary>What the user is told where there is no <c>ssh</c>.</summary>
+    /// <summary>The error if <c>ssh</c> is not installed.</summary>
     public const string MissingClient = "there is no ssh on this machine's PATH; install an ssh client";
 
-    /// <summary>How long a connection may take where ssh must log in first, and may ask the user.</summary>
+    /// <summary>The connect timeout if ssh has to log in first, which may prompt the user.</summary>
     public static readonly TimeSpan LoginTimeout = TimeSpan.FromSeconds(60);
 
     private const string Scheme = "ssh://";
@@ -24,8 +24,7 @@ internal static class SshConnection
     public static bool IsFor(string socket) => socket.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Connects to <c>ssh://[user@]host[:port][/path/of/socket]</c>.</summary>
-    /// <param name="socket">The address.</param>
-    /// <param name="isQuiet">Whether what ssh and the other side say of a failure is left out, since the caller tries again.</param>
+    /// <param name="isQuiet">Whether to suppress the error output of ssh and the remote side, because the caller retries.</param>
     /// <exception cref="UnreachableException">There is no connection; the message says why.</exception>
     public static async Task<Stream> ConnectAsync(string socket, bool isQuiet, CancellationToken ct)
     {
@@ -56,18 +55,18 @@ internal static class SshConnection
         {
             NoClient => MissingClient,
             127 => "there is no swarmctl on the PATH of commands that ssh runs there; install Skep there, or link it into /usr/local/bin",
-            0 => "the other side wrote something else first: its shell's start-up files must print nothing",
+            0 => "unexpected output from the remote machine: its shell's startup files must print nothing",
             255 => "ssh could not connect, for the reason above",
-            _ => "the control socket there could not be reached, for the reason above",
+            _ => "the remote control socket could not be reached, for the reason above",
         });
     }
 
-    /// <summary>Has ssh connect to a port from another machine. If it cannot, reading from the stream fails with ssh's message.</summary>
+    /// <summary>Connects to a port through an ssh tunnel. If that fails, reading from the stream throws with ssh's message.</summary>
     /// <exception cref="UnreachableException">There is no <c>ssh</c> here.</exception>
     public static Stream Forward(SshMachine machine, string host, int port) => new ProcessStream(
         Start(["-W", $"[{host}]:{port}", .. machine.Arguments], isQuiet: false, keepsErrors: true));
 
-    // An interrupt goes to every program of the terminal. This command still needs its connection then, to clean up.
+    // An interrupt goes to the whole foreground process group. This command still needs its connection then, to clean up.
     private static Process Start(IReadOnlyList<string> arguments, bool isQuiet, bool keepsErrors = false)
     {
         string script = $"command -v ssh >/dev/null || exit {NoClient}; trap '' INT; exec ssh \"$@\"{(isQuiet ? " 2>/dev/null" : "")}";

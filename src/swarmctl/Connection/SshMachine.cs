@@ -4,11 +4,11 @@ namespace Swarmctl.Connection;
 
 /// <summary>A machine that <c>ssh</c> is to reach.</summary>
 /// <param name="Host">Its name or address.</param>
-/// <param name="User">The user there; empty for what the user's settings say.</param>
-/// <param name="Port">The port; 0 for what the user's settings say.</param>
+/// <param name="User">The remote user; empty to use the ssh configuration.</param>
+/// <param name="Port">The port; 0 to use the ssh configuration.</param>
 internal sealed record SshMachine(string Host, string User, int Port)
 {
-    /// <summary>The arguments of <c>ssh</c> that name it. Behind the dashes nothing is taken for a flag.</summary>
+    /// <summary>The destination arguments of <c>ssh</c>. Nothing after the dashes is parsed as a flag.</summary>
     public IReadOnlyList<string> Arguments =>
     [
         .. Port > 0 ? (string[])["-p", Port.ToString(CultureInfo.InvariantCulture)] : [],
@@ -17,7 +17,7 @@ internal sealed record SshMachine(string Host, string User, int Port)
         Host,
     ];
 
-    /// <summary>The same as people type it, for <c>ssh</c> and <c>ssh-copy-id</c>.</summary>
+    /// <summary>The same as users type it, for <c>ssh</c> and <c>ssh-copy-id</c>.</summary>
     public override string ToString() =>
         (Port > 0 ? $"-p {Port.ToString(CultureInfo.InvariantCulture)} " : "") + (User.Length > 0 ? $"{User}@{Host}" : Host);
 

@@ -6,7 +6,7 @@ namespace Swarmctl.Connection;
 
 /// <summary>
 /// Makes a change to an object exactly once. Each attempt names the version that it starts from, so it can be sent again, based on the
-/// current version, if another client's change came first or the leader failed before it answered.
+/// current version, if another client's change came first or the leader failed before it responded.
 /// </summary>
 internal static class VersionedChange
 {
@@ -16,7 +16,9 @@ internal static class VersionedChange
     /// <param name="read">Reads the object's current state.</param>
     /// <param name="version">Gets the version from an object.</param>
     /// <param name="change">Sends the change for this state; returns the changed object.</param>
-    /// <param name="isMade">Whether the object already is what the last attempt asked for; false if that cannot be determined.</param>
+    /// <param name="isMade">
+    /// Whether the object already has the state that the last attempt requested; false if that cannot be determined.
+    /// </param>
     public static async Task<T> MakeAsync<T>(Func<Task<T>> read, Func<T, Version?> version, Func<T, Task<T>> change, Func<T, bool> isMade)
     {
         for (int attempt = 1; ; attempt++)

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Swarmctl.Connection;
-using Swarmctl.Coordination.Moving;
 
 namespace Swarmctl.Coordination;
 
@@ -10,7 +9,7 @@ namespace Swarmctl.Coordination;
 internal static class CoordinationCommands
 {
     public static Command All() => CommandFactory.Group(
-        "coordination", "Show and change the znodes of a coordination service, export and import them",
+        "coordination", "Manage znodes in Skep's coordination service or in ZooKeeper",
         WriteCommands.Create(),
         ExportCommand.Make(),
         ReadCommands.Get(),

@@ -1,29 +1,20 @@
 using System.CommandLine;
 using System.Net.Sockets;
-using System.Text;
-using System.Text.Json;
 using Skep.Coordination.Client;
+using Skep.Coordination.Migration;
+using Skep.Coordination.Migration.Files;
 using Skep.Jute;
 using Swarmctl.Connection;
-using Swarmctl.Coordination.ZooKeeperFiles;
 
 namespace Swarmctl.Coordination;
 
 /// <summary>One run of a <c>coordination</c> command: its arguments and flags, its output, and its connection to the servers.</summary>
-internal sealed class CoordinationRun(ParseResult flags)
+internal sealed class CoordinationRun(ParseResult flags) : CommandRun(flags, (CommandEnvironment)flags.InvocationConfiguration)
 {
-    // A server that has not answered by then may not exist; only then does the command check whether a process listens.
+    // A server that has not responded by then may not exist; only then does the command check whether a process listens.
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(300);
 
     private CoordinationClientOptions? _options;
-
-    public ParseResult Flags => flags;
-
-    public CommandEnvironment Around { get; } = (CommandEnvironment)flags.InvocationConfiguration;
-
-    public TextWriter Output => Around.Output;
-
-    public bool Json => flags.GetValue(GlobalFlags.Format) == "json";
 
     /// <summary>Makes a command whose failures are all reported as <see cref="UserException"/>.</summary>
     public static Command Command(
@@ -37,7 +28,8 @@ internal sealed class CoordinationRun(ParseResult flags)
                 await run(new CoordinationRun(parsed), ct);
                 return 0;
             }
-            catch (Exception e) when (e is CoordinationException or WatchOverflowException or ZooKeeperFormatException or ArgumentException)
+            catch (Exception e) when (e is CoordinationException or WatchOverflowException or MigrationException
+                or ZooKeeperFormatException or ArgumentException)
             {
                 throw new UserException(e.Message);
             }
@@ -45,23 +37,16 @@ internal sealed class CoordinationRun(ParseResult flags)
         return command;
     }
 
-    /// <summary>The positional arguments.</summary>
-    /// <exception cref="UserException">There are too few or too many.</exception>
-    public string[] Words(Argument<string[]> words, int min, int max, string usage) =>
-        CommandFactory.Given(flags, words, min, max, usage);
-
     /// <summary>Checks a path, and removes a trailing slash.</summary>
     /// <exception cref="UserException">The text is not a path.</exception>
     public static string Path(string given)
     {
         if (!given.StartsWith('/'))
         {
-            throw new UserException($"invalid path \"{given}\": a path begins with a slash, as in /app/config");
+            throw new UserException($"invalid path \"{given}\": a path must start with a slash, as in /app/config");
         }
         return given.Length > 1 ? given.TrimEnd('/') is { Length: > 0 } path ? path : "/" : given;
     }
-
-    public static string Child(string parent, string name) => parent == "/" ? "/" + name : $"{parent}/{name}";
 
     /// <summary>Opens a session with one of the servers.</summary>
     /// <exception cref="UserException">No server can be reached.</exception>
@@ -70,14 +55,14 @@ internal sealed class CoordinationRun(ParseResult flags)
     /// <summary>How to connect: to the servers that the user names, or else to one of the cluster.</summary>
     /// <exception cref="UserException">A flag is wrong, or no server of the cluster can be reached.</exception>
     public async Task<CoordinationClientOptions> OptionsAsync(CancellationToken ct) =>
-        _options ??= flags.GetValue(ServerFlags.Server) is null
-            ? await DiscoverAsync(ServerFlags.Read(flags), ct)
-            : ServerFlags.Read(flags);
+        _options ??= Flags.GetValue(ServerFlags.Server) is null
+            ? await DiscoverAsync(ServerFlags.Read(Flags), ct)
+            : ServerFlags.Read(Flags);
 
     // Always the first server that responds. With a random one, a command might not see what the command before it wrote.
     private async Task<CoordinationClientOptions> DiscoverAsync(CoordinationClientOptions options, CancellationToken ct)
     {
-        FoundServers found = await ServerDiscovery.FindCoordinationAsync(flags, ServerFlags.Default, ct);
+        FoundServers found = await ServerDiscovery.FindCoordinationAsync(Flags, ServerFlags.Default, ct);
         options = options with { Servers = found.Addresses };
         if (found.Via is { } via)
         {
@@ -107,7 +92,7 @@ internal sealed class CoordinationRun(ParseResult flags)
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            throw Unreachable(options, "no process listens there");
+            throw Unreachable(options, "connection refused");
         }
         catch (ConnectionLossException e)
         {
@@ -151,7 +136,7 @@ internal sealed class CoordinationRun(ParseResult flags)
             }
             catch (CoordinationException e) when (e.ErrorCode == ErrorCode.NoAuth)
             {
-                // A user without the permission to create may still find that the znode exists. If not, the error stands.
+                // A user without the permission to create may still find that the znode exists. If not, the error is rethrown.
                 if (await client.ExistsAsync(path[..slash], ct) is null)
                 {
                     throw;
@@ -161,27 +146,9 @@ internal sealed class CoordinationRun(ParseResult flags)
     }
 
     public static UserException Unreachable(CoordinationClientOptions options, string reason) => new(
-        $"no coordination service answers at {string.Join(", ", options.Servers)}: {reason}. Does swarmd serve one there (`swarmd "
-        + $"--coordination 2181`){(options.Tls is null ? ", without TLS" : ", over TLS")}? Name another server with --server "
+        $"no coordination service is reachable at {string.Join(", ", options.Servers)}: {reason}. Does swarmd run one there (`swarmd "
+        + $"--coordination 2181`){(options.Tls is null ? ", without TLS" : ", over TLS")}? Specify another server with --server "
         + "or $SWARM_COORDINATION");
-
-    /// <summary>Writes one line of JSON.</summary>
-    public void WriteJson(Action<Utf8JsonWriter> write)
-    {
-        using var bytes = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(bytes))
-        {
-            write(writer);
-        }
-        Output.WriteLine(Encoding.UTF8.GetString(bytes.ToArray()));
-    }
-
-    public void WriteJsonObject(Action<Utf8JsonWriter> write) => WriteJson(w =>
-    {
-        w.WriteStartObject();
-        write(w);
-        w.WriteEndObject();
-    });
 
     public void Warn(string text) => Around.Error.WriteLine("Warning: " + text);
 

@@ -13,20 +13,20 @@ internal static class FourLetterWord
 {
     private const int MaxResponseBytes = 64 * 1024 * 1024;
 
-    /// <summary>The answer of the first server that gives one; null if the server does not allow this word.</summary>
+    /// <summary>The response of the first reachable server; null if it does not allow this word.</summary>
     /// <exception cref="UserException">No server can be reached.</exception>
-    public static async Task<string?> AskAsync(CoordinationClientOptions options, string word, CancellationToken ct)
+    public static async Task<string?> QueryAsync(CoordinationClientOptions options, string word, CancellationToken ct)
     {
-        string response = (await AskAnyAsync(options, word, ct)).Response;
+        string response = (await QueryAnyAsync(options, word, ct)).Response;
         return response.Contains("is not executed because it is not in the whitelist", StringComparison.Ordinal) ? null : response;
     }
 
     /// <summary>The first server that can be reached.</summary>
     /// <exception cref="UserException">There is none.</exception>
     public static async Task<string> FirstToRespondAsync(CoordinationClientOptions options, CancellationToken ct) =>
-        (await AskAnyAsync(options, "ruok", ct)).Server;
+        (await QueryAnyAsync(options, "ruok", ct)).Server;
 
-    private static async Task<(string Server, string Response)> AskAnyAsync(
+    private static async Task<(string Server, string Response)> QueryAnyAsync(
         CoordinationClientOptions options, string word, CancellationToken ct)
     {
         string reason = "";
@@ -36,12 +36,12 @@ internal static class FourLetterWord
             late.CancelAfter(options.ConnectTimeout);
             try
             {
-                return (server, await AskAsync(server, options, word, late.Token));
+                return (server, await QueryAsync(server, options, word, late.Token));
             }
             catch (Exception e) when (e is SocketException or IOException or AuthenticationException or OperationCanceledException
                 && !ct.IsCancellationRequested)
             {
-                reason = e is OperationCanceledException ? $"no answer within {options.ConnectTimeout.TotalSeconds:0} s" : e.Message;
+                reason = e is OperationCanceledException ? $"no response within {options.ConnectTimeout.TotalSeconds:0} s" : e.Message;
             }
         }
         throw CoordinationRun.Unreachable(options, reason);
@@ -54,7 +54,7 @@ internal static class FourLetterWord
         return (server[..colon].Trim('[', ']'), int.Parse(server.AsSpan(colon + 1), CultureInfo.InvariantCulture));
     }
 
-    private static async Task<string> AskAsync(string server, CoordinationClientOptions options, string word, CancellationToken ct)
+    private static async Task<string> QueryAsync(string server, CoordinationClientOptions options, string word, CancellationToken ct)
     {
         (string host, int port) = Split(server);
         SslClientAuthenticationOptions? tls = options.Tls;

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Skep.Coordination.Client;
+using Skep.Coordination.Migration;
 using Skep.Jute;
 using Swarmctl.Connection;
 using Swarmctl.Output;
@@ -13,8 +14,8 @@ namespace Swarmctl.Coordination;
 internal static class ReadCommands
 {
     private static readonly Argument<string[]> Words = CommandFactory.Words("PATH");
-    private static readonly Option<bool> Recursive = new("--recursive", "-R") { Description = "Show all descendants, too" };
-    private static readonly Option<bool> WithStat = new("--stat") { Description = "Show the znode's metadata, too" };
+    private static readonly Option<bool> Recursive = new("--recursive", "-R") { Description = "List all descendants" };
+    private static readonly Option<bool> WithStat = new("--stat") { Description = "Also show the znode's metadata" };
 
     public static Command List() => CoordinationRun.Command("ls", "List a znode's children", ListAsync, Words, Recursive, WithStat);
 
@@ -38,11 +39,11 @@ internal static class ReadCommands
         }
         else
         {
-            // All children are requested at once; one that is removed meanwhile is shown without its data.
+            // All children are requested concurrently; one that is removed meanwhile is shown without its data.
             IReadOnlyList<string> children = (await client.GetChildrenAsync(path, ct)).Children;
             Stat?[] stats = stat ? await Task.WhenAll(
-                children.Select(c => client.ExistsAsync(CoordinationRun.Child(path, c), ct))) : new Stat?[children.Count];
-            found.AddRange(children.Select((c, i) => (CoordinationRun.Child(path, c), c, stats[i])));
+                children.Select(c => client.ExistsAsync(TreeWalk.Child(path, c), ct))) : new Stat?[children.Count];
+            found.AddRange(children.Select((c, i) => (TreeWalk.Child(path, c), c, stats[i])));
         }
         found.Sort(static (a, b) => string.CompareOrdinal(a.Path, b.Path));
         Write(run, found, stat);

@@ -14,15 +14,15 @@ internal static class ServerFlags
 
     public static readonly Option<string> Server = new("--server")
     {
-        Description = $"Servers to connect to, host:port[,host:port][/chroot] (default: $SWARM_COORDINATION, the cluster's, or {Default})",
+        Description = $"Servers, host:port[,host:port][/chroot] (default: $SWARM_COORDINATION, discovered from the cluster, or {Default})",
         DefaultValueFactory = static _ => Environment.GetEnvironmentVariable("SWARM_COORDINATION") is { Length: > 0 } given ? given : null!,
         HelpName = "string",
     };
 
     private static readonly Option<string[]> Auth = CommonFlags.List(
-        "--auth", "credentials to log in with, scheme:credentials (e.g. digest:user:password)");
+        "--auth", "Credentials, scheme:credentials (e.g. digest:user:password)");
     private static readonly Option<string> AuthFile = CommonFlags.Text(
-        "--auth-file", "File with credentials to log in with, scheme:credentials on each line");
+        "--auth-file", "File with one scheme:credentials per line");
 
     public static Symbol[] All => [Server, Auth, AuthFile, .. TlsFlags.All];
 
@@ -62,6 +62,6 @@ internal static class ServerFlags
         // The text may contain a password, so the message does not show it.
         return parts is [{ Length: > 0 }, _]
             ? new AuthInfo(parts[0], Encoding.UTF8.GetBytes(parts[1]))
-            : throw new UserException("invalid argument for --auth: expected scheme:credentials, for instance digest:user:password");
+            : throw new UserException("invalid argument for --auth: expected scheme:credentials, for example digest:user:password");
     }
 }

@@ -10,14 +10,14 @@ internal sealed class ListedSession(long id)
 
     public int? TimeoutMs { get; set; }
 
-    /// <summary>The client's address, if it is connected to the server that was asked.</summary>
+    /// <summary>The client's address, if it is connected to the server that was queried.</summary>
     public string? Client { get; set; }
 
     public List<string> Ephemerals { get; } = [];
 }
 
 /// <summary>
-/// Parses the answers to <c>dump</c> and <c>cons</c>, from Skep and from ZooKeeper, whose leaders and followers use different forms.
+/// Parses the responses to <c>dump</c> and <c>cons</c>, from Skep and from ZooKeeper, whose leaders and followers use different forms.
 /// </summary>
 internal static partial class SessionList
 {

@@ -14,12 +14,12 @@ internal static class SessionsCommand
     private static async Task RunAsync(CoordinationRun run, CancellationToken ct)
     {
         CoordinationClientOptions options = await run.OptionsAsync(ct);
-        string? dump = await FourLetterWord.AskAsync(options, "dump", ct);
-        string? connections = await FourLetterWord.AskAsync(options, "cons", ct);
+        string? dump = await FourLetterWord.QueryAsync(options, "dump", ct);
+        string? connections = await FourLetterWord.QueryAsync(options, "cons", ct);
         if (dump is null && connections is null)
         {
             throw new UserException(
-                "the server answers neither `dump` nor `cons`: allow them with swarmd --coordination-words "
+                "the server allows neither `dump` nor `cons`: enable them with swarmd --coordination-words "
                 + "srvr,ruok,isro,mntr,dump,cons (in ZooKeeper: 4lw.commands.whitelist)");
         }
         List<ListedSession> sessions = SessionList.Read(dump ?? "", connections ?? "");

@@ -9,7 +9,7 @@ namespace Swarmctl.Coordination;
 internal static class WatchCommand
 {
     private static readonly Argument<string[]> Words = CommandFactory.Words("PATH");
-    private static readonly Option<bool> Recursive = new("--recursive", "-R") { Description = "Watch all descendants, too" };
+    private static readonly Option<bool> Recursive = new("--recursive", "-R") { Description = "Also watch all descendants" };
     private static readonly Option<ulong> Count = CommonFlags.Count("--count", "Stop after this many events");
 
     public static Command Make() => CoordinationRun.Command(
@@ -24,7 +24,7 @@ internal static class WatchCommand
             path, run.Flags.GetValue(Recursive) ? WatchMode.PersistentRecursive : WatchMode.Persistent, ct: ct);
         if (run.Around.ErrorIsTerminal())
         {
-            run.Around.Error.WriteLine($"Watching {path}; Ctrl-C ends it.");
+            run.Around.Error.WriteLine($"Watching {path}; press Ctrl-C to stop.");
         }
         ulong seen = 0;
         await foreach (WatchedEvent e in events.WithCancellation(ct))

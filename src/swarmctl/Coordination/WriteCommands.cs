@@ -3,6 +3,7 @@ using System.Text;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Coordination.Client;
+using Skep.Coordination.Migration;
 using Skep.Jute;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -12,30 +13,30 @@ namespace Swarmctl.Coordination;
 /// <summary><c>coordination set|create|rm</c>.</summary>
 internal static class WriteCommands
 {
-    // Deletions in progress at the same time; the server processes them in the order in which they were sent.
-    private const int DeletionsUnderWay = 512;
+    // The server processes concurrent deletions in the order in which they were sent.
+    private const int MaxDeletionsInFlight = 512;
 
-    // Other clients may add znodes during the removal; the command does not try for ever.
+    // Other clients may add znodes during the removal; the command limits its retries.
     private const int MaxPasses = 5;
 
     private static readonly Argument<string[]> Path = CommandFactory.Words("PATH");
     private static readonly Argument<string[]> PathAndData = CommandFactory.Words("PATH DATA");
-    private static readonly Option<long> Version = Versioned("Only if the znode has this version");
+    private static readonly Option<long> Version = Versioned("Fail unless the znode has this version");
     private static readonly Option<bool> Sequential = new("--sequential")
     {
         Description = "Append the parent's next sequence number to the name",
     };
     private static readonly Option<bool> Container = new("--container")
     {
-        Description = "Let the server remove the znode some time after its last child is removed",
+        Description = "Create a container znode, which is removed some time after its last child",
     };
     private static readonly Option<string> Ttl = CommonFlags.Text(
-        "--ttl", "Let the server remove the znode once it has had no children and no change for this long (e.g. 10m)", "duration");
+        "--ttl", "Create a TTL znode, which is removed after being childless and unmodified for this long (e.g. 10m)", "duration");
     private static readonly Option<string[]> AclFlag = CommonFlags.List(
-        "--acl", "permissions, scheme:identity:letters of cdrwa (default world:anyone:cdrwa)");
-    private static readonly Option<bool> Parents = new("--parents", "-p") { Description = "Create missing parents, too" };
+        "--acl", "ACL entry, scheme:identity:permissions (default world:anyone:cdrwa)");
+    private static readonly Option<bool> Parents = new("--parents", "-p") { Description = "Create missing parents" };
     private static readonly Option<bool> Ephemeral = new("--ephemeral", "-e") { Hidden = true };
-    private static readonly Option<bool> Recursive = new("--recursive", "-r") { Description = "Remove all descendants, too" };
+    private static readonly Option<bool> Recursive = new("--recursive", "-r") { Description = "Also remove all descendants" };
 
     public static Command Set() => CoordinationRun.Command(
         "set", "Set a znode's data (\"-\" reads it from standard input) and show its new version", SetAsync, PathAndData, Version);
@@ -52,7 +53,7 @@ internal static class WriteCommands
         Sequential,
         Ttl);
 
-    public static Command Remove() => CoordinationRun.Command("rm", "Remove a node", RemoveAsync, Path, Recursive, Version);
+    public static Command Remove() => CoordinationRun.Command("rm", "Remove a znode", RemoveAsync, Path, Recursive, Version);
 
     private static Option<long> Versioned(string description)
     {
@@ -134,7 +135,7 @@ internal static class WriteCommands
         }
         if (all && ReservedZnodes.Holds(path))
         {
-            throw new UserException($"{path} belongs to the servers and cannot be removed recursively; remove its znodes one by one");
+            throw new UserException($"{path} is reserved by the servers and cannot be removed recursively; remove its znodes one by one");
         }
         await using CoordinationClient client = await run.ConnectAsync(ct);
         if (!all)
@@ -166,7 +167,7 @@ internal static class WriteCommands
 
         // Children come before their parents.
         found.RemoveAll(static p => p == "/" || ReservedZnodes.Holds(p));
-        var window = new RequestWindow(DeletionsUnderWay);
+        var window = new RequestWindow(MaxDeletionsInFlight);
         for (int i = found.Count - 1; i >= 0; i--)
         {
             await window.AddAsync(DeleteAsync(client, found[i], ct));
@@ -216,7 +217,7 @@ internal static class WriteCommands
             {
                 if (all.Length + read > JuteFrame.DefaultMaxBytes)
                 {
-                    throw new UserException("standard input holds more than 1 MiB, the most data that a znode can have");
+                    throw new UserException("standard input is larger than 1 MiB, the maximum size of a znode");
                 }
                 all.Write(buffer, 0, read);
             }

@@ -24,13 +24,13 @@ internal static class CaptureCommand
     private static readonly Option<uint> Port = new("--port") { Description = "Only frames from or to this port", HelpName = "uint" };
     private static readonly Option<string> Protocol = new("--protocol")
     {
-        Description = "Only frames of tcp, udp, icmp or arp",
+        Description = "Only frames of this protocol: tcp, udp, icmp or arp",
         HelpName = "string",
         CompletionSources = { "tcp", "udp", "icmp", "arp" },
     };
     private static readonly Option<string> Interface = new("--interface", "-i")
     {
-        Description = "Only frames of this port of the data plane",
+        Description = "Only frames on this data plane port",
         HelpName = "string",
     };
     private static readonly Option<uint> MaxFrameBytes = new("--max-frame-bytes")
@@ -42,7 +42,7 @@ internal static class CaptureCommand
 
     public static Command Make() => DataPlaneRun.Command(
         "capture",
-        "Write received and sent frames to a pcap file",
+        "Capture received and sent frames to a pcap file",
         RunAsync,
         Write,
         Host,
@@ -56,7 +56,7 @@ internal static class CaptureCommand
     {
         string file = run.Flags.GetValue(Write) is { Length: > 0 } given
             ? given
-            : throw new UserException("no output file given: name one with --write, or - for standard output");
+            : throw new UserException("no output file given: specify one with --write, or - for standard output");
         ulong max = run.Flags.GetValue(Count);
         var request = new CaptureRequest
         {
@@ -82,7 +82,7 @@ internal static class CaptureCommand
                     break;
                 }
                 CapturedFrame frame = call.ResponseStream.Current;
-                // The file is created with the first answer, so that a refused request leaves none.
+                // The file is created with the first response, so that a rejected request leaves none.
                 pcap ??= new PcapWriter(OutputFile.OpenForStreaming(file, run.Around));
                 pcap.Write(frame.Data.Span, (int)frame.Length, DateTimeOffset.UnixEpoch.AddTicks((long)frame.UnixNs / 100));
                 (seen, lost) = (seen + 1, frame.Lost);
@@ -95,7 +95,8 @@ internal static class CaptureCommand
         finally
         {
             pcap?.Dispose();
-            run.Around.Error.WriteLine($"{seen:N0} frames captured{(lost > 0 ? $"; {lost:N0} more came too fast to be written" : "")}");
+            run.Around.Error.WriteLine(
+                $"{seen:N0} frames captured{(lost > 0 ? $"; {lost:N0} more were dropped because they arrived too fast" : "")}");
         }
     }
 }

@@ -14,15 +14,15 @@ internal static class DataPlaneCommands
     private static readonly Argument<string[]> File = CommandFactory.Words("FILE");
 
     public static Command All() => CommandFactory.Group(
-        "dataplane", "Manage the data plane: its table of services, its statistics and its network devices",
+        "dataplane", "Manage the data plane: service table, statistics and network devices",
         DataPlaneRun.Command(
-            "apply", "Replace the table of services with the one in a JSON file, or - for standard input", ApplyAsync, File),
+            "apply", "Replace the service table with the one in a JSON file, or - for standard input", ApplyAsync, File),
         CaptureCommand.Make(),
         Demo.DemoCommand.Make(),
         DevicesCommand.All(),
         DataPlaneRun.Command("services", "Show services and backends, with the health and the traffic of each backend", ServicesAsync),
         DataPlaneRun.Command("stats", "Show counters of ports and workers, and why packets were dropped", StatsAsync),
-        DataPlaneRun.Command("table", "Write the current table of services as JSON, in the form that apply reads", TableAsync),
+        DataPlaneRun.Command("table", "Print the current service table as JSON, in the format that apply reads", TableAsync),
         TopCommand.Make());
 
     private static async Task ApplyAsync(DataPlaneRun run, CancellationToken ct)
@@ -43,13 +43,13 @@ internal static class DataPlaneCommands
         {
             throw new UserException(e.Message);
         }
-        ApplyResponse answer = await FollowingAsync(run, table, ct)
+        ApplyResponse response = await FollowingAsync(run, table, ct)
             ?? await run.Client.ApplyAsync(new ApplyRequest { Table = table }, cancellationToken: ct);
-        run.Output.WriteLine(run.Json ? JsonText.Of(answer) : $"table {answer.Version} is in force");
+        run.Output.WriteLine(run.Json ? JsonText.Of(response) : $"table {response.Version} is active");
     }
 
     // A table that has the current version was made from the output of `table`, so it becomes the next version. If another user has applied
-    // one in between, this one is refused. If its content equals the current table, nothing needs to be done.
+    // one in between, this one is rejected. If its content equals the current table, nothing needs to be done.
     private static async Task<ApplyResponse?> FollowingAsync(DataPlaneRun run, DataPlaneTable table, CancellationToken ct)
     {
         if (table.Version == 0 || await run.Client.TableAsync(new TableRequest(), cancellationToken: ct) is not { } inForce

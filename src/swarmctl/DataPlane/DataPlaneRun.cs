@@ -53,8 +53,8 @@ internal sealed class DataPlaneRun(ParseResult flags, Client client)
         catch (RpcException e)
         {
             throw new UserException(ControlConnection.WhyUnreachable(e, socket) is { } why
-                ? $"cannot connect to {socket}: {why}. Is swarmd dataplane running, and is its socket named by "
-                + $"--socket or {SocketVariable}?"
+                ? $"cannot connect to {socket}: {why}. Is swarmd dataplane running, and does "
+                + $"--socket or {SocketVariable} point to its socket?"
                 : e.Status.Detail);
         }
         catch (OperationCanceledException)

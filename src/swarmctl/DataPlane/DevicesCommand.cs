@@ -4,20 +4,20 @@ using Swarmctl.Connection;
 
 namespace Swarmctl.DataPlane;
 
-/// <summary><c>dataplane devices</c>: lists network devices and changes their drivers. It asks no manager.</summary>
+/// <summary><c>dataplane devices</c>: lists network devices and changes their drivers. It needs no manager.</summary>
 internal static class DevicesCommand
 {
     private static readonly Option<bool> Force = new("--force", "-f")
     {
-        Description = "Bind the device even if a route uses it; this can cut the machine off from the network",
+        Description = "Bind the device even if a route uses it; this can disconnect the machine from the network",
     };
     private static readonly Argument<string[]> DriverAndDevices = CommandFactory.Words("DRIVER DEVICE");
     private static readonly Argument<string[]> Devices = CommandFactory.Words("DEVICE");
 
-    /// <summary>The folder that tests use instead of <c>/</c>.</summary>
+    /// <summary>The directory that tests use instead of <c>/</c>.</summary>
     internal static readonly Option<string> Root = new("--root")
     {
-        Description = "Folder to use as the root of the file system",
+        Description = "Directory to use as the root of the file system",
         DefaultValueFactory = _ => "/",
         Hidden = true,
         Recursive = true,
@@ -28,7 +28,7 @@ internal static class DevicesCommand
         Command devices = Make("devices", "Show network devices, their drivers, and other drivers that support them", Show, Root);
         devices.Subcommands.Add(
             Make("bind", "Bind devices to a driver; the data plane can use those bound to vfio-pci", Bind, DriverAndDevices, Force));
-        devices.Subcommands.Add(Make("unbind", "Bind devices to the kernel's own driver again", Unbind, Devices));
+        devices.Subcommands.Add(Make("unbind", "Return devices to their default kernel driver", Unbind, Devices));
         return devices;
     }
 

@@ -24,7 +24,7 @@ internal static class StatsText
             }
             if (s.Backends.Count == 0)
             {
-                table.Line($"{about}\t-\tNO BACKEND\t\t\t\t\tevery packet to it is dropped: give it a backend");
+                table.Line($"{about}\t-\tNO BACKEND\t\t\t\t\tevery packet to it is dropped: add a backend");
             }
         }
         return table;
@@ -84,7 +84,7 @@ internal static class StatsText
         }
         output.WriteLine(
             $"Table {stats.Version}, {stats.Services.Count} services; started {HumanTime.Ago(stats.StartedAt, now)}; "
-            + $"{stats.FirstSeen.Count:N0} clients were new");
+            + $"{stats.FirstSeen.Count:N0} new clients");
         if (stats.FirstSeen.Last.Count > 0)
         {
             output.WriteLine(

@@ -7,12 +7,12 @@ using Text = Spectre.Console.Text;
 
 namespace Swarmctl.DataPlane;
 
-/// <summary><c>dataplane top</c>: lists the clients that send most, live on a terminal.</summary>
+/// <summary><c>dataplane top</c>: lists the top talkers, live on a terminal.</summary>
 internal static class TopCommand
 {
     private static readonly Option<int> Count = new("--count", "-k")
     {
-        Description = "How many clients to show",
+        Description = "Number of clients to show",
         HelpName = "int",
         DefaultValueFactory = _ => 10,
     };
@@ -25,16 +25,16 @@ internal static class TopCommand
     };
     private static readonly Option<bool> SinceStart = new("--since-start")
     {
-        Description = "Count since the data plane started, not only over about the last minute",
+        Description = "Count since the data plane started, instead of over about the last minute",
     };
     private static readonly Option<bool> Once = new("--once")
     {
-        Description = "Print the list once and exit (always so if the output is not a terminal)",
+        Description = "Print the list once and exit (the default if the output is not a terminal)",
     };
     private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
 
     public static Command Make() =>
-        DataPlaneRun.Command("top", "Show the clients that send most, with error bounds", RunAsync, Count, By, SinceStart, Once);
+        DataPlaneRun.Command("top", "Show the top talkers, with error bounds", RunAsync, Count, By, SinceStart, Once);
 
     private static async Task RunAsync(DataPlaneRun run, CancellationToken ct)
     {
@@ -70,7 +70,7 @@ internal static class TopCommand
             while (true)
             {
                 TopTalkers top = await run.Client.TopAsync(request, cancellationToken: ct);
-                live.UpdateTarget(new Text($"{TopText.Of(top, byBytes)}{TopText.Summary(top, byBytes)}\nCtrl-C ends it."));
+                live.UpdateTarget(new Text($"{TopText.Of(top, byBytes)}{TopText.Summary(top, byBytes)}\nPress Ctrl-C to stop."));
                 await Task.Delay(Pace, run.Around.Time, ct);
             }
         });

@@ -3,7 +3,7 @@ using Swarmctl.Output;
 
 namespace Swarmctl.DataPlane;
 
-/// <summary>The list of the clients that send most, as text.</summary>
+/// <summary>The top talkers as text.</summary>
 internal static class TopText
 {
     public static TabText Of(TopTalkers top, bool byBytes)
@@ -15,7 +15,7 @@ internal static class TopText
         foreach (TopTalker t in byBytes ? top.ByBytes : top.ByPackets)
         {
             table.Line(
-                $"{t.Address}\t{Amount(t.AtMost, byBytes)}{Doubt(t, byBytes)}\t{100.0 * t.AtMost / Math.Max(all, 1):0.0} "
+                $"{t.Address}\t{Amount(t.AtMost, byBytes)}{LowerBound(t, byBytes)}\t{100.0 * t.AtMost / Math.Max(all, 1):0.0} "
                 + $"%\t{Amount(t.AtMost / seconds, byBytes)}");
         }
         return table;
@@ -24,16 +24,16 @@ internal static class TopText
     public static string Summary(TopTalkers top, bool byBytes)
     {
         double seconds = Math.Max(top.Window.ToTimeSpan().TotalSeconds, 0.001);
-        return $"{top.Packets:N0} packets, {HumanSize.Of(top.Bytes)} of clients in {seconds:0} s: {top.Packets / seconds:N0} packets "
-            + $"and {HumanSize.Of(top.Bytes / seconds)} a second. "
-            + $"Nobody else sent more than {Amount(byBytes ? top.OthersBytesAtMost : top.OthersPacketsAtMost, byBytes)}."
+        return $"{top.Packets:N0} packets, {HumanSize.Of(top.Bytes)} from clients in {seconds:0} s: {top.Packets / seconds:N0} packets "
+            + $"and {HumanSize.Of(top.Bytes / seconds)} per second. "
+            + $"No other client sent more than {Amount(byBytes ? top.OthersBytesAtMost : top.OthersPacketsAtMost, byBytes)}."
             + (top.SampledPackets == 0
                 ? ""
                 : $" The data plane was busy, so it sampled {100.0 * top.SampledPackets / Math.Max(top.Packets, 1):0} % of the packets, "
-                + "one in eight: the numbers are right for all but 3 of 1,000 clients.");
+                + "one in eight: the numbers are accurate for all but 3 of 1,000 clients.");
     }
 
     private static string Amount(double amount, bool bytes) => bytes ? HumanSize.Of(amount) : $"{amount:N0}";
 
-    private static string Doubt(TopTalker t, bool bytes) => t.AtLeast == t.AtMost ? "" : $" (at least {Amount(t.AtLeast, bytes)})";
+    private static string LowerBound(TopTalker t, bool bytes) => t.AtLeast == t.AtMost ? "" : $" (at least {Amount(t.AtLeast, bytes)})";
 }

@@ -7,9 +7,9 @@ using Swarmctl.Output;
 namespace Swarmctl.Files;
 
 /// <summary>
-/// Writes the file that a command saves something in. A regular file is replaced as a whole or not at all: a temporary file beside it is
-/// written, synced and renamed, and then the folder is synced. The new file keeps the mode and owner of the old one. A symbolic link stays,
-/// and the file it points to is replaced. Devices, pipes and open descriptors (<c>/dev/stdout</c>, or <c>-</c>) are written to directly.
+/// Writes a command's output file. A regular file is replaced atomically: a temporary file beside it is written, synced and renamed, and
+/// then the directory is synced. The new file keeps the mode and owner of the old one. A symbolic link stays, and the file it points to is
+/// replaced. Devices, pipes and open descriptors (<c>/dev/stdout</c>, or <c>-</c>) are written to directly.
 /// </summary>
 internal static class OutputFile
 {
@@ -23,16 +23,16 @@ internal static class OutputFile
     private const int MaxLinks = 40;
 
     /// <summary>Refuses to replace a file without permission.</summary>
-    /// <exception cref="UserException">The file exists already, or the path is a folder.</exception>
+    /// <exception cref="UserException">The file exists already, or the path is a directory.</exception>
     public static void CheckFree(string path, bool replace)
     {
         if (Directory.Exists(path))
         {
-            throw new UserException($"{path} is a directory; name a file in it");
+            throw new UserException($"{path} is a directory; specify a file in it");
         }
         if (!replace && Descriptor(path) is null && FileStatus.Of(path) is { Type: FileType.Regular })
         {
-            throw new UserException($"{path} exists already; name another file, or replace it with --force");
+            throw new UserException($"{path} already exists; specify another file, or overwrite it with --force");
         }
     }
 
@@ -45,7 +45,6 @@ internal static class OutputFile
         }).GetAwaiter().GetResult();
 
     /// <summary>Writes the file.</summary>
-    /// <param name="path">The path of the file.</param>
     /// <param name="mode">The mode of a new file.</param>
     /// <param name="replace">Whether a regular file may be replaced.</param>
     /// <param name="around">
@@ -95,7 +94,7 @@ internal static class OutputFile
             }
             path = Path.Combine(directory, target);
         }
-        throw new IOException("too many symbolic links follow each other");
+        throw new IOException("too many levels of symbolic links");
     }
 
     private static async Task<long> ReplaceAsync(string path, UnixFileMode mode, bool replace, Func<Stream, Task> write)
@@ -120,7 +119,7 @@ internal static class OutputFile
                 await write(file);
                 if (old is { } before)
                 {
-                    HandOn(before, file.SafeFileHandle);
+                    CopyPermissions(before, file.SafeFileHandle);
                 }
                 file.Flush(flushToDisk: true);
                 size = file.Length;
@@ -138,7 +137,7 @@ internal static class OutputFile
 
     // Only root can change a file's owner. If the group cannot be kept, its permissions are removed, because they were meant for the old
     // group.
-    private static void HandOn(FileStatus old, SafeFileHandle file)
+    private static void CopyPermissions(FileStatus old, SafeFileHandle file)
     {
         bool groupKept = Posix.ChangeOwner(file, old.User, old.Group) || Posix.ChangeOwner(file, Posix.Same, old.Group);
         File.SetUnixFileMode(file, groupKept ? old.Mode : old.Mode & ~GroupBits);

@@ -13,13 +13,13 @@ internal static class AttachCommand
     private static readonly Argument<string[]> Words = CommandFactory.Words("service or task");
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(3);
 
-    // After the loss of the leading manager, the others take a while to learn what has become of the task.
+    // After the loss of the leader, the others take a while to learn what has become of the task.
     private static readonly TimeSpan LossTimeout = TimeSpan.FromSeconds(15);
 
     public static Command Make() => CommandFactory.Make(
         "attach",
-        "Show the windows of a service: on this screen until interrupted, when most of its programs end; or in a browser, if it was "
-            + "created with --gui browser",
+        "Show a service's windows on this display, or in a browser if it was created with --gui browser. On this display, most "
+            + "applications exit when the command is interrupted",
         RunAsync,
         [Words, .. ScreenFlags.All]);
 
@@ -31,7 +31,7 @@ internal static class AttachCommand
         if (task.ServiceAnnotations?.Labels.TryGetValue(DisplayLabel.OfService, out kind) != true)
         {
             throw new UserException(
-                $"{name} has no windows: create its service with --gui window, or start a program with 'swarmctl gui run'");
+                $"{name} has no windows: create its service with --gui window, or start an application with 'swarmctl gui run'");
         }
         if (kind == DisplayLabel.Browser)
         {
@@ -41,20 +41,20 @@ internal static class AttachCommand
         using UserDisplay display = await ScreenFlags.OpenDisplayAsync(s, ct);
         while (true)
         {
-            s.Errors.WriteLine($"Showing {ObjectNames.ServiceAndSlot(task)}; interrupt to end, which closes its windows");
+            s.Errors.WriteLine($"Showing {ObjectNames.ServiceAndSlot(task)}; press Ctrl-C to stop and close its windows");
             ViewerEnd end = await ScreenFlags.ShowAsync(s, display, task, ct);
             ct.ThrowIfCancellationRequested();
-            if (!await TaskWatch.EndsWithinAsync(s, task.Id, end.IsCutOff ? LossTimeout : EndTimeout, ct))
+            if (!await TaskWatch.EndsWithinAsync(s, task.Id, end.IsDisconnected ? LossTimeout : EndTimeout, ct))
             {
-                if (!end.IsCutOff)
+                if (!end.IsDisconnected)
                 {
                     throw new UserException(end.Reason);
                 }
                 continue;
             }
-            s.Errors.WriteLine($"{ObjectNames.ServiceAndSlot(task)} has ended; waiting for its successor");
+            s.Errors.WriteLine($"{ObjectNames.ServiceAndSlot(task)} has ended; waiting for its replacement");
             task = await TaskWatch.NextRunningAsync(s, task, ct)
-                ?? throw new UserException($"{name} has ended, and nothing takes its place");
+                ?? throw new UserException($"{name} has ended and has no replacement");
         }
     }
 }

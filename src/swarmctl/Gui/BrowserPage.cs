@@ -13,10 +13,8 @@ namespace Swarmctl.Gui;
 /// Serves a page on this machine's loopback that shows a task's display. Other users of the machine can reach the port, so the page opens
 /// only by a link that works once, and then for that browser.
 /// </summary>
-/// <param name="s">The command.</param>
-/// <param name="taskId">The task.</param>
 /// <param name="compresses">Whether the task's node compresses the picture.</param>
-/// <param name="sharesClipboard">Whether the programs may use the user's clipboard.</param>
+/// <param name="sharesClipboard">Whether the applications may use the user's clipboard.</param>
 internal sealed class BrowserPage(Session s, string taskId, string title, bool compresses, bool sharesClipboard)
 {
     private const string Cookie = "skep-display";
@@ -32,14 +30,14 @@ internal sealed class BrowserPage(Session s, string taskId, string title, bool c
     public async Task RunAsync(CancellationToken ct)
     {
         using HttpListener listener = Listen();
-        s.Output.WriteLine($"Open {_origin}/?link={_link} in a browser; interrupt to end");
+        s.Output.WriteLine($"Open {_origin}/?link={_link} in a browser; press Ctrl-C to stop");
         s.Output.Flush();
         await using CancellationTokenRegistration stopping = ct.Register(listener.Stop);
         while (!ct.IsCancellationRequested)
         {
             try
             {
-                _ = AnswerAsync(await listener.GetContextAsync(), ct);
+                _ = RespondAsync(await listener.GetContextAsync(), ct);
             }
             catch (Exception e) when (e is HttpListenerException or ObjectDisposedException && ct.IsCancellationRequested)
             {
@@ -52,7 +50,7 @@ internal sealed class BrowserPage(Session s, string taskId, string title, bool c
     {
         using Stream resource = typeof(BrowserPage).Assembly.GetManifestResourceStream(name)
             ?? throw new UserException(
-                "this swarmctl was built without its page for browsers: install Node.js and build it again");
+                "this swarmctl was built without its browser viewer: install Node.js and build it again");
         using var bytes = new MemoryStream();
         resource.CopyTo(bytes);
         return bytes.ToArray();
@@ -73,19 +71,19 @@ internal sealed class BrowserPage(Session s, string taskId, string title, bool c
             }
             catch (HttpListenerException) when (port < FirstPort + (2 * PortCount))
             {
-                ((IDisposable)listener).Dispose(); // another program has the port
+                ((IDisposable)listener).Dispose(); // the port is in use
             }
         }
     }
 
-    private async Task AnswerAsync(HttpListenerContext context, CancellationToken ct)
+    private async Task RespondAsync(HttpListenerContext context, CancellationToken ct)
     {
         HttpListenerRequest request = context.Request;
         try
         {
             if (!IsAllowed(context))
             {
-                const string Used = "This link has been used, or is of an earlier command. Run the command again for another.\n";
+                const string Used = "This link has been used, or belongs to an earlier command. Run the command again for a new one.\n";
                 await SendAsync(context, HttpStatusCode.Forbidden, "text/plain", Encoding.UTF8.GetBytes(Used));
                 return;
             }

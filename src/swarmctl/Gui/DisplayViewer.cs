@@ -11,22 +11,20 @@ using Swarmctl.Tasks;
 namespace Swarmctl.Gui;
 
 /// <summary>Shows the windows of a task on the user's screen, for as long as the task runs.</summary>
-/// <param name="s">The command.</param>
 /// <param name="display">The user's screen.</param>
-/// <param name="taskId">The task.</param>
-/// <param name="takesOver">Whether to end another viewer.</param>
-/// <param name="compresses">Whether the task's node compresses what the programs send.</param>
-/// <param name="isFar">Whether an answer takes long.</param>
+/// <param name="takesOver">Whether to disconnect another viewer.</param>
+/// <param name="compresses">Whether the task's node compresses the X11 traffic.</param>
+/// <param name="isFar">Whether the round-trip time is high.</param>
 internal sealed class DisplayViewer(Session s, UserDisplay display, string taskId, bool takesOver, bool compresses, bool isFar)
     : IDisposable
 {
-    // A program waits for its connection only where none is ready. Chromium opens four at once.
+    // An application waits for a connection only if none is ready. Chromium opens four concurrently.
     private const int ReadyConnections = 4;
 
-    // X servers take 256.
+    // X servers accept 256 connections.
     private const int MaxConnections = 128;
 
-    /// <summary>What others are told of who looks.</summary>
+    /// <summary>The viewer's name in <c>gui ls</c>.</summary>
     public static string UserHere => $"{Environment.UserName}@{Environment.MachineName}";
 
     private static readonly TimeSpan LastWords = TimeSpan.FromMilliseconds(500);
@@ -45,7 +43,7 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
             open.RemoveAll(static c => c.IsCompleted);
             if (open.Count >= MaxConnections)
             {
-                // The rest of the server's places are for the user's own programs.
+                // The server's remaining connections are left to local applications.
                 await Task.WhenAny([.. open, _end.Task]);
                 continue;
             }
@@ -57,7 +55,7 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
             }
         }
 
-        // What programs draw at their end is still on its way.
+        // The applications' last output may still be in flight.
         await Task.WhenAny(Task.WhenAll(open), Task.Delay(LastWords, s.Time, ct));
         await ending.CancelAsync();
         await Task.WhenAll(open).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -118,25 +116,25 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
 
     private async Task ShowAsync(TaskChannel channel, ClientHello program, CancellationToken ct)
     {
-        (NetworkStream server, byte[] answer) = await display.ConnectAsync(program, ct);
+        (NetworkStream server, byte[] response) = await display.ConnectAsync(program, ct);
         await using (server)
         {
-            var hello = ServerHello.Parse(answer, program.IsBigEndian);
+            var hello = ServerHello.Parse(response, program.IsBigEndian);
             if (hello.Refusal is not null)
             {
-                await channel.SendAsync(answer, ct);
+                await channel.SendAsync(response, ct);
                 return;
             }
             display.Own.Add(hello.IdBase);
             try
             {
-                await channel.SendAsync(answer, ct);
+                await channel.SendAsync(response, ct);
                 PromptSocket.TryMake(server.Socket);
                 using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
                 var transfers = new SelectionTransfers();
-                Task answers = SendAnswersAsync(channel, server, program.IsBigEndian, transfers, ending.Token);
+                Task responses = SendRepliesAsync(channel, server, program.IsBigEndian, transfers, ending.Token);
                 Task requests = SendRequestsAsync(channel, server, program.IsBigEndian, transfers, ending.Token);
-                await (await Task.WhenAny(answers, requests));
+                await (await Task.WhenAny(responses, requests));
                 await ending.CancelAsync();
             }
             finally
@@ -146,7 +144,7 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
         }
     }
 
-    private async Task SendAnswersAsync(
+    private async Task SendRepliesAsync(
         TaskChannel channel, NetworkStream server, bool isBigEndian, SelectionTransfers transfers, CancellationToken ct)
     {
         if (display.Guard is not { } guard)
@@ -194,5 +192,5 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
 
 /// <summary>Why a viewer ended.</summary>
 /// <param name="Reason">The reason, for the user.</param>
-/// <param name="IsCutOff">Whether the connection to the managers broke. Then the task may go on.</param>
-internal sealed record ViewerEnd(string Reason, bool IsCutOff);
+/// <param name="IsDisconnected">Whether the connection to the managers was lost. The task may then still be running.</param>
+internal sealed record ViewerEnd(string Reason, bool IsDisconnected);

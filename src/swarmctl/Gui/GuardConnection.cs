@@ -8,8 +8,8 @@ using Skep.Display.Filter;
 namespace Swarmctl.Gui;
 
 /// <summary>
-/// A connection of our own to the user's X server. It learns what the filter needs to know, and later says who has the keyboard (source of
-/// requests and answers: X Window System Protocol, appendix B).
+/// A connection of our own to the user's X server. It learns what the filter needs to know, and later reports the keyboard focus (source of
+/// requests and replies: X Window System Protocol, appendix B).
 /// </summary>
 internal sealed class GuardConnection : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class GuardConnection : IDisposable
     private const uint PointerRoot = 1;
     private const int ResponseBytes = 32;
     private const byte Error = 0;
-    private const byte Answer = 1;
+    private const byte Reply = 1;
     private const byte GenericEvent = 35;
 
     private readonly NetworkStream _stream;
@@ -36,9 +36,9 @@ internal sealed class GuardConnection : IDisposable
     public ServerFacts Facts { get; private set; } = null!;
 
     /// <param name="stream">A connection that the server has accepted; little-endian.</param>
-    /// <param name="server">The server's answer to it.</param>
+    /// <param name="server">The server's reply to it.</param>
     /// <param name="own">The task's resources.</param>
-    /// <param name="sharesClipboard">Whether the task's programs may use the user's clipboard.</param>
+    /// <param name="sharesClipboard">Whether the task's applications may use the user's clipboard.</param>
     public static GuardConnection Open(NetworkStream stream, ServerHello server, OwnResources own, bool sharesClipboard)
     {
         var guard = new GuardConnection(stream, server, own);
@@ -53,10 +53,10 @@ internal sealed class GuardConnection : IDisposable
         var extensions = new Dictionary<string, byte>();
         foreach (string name in ExtensionRules.Names)
         {
-            byte[] answer = Ask(98, 0, Text(name));
-            if (answer[8] != 0)
+            byte[] response = Request(98, 0, Text(name));
+            if (response[8] != 0)
             {
-                extensions[name] = answer[9];
+                extensions[name] = response[9];
             }
         }
         uint[] clipboard = [Primary, Secondary, Atom("CLIPBOARD")];
@@ -79,9 +79,9 @@ internal sealed class GuardConnection : IDisposable
         };
     }
 
-    private uint Atom(string name) => BinaryPrimitives.ReadUInt32LittleEndian(Ask(16, 0, Text(name)).AsSpan(8));
+    private uint Atom(string name) => BinaryPrimitives.ReadUInt32LittleEndian(Request(16, 0, Text(name)).AsSpan(8));
 
-    private uint OwnerOf(uint selection) => BinaryPrimitives.ReadUInt32LittleEndian(Ask(23, 0, Number(selection)).AsSpan(8));
+    private uint OwnerOf(uint selection) => BinaryPrimitives.ReadUInt32LittleEndian(Request(23, 0, Number(selection)).AsSpan(8));
 
     // An input-only window of 1 pixel that is never mapped.
     private uint CreateHiddenWindow()
@@ -110,7 +110,7 @@ internal sealed class GuardConnection : IDisposable
                 Send(53, (byte)screen.Depth, [.. Number(_black), .. Number(screen.Root), .. Number(size)]);
                 Send(55, 0, [.. Number(context), .. Number(_black), .. Number(0)]);
                 Send(70, 0, [.. Number(_black), .. Number(context), .. Number(0), .. Number(size)]);
-                Ask(43, 0, []); // the server has done it
+                Request(43, 0, []); // the server has done it
             }
             return _black;
         }
@@ -122,13 +122,13 @@ internal sealed class GuardConnection : IDisposable
         {
             try
             {
-                uint focus = BinaryPrimitives.ReadUInt32LittleEndian(Ask(43, 0, []).AsSpan(8));
+                uint focus = BinaryPrimitives.ReadUInt32LittleEndian(Request(43, 0, []).AsSpan(8));
                 if (focus != PointerRoot && !Facts.Roots.Contains(focus))
                 {
                     return _own.Owns(focus);
                 }
                 // Without a window manager, the window under the pointer has the keyboard.
-                byte[] pointer = Ask(38, 0, Number(Facts.Roots[0]));
+                byte[] pointer = Request(38, 0, Number(Facts.Roots[0]));
                 return _own.Owns(BinaryPrimitives.ReadUInt32LittleEndian(pointer.AsSpan(12)));
             }
             catch (IOException)
@@ -163,25 +163,25 @@ internal sealed class GuardConnection : IDisposable
         _stream.Write(request);
     }
 
-    private byte[] Ask(byte opcode, byte data, byte[] body)
+    private byte[] Request(byte opcode, byte data, byte[] body)
     {
         Send(opcode, data, body);
-        byte[] answer = new byte[ResponseBytes];
+        byte[] response = new byte[ResponseBytes];
         while (true)
         {
-            _stream.ReadExactly(answer);
-            if (answer[0] == Error)
+            _stream.ReadExactly(response);
+            if (response[0] == Error)
             {
-                throw new IOException($"the X server refuses request {opcode} with error {answer[1]}");
+                throw new IOException($"the X server rejected request {opcode} with error {response[1]}");
             }
-            if (answer[0] is Answer or GenericEvent)
+            if (response[0] is Reply or GenericEvent)
             {
-                // None of these answers has more than its fixed part, which is all that is read of it.
-                _stream.ReadExactly(new byte[BinaryPrimitives.ReadInt32LittleEndian(answer.AsSpan(4)) * 4]);
+                // None of these replies has more than its fixed part, which is all that is read of it.
+                _stream.ReadExactly(new byte[BinaryPrimitives.ReadInt32LittleEndian(response.AsSpan(4)) * 4]);
             }
-            if (answer[0] == Answer)
+            if (response[0] == Reply)
             {
-                return answer;
+                return response;
             }
         }
     }

@@ -8,15 +8,15 @@ using Swarmctl.Output;
 
 namespace Swarmctl.Gui;
 
-/// <summary><c>swarmctl gui …</c>: programs that run in the cluster, with their windows on the user's own screen.</summary>
+/// <summary><c>swarmctl gui …</c>: GUI applications that run in the cluster, with their windows on the user's own screen.</summary>
 internal static class GuiCommands
 {
     public const string Name = "gui";
 
     public static Command All() => CommandFactory.Group(
-        Name, "Programs of the cluster with their windows on this screen",
+        Name, "Run GUI applications in the cluster and show their windows locally",
         AttachCommand.Make(),
-        CommandFactory.Make("ls", "List services with windows, and who looks at them", ListAsync),
+        CommandFactory.Make("ls", "List GUI services and their viewers", ListAsync),
         RunCommand.Make());
 
     private static async Task ListAsync(Session s, CancellationToken ct)

@@ -30,12 +30,12 @@ internal static partial class RunCommand
 
     private static readonly Option<bool> Browser = new("--browser")
     {
-        Description = "Show the windows in a browser instead, which needs no X server here",
+        Description = "Show the windows in a browser (needs no local X server)",
     };
 
     public static Command Make() => CommandFactory.Make(
         Name,
-        "Run a program in the cluster with its windows on this screen; with --runtime process it needs no image",
+        "Run a GUI application in the cluster and show it on this display. With --runtime process it needs no image",
         RunAsync,
         [
             Words, Browser, .. ScreenFlags.All, F.Runtime, F.Name, F.Env.All, F.EnvFile, F.User, F.Dir, F.Mount.All, F.Bind, F.Volume,
@@ -126,11 +126,11 @@ internal static partial class RunCommand
         if (display is not null)
         {
             ViewerEnd end = await ScreenFlags.ShowAsync(s, display, task, ct);
-            if (end.IsCutOff && !ct.IsCancellationRequested)
+            if (end.IsDisconnected && !ct.IsCancellationRequested)
             {
                 s.Around.Warn(
-                    "the windows have closed because the connection to the task was cut. That happens when swarmd restarts on the task's "
-                    + "node or on the leading manager, when the network fails, and with --take-over elsewhere. The programs of a service "
+                    "the windows have closed because the connection to the task was lost. That happens when swarmd restarts on the task's "
+                    + "node or on the leader, when the network fails, and with --take-over elsewhere. The applications of a service "
                     + "with --gui browser survive all of these");
             }
             return end.Reason;
@@ -160,7 +160,7 @@ internal static partial class RunCommand
         }
     }
 
-    // Those of runs whose command was lost with its machine. Managers of version 0.2.0 do not remove them.
+    // Services left behind when a client machine was lost. Managers of version 0.2.0 do not remove them.
     private static async Task RemoveLeftoversAsync(Session s, CancellationToken ct)
     {
         var filter = new ListServicesRequest { Filters = new() { Labels = { [DisplayLabel.OfRun] = DisplayViewer.UserHere } } };

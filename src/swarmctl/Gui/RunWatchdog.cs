@@ -4,7 +4,7 @@ namespace Swarmctl.Gui;
 
 /// <summary>
 /// Removes the service of <c>gui run</c> if the command is killed: a shell waits on a pipe that closes with this process. Unlike a lease,
-/// it leaves the program alone while the command is only suspended or its network is away.
+/// it leaves the program alone while the command is only suspended or disconnected.
 /// </summary>
 internal sealed class RunWatchdog : IDisposable
 {
@@ -17,7 +17,6 @@ internal sealed class RunWatchdog : IDisposable
 
     /// <summary>Starts to watch; null on a system without a shell.</summary>
     /// <param name="socket">How the command reaches the managers.</param>
-    /// <param name="serviceId">The service.</param>
     public static RunWatchdog? Start(string socket, string serviceId)
     {
         if (!File.Exists(Shell) || Environment.ProcessPath is not { } binary)

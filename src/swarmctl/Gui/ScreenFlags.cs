@@ -6,27 +6,27 @@ using Swarmctl.Connection;
 
 namespace Swarmctl.Gui;
 
-/// <summary>The flags that say what a task's programs may do on the user's screen.</summary>
+/// <summary>The flags that control what a task's applications may do on the user's display.</summary>
 internal static class ScreenFlags
 {
     private static readonly Option<bool> Compress = new("--compress")
     {
-        Description = "Compress what the programs draw (default: if they run on another machine)",
+        Description = "Compress the X11 traffic (default: if the task runs on another machine)",
     };
 
     private static readonly Option<bool> NoClipboard = new("--no-clipboard")
     {
-        Description = "Keep the clipboard from the programs, and theirs from the desktop",
+        Description = "Do not share the clipboard in either direction",
     };
 
     private static readonly Option<bool> TakeOver = new("--take-over")
     {
-        Description = "Show the windows here although somebody else looks at them; they close there",
+        Description = "Disconnect the current viewer and show the windows here",
     };
 
     private static readonly Option<bool> Trust = new("--trust")
     {
-        Description = "Let the programs do anything on the screen: read every key and window, and type",
+        Description = "Give the applications full access to the display: they can read all keystrokes and windows, and send input",
     };
 
     private static readonly TimeSpan LongRoundTrip = TimeSpan.FromMilliseconds(20);
@@ -54,7 +54,7 @@ internal static class ScreenFlags
         await page.RunAsync(ct);
     }
 
-    // A program waits some hundred times for the screen before its window is there.
+    // An application needs several hundred round trips before its window appears.
     private static async Task<bool> IsFarAsync(Session s, SwarmTask task, CancellationToken ct)
     {
         TimeSpan shortest = TimeSpan.MaxValue;
@@ -69,8 +69,8 @@ internal static class ScreenFlags
         if (isFar && node?.Description?.Engine?.Labels.ContainsKey(DisplayLabel.OfFarNode) != true)
         {
             s.Errors.WriteLine(
-                $"An answer takes {shortest.TotalMilliseconds:0} ms, so windows will open slowly. Install nxagent on "
-                + $"{node?.Description?.Hostname} to change that");
+                $"The round-trip time is {shortest.TotalMilliseconds:0} ms, so windows will open slowly. Install nxagent on "
+                + $"{node?.Description?.Hostname} to speed this up");
         }
         return isFar;
     }

@@ -23,7 +23,7 @@ internal static class TaskWatch
         }
     }
 
-    /// <summary>The first task of a service, once it runs or has ended. Says what it waits for.</summary>
+    /// <summary>The first task of a service, once it runs or has ended. Prints what it waits for.</summary>
     public static async Task<SwarmTask> FirstAsync(Session s, string serviceId, CancellationToken ct)
     {
         string said = "";
@@ -45,7 +45,7 @@ internal static class TaskWatch
         }
     }
 
-    /// <summary>The task that takes the place of another, once it runs; null if none will.</summary>
+    /// <summary>The task that replaces another, once it runs; null if none will.</summary>
     public static async Task<SwarmTask?> NextRunningAsync(Session s, SwarmTask ended, CancellationToken ct)
     {
         while (true)
@@ -83,8 +83,8 @@ internal static class TaskWatch
     }
 
     /// <summary>
-    /// Whether a task ends soon. Its viewer ends a moment before the managers know that the program has. Managers that choose a leader are
-    /// asked again.
+    /// Whether a task ends soon. Its viewer ends a moment before the managers know that the program has. The request is retried during a
+    /// leader election.
     /// </summary>
     public static async Task<bool> EndsWithinAsync(Session s, string id, TimeSpan timeout, CancellationToken ct)
     {
@@ -101,7 +101,7 @@ internal static class TaskWatch
             catch (RpcException e)
                 when (e.StatusCode == StatusCode.Unavailable && ControlConnection.Unreachable(e, s.Connection.Socket) is null)
             {
-                // The manager here answers, and none leads.
+                // The local manager responds, but there is no leader.
             }
             await Task.Delay(Pause, s.Time, ct);
         }

@@ -25,8 +25,8 @@ internal sealed class UserDisplay : IDisposable
     public OwnResources Own { get; private set; } = null!;
 
     /// <summary>Finds the user's X server and tries it.</summary>
-    /// <param name="around">Has the variables that say where it is.</param>
-    /// <param name="isTrusted">Whether the task's programs may do everything on the screen.</param>
+    /// <param name="around">Provides the environment variables that locate it.</param>
+    /// <param name="isTrusted">Whether the task's applications have full access to the display.</param>
     /// <param name="sharesClipboard">Whether they may use the clipboard.</param>
     /// <exception cref="UserException">There is none, or it refuses; the message says what to do.</exception>
     public static async Task<UserDisplay> OpenAsync(CommandEnvironment around, bool isTrusted, bool sharesClipboard, CancellationToken ct)
@@ -54,8 +54,8 @@ internal sealed class UserDisplay : IDisposable
                 await File.ReadAllBytesAsync(cookieFile, ct), Dns.GetHostName(), address.Number)
             : null;
         var display = new UserDisplay(name, address, cookieFile, cookie);
-        (NetworkStream stream, byte[] answer) = await display.ConnectAsync(new ClientHello(false, "", default), ct);
-        var server = ServerHello.Parse(answer, isBigEndian: false);
+        (NetworkStream stream, byte[] response) = await display.ConnectAsync(new ClientHello(false, "", default), ct);
+        var server = ServerHello.Parse(response, isBigEndian: false);
         if (server.Refusal is { } reason)
         {
             await stream.DisposeAsync();
@@ -74,9 +74,9 @@ internal sealed class UserDisplay : IDisposable
     }
 
     /// <summary>Opens a connection for a program, with the user's cookie in place of the program's.</summary>
-    /// <returns>The connection, and the server's answer, which may be a refusal.</returns>
+    /// <returns>The connection, and the server's reply, which may be a rejection.</returns>
     /// <exception cref="UserException">The server cannot be reached.</exception>
-    public async Task<(NetworkStream Stream, byte[] Answer)> ConnectAsync(ClientHello program, CancellationToken ct)
+    public async Task<(NetworkStream Stream, byte[] Reply)> ConnectAsync(ClientHello program, CancellationToken ct)
     {
         var stream = new NetworkStream(await ReachAsync(ct), ownsSocket: true);
         try
@@ -85,10 +85,10 @@ internal sealed class UserDisplay : IDisposable
             await stream.WriteAsync(hello.ToBytes(), ct);
             byte[] header = new byte[ServerHello.HeaderBytes];
             await stream.ReadExactlyAsync(header, ct);
-            byte[] answer = new byte[ServerHello.LengthOf(header, program.IsBigEndian)];
-            header.CopyTo(answer, 0);
-            await stream.ReadExactlyAsync(answer.AsMemory(header.Length), ct);
-            return (stream, answer);
+            byte[] response = new byte[ServerHello.LengthOf(header, program.IsBigEndian)];
+            header.CopyTo(response, 0);
+            await stream.ReadExactlyAsync(response.AsMemory(header.Length), ct);
+            return (stream, response);
         }
         catch (IOException e)
         {
@@ -100,9 +100,9 @@ internal sealed class UserDisplay : IDisposable
     public void Dispose() => Guard?.Dispose();
 
     private string WhyRefused(string reason) => _cookie is null
-        ? $"the X server at {_name} refuses this user: {reason}. There is no cookie for it in {_cookieFile}; run this as the user of the "
+        ? $"the X server at {_name} rejected this user: {reason}. There is no cookie for it in {_cookieFile}; run this as the user of the "
             + "desktop"
-        : $"the X server at {_name} refuses the cookie in {_cookieFile}: {reason}. It may be of an earlier session; log in again";
+        : $"the X server at {_name} rejected the cookie in {_cookieFile}: {reason}. It may be from an earlier session; log in again";
 
     private async Task<Socket> ReachAsync(CancellationToken ct)
     {
@@ -119,7 +119,7 @@ internal sealed class UserDisplay : IDisposable
         catch (SocketException e)
         {
             string reason = _address.Path is { } path ? $"{path}: {ControlConnection.WhyRefused(e, path)}" : e.Message;
-            throw new UserException($"there is no X server at {_name} ({reason}); start it, or set DISPLAY to the one that runs");
+            throw new UserException($"there is no X server at {_name} ({reason}); start it, or set DISPLAY to a running server");
         }
     }
 }

@@ -24,13 +24,13 @@ internal static class NetworkCommands
     private static readonly Option<string[]> Label = CommonFlags.NewLabel();
     private static readonly Option<bool> Attachable = new("--attachable")
     {
-        Description = "Let containers that are not tasks join the network",
+        Description = "Allow standalone containers to attach to the network",
     };
     private static readonly Option<bool> Internal = new("--internal")
     {
-        Description = "Restrict access between the network and the outside",
+        Description = "Restrict external access to the network",
     };
-    private static readonly Option<bool> Ipv6 = new("--ipv6") { Description = "Give tasks IPv6 addresses, too" };
+    private static readonly Option<bool> Ipv6 = new("--ipv6") { Description = "Enable IPv6 networking" };
 
     public static Command All() => CommandFactory.Group(
         "network", "Network management",
@@ -68,7 +68,7 @@ internal static class NetworkCommands
         };
         if (s.Has(Driver) || s.Has(Opts))
         {
-            // Managers refuse options without a driver's name; this is the driver that they use by default.
+            // Managers reject options without a driver's name; this is the driver that they use by default.
             spec.DriverConfig = new() { Name = s.Flags.GetValue(Driver) ?? "overlay", Options = { s.Labels(Opts) } };
         }
         spec.Ipam = Ipam(s);
@@ -85,7 +85,7 @@ internal static class NetworkCommands
         {
             return gateways.Count + ranges.Count == 0
                 ? (s.Has(IpamDriver) ? new() { Driver = new() { Name = s.Flags.GetValue(IpamDriver) } } : null)
-                : throw new UserException("--gateway and --ip-range need --subnet: name the subnet that they are in");
+                : throw new UserException("--gateway and --ip-range need --subnet: specify the subnet that contains them");
         }
         var options = new IPAMOptions { Driver = new() { Name = s.Has(IpamDriver) ? s.Flags.GetValue(IpamDriver) : "default" } };
         foreach (string text in subnets)
@@ -108,7 +108,7 @@ internal static class NetworkCommands
             .Concat(ranges.Except(options.Configs.Select(c => c.Range))).FirstOrDefault();
         return lost is null
             ? options
-            : throw new UserException($"{lost} is in none of the given subnets, or its subnet has an address for this already");
+            : throw new UserException($"{lost} is in none of the given subnets, or its subnet already has one");
     }
 
     private static async Task ListAsync(Session s, CancellationToken ct)

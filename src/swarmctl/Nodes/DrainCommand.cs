@@ -16,7 +16,7 @@ internal static class DrainCommand
 {
     private static readonly Argument<string[]> Words = CommandFactory.Words("node ID");
     private static readonly Option<string> Deadline = CommonFlags.Text(
-        "--deadline", "stop the tasks that have not moved after this time (default 10m; 0 stops all at once)", "duration");
+        "--deadline", "Stop the tasks that have not moved after this time (default 10m; 0 stops all immediately)", "duration");
     private static readonly Option<bool> Detach = FollowFlags.DetachUntil("the node's tasks have stopped and their replacements run");
 
     public static Command Make() => CommandFactory.Make("drain", "Drain a node", RunAsync, Words, Deadline, Detach, FollowFlags.Timeout);
@@ -63,7 +63,7 @@ internal static class DrainCommand
             select new MovedTask(task, onlyStops ? MoveKind.Stop : MoveKind.Drain, drain.StartedAt);
     }
 
-    // Docker's managers and those of earlier releases do not know the call, and stop all tasks at once.
+    // Docker's managers and those of earlier releases do not know the call, and stop all tasks immediately.
     private static async Task<DrainNodeResponse> DrainAsync(Session s, DrainNodeRequest request, bool isDrained, CancellationToken ct)
     {
         try
@@ -75,7 +75,7 @@ internal static class DrainCommand
             if (GoDuration.ToNanoseconds(request.Deadline) != 0)
             {
                 throw new UserException(
-                    "the leading manager does not support --deadline, and would stop all tasks of the node at once: upgrade it, or "
+                    "the leader does not support --deadline, and would stop all tasks of the node immediately: upgrade it, or "
                     + "drain without the flag");
             }
         }

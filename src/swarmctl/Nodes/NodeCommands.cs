@@ -122,7 +122,7 @@ internal static class NodeCommands
     private static async Task<string> ThisNodeAsync(Session s, CancellationToken ct) =>
         await ControlConnection.NodeIdAsync(s.Connection.Socket, ct)
             ?? throw new UserException(
-                $"{s.Connection.Socket} does not say which node it belongs to; name the node: swarmctl node ps NODE");
+                $"{s.Connection.Socket} does not identify its node; specify the node: swarmctl node ps NODE");
 
     private static async Task InspectAsync(Session s, CancellationToken ct)
     {

@@ -8,7 +8,7 @@ namespace Swarmctl.Nodes;
 /// <summary>A node as <c>node inspect</c> shows it.</summary>
 internal static class NodeSummary
 {
-    /// <param name="health">What is wrong with its machine, as far as managers were told.</param>
+    /// <param name="health">The node's reported health findings.</param>
     public static TabText Of(Node node, ShowNodeHealthResponse health)
     {
         NodeDescription description = node.Description ?? new();

@@ -2,7 +2,7 @@ namespace Swarmctl.Output;
 
 /// <summary>
 /// Writes to an open file descriptor, at its current position, as other programs do. .NET's own stream for standard output ignores a reader
-/// that has gone, so the command would write for ever.
+/// that has gone, so the command would write forever.
 /// </summary>
 internal sealed class DescriptorStream(int descriptor) : WriteOnlyStream
 {

@@ -17,21 +17,21 @@ internal static partial class Posix
     private const short Writable = 4;
     private const short Failed = 8;
 
-    /// <summary>The path of a folder without symbolic links.</summary>
-    /// <exception cref="IOException">The folder does not exist.</exception>
+    /// <summary>The path of a directory without symbolic links.</summary>
+    /// <exception cref="IOException">The directory does not exist.</exception>
     public static string RealPath(string directory)
     {
         Span<byte> real = stackalloc byte[MaxPathLength];
         return RealPath(directory, ref MemoryMarshal.GetReference(real)) != 0
             ? Encoding.UTF8.GetString(real[..real.IndexOf((byte)0)])
-            : throw new IOException($"its folder {directory}: {Marshal.GetLastPInvokeErrorMessage()}");
+            : throw new IOException($"its directory {directory}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
     /// <returns>False if this user may not do it.</returns>
     public static bool ChangeOwner(SafeFileHandle file, uint user, uint group) => ChangeOwnerOf(file, user, group) == 0;
 
     /// <summary>
-    /// Waits until no other process has the folder locked, and locks it until the result is disposed; null if the file system does not
+    /// Waits until no other process has the directory locked, and locks it until the result is disposed; null if the file system does not
     /// support locks.
     /// </summary>
     public static SafeFileHandle? LockDirectory(string directory)

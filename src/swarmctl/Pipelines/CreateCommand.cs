@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Skep.Pipelines.Definition;
 using Skep.Pipelines.Running;
 using Skep.Specs;
@@ -15,18 +16,18 @@ using Swarmctl.Tasks;
 
 namespace Swarmctl.Pipelines;
 
-/// <summary><c>pipeline create</c>: checks a definition, and has tasks of the cluster do what it says.</summary>
+/// <summary><c>pipeline create</c>: validates a definition, and creates the topics, config and service that run it.</summary>
 internal static class CreateCommand
 {
-    // Room for what lies around a part, and for the other parts of its batch.
+    // Allowance for a part's framing, and for the other parts in its batch.
     private const long PartBytes = 1024 * 1024;
     private const string PartsRetentionMs = "86400000";
-    private const int Tries = 100;
+    private const int MaxAttempts = 100;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly Argument<string[]> Words = CommandFactory.Words("FILE");
 
     public static Command Make() => PipelineCommands.Make(
-        "create", "Create a pipeline that a file defines (\"-\": standard input)", RunAsync, Words);
+        "create", "Create a pipeline from a definition file (\"-\" for standard input)", RunAsync, Words);
 
     private static async Task RunAsync(Session s, StreamsRun streams, CancellationToken ct)
     {
@@ -41,13 +42,13 @@ internal static class CreateCommand
             || (await s.Control.ListConfigsAsync(new() { Filters = new() { Names = { group } } }, cancellationToken: ct)).Configs.Count > 0)
         {
             throw new UserException(
-                $"there is a pipeline {definition.Name} already: remove it with swarmctl pipeline rm {definition.Name}, or give this one "
+                $"pipeline {definition.Name} already exists: remove it with swarmctl pipeline rm {definition.Name}, or choose "
                 + "another name");
         }
 
-        if ((await streams.MetadataAsync([definition.Source], ct)).Topics[0].ErrorCode == KafkaError.UnknownTopicOrPartition)
+        if ((await streams.Kafka.MetadataAsync([definition.Source], ct)).Topics[0].ErrorCode == KafkaError.UnknownTopicOrPartition)
         {
-            s.Around.Warn($"there is no topic {definition.Source} yet: it is created, and the pipeline waits for its records");
+            s.Around.Warn($"topic {definition.Source} does not exist yet: creating it");
         }
         MetadataTopic source = await TopicAsync(streams, definition.Source, [], ct);
         CheckSize(definition, source.Partitions.Length);
@@ -61,7 +62,7 @@ internal static class CreateCommand
             ],
             ct);
 
-        // The config comes first: of two pipelines with one name, only one has it, and sets where to begin.
+        // The config is created first: of two concurrent creations with one name, only the one that gets it commits the start offsets.
         var spec = new ConfigSpec
         {
             Annotations = new() { Name = group, Labels = { [Pipeline.Label] = definition.Name } },
@@ -70,13 +71,13 @@ internal static class CreateCommand
         Config config = (await s.Control.CreateConfigAsync(new() { Spec = spec }, cancellationToken: ct)).Config;
         try
         {
-            // Where it begins is fixed here, not when the first task runs.
+            // The start offsets are fixed here, not when the first task runs.
             CommittedText[] places =
             [
                 .. await PlacesAsync(streams, definition.Source, definition.Start, s.Time, ct),
                 .. await PlacesAsync(streams, definition.PartsTopic, "end", s.Time, ct),
             ];
-            await CommitAsync(new BrokerStreams(streams, definition), places, s.Time, ct);
+            await CommitAsync(new BrokerStreams(streams.Kafka, definition), places, s.Time, ct);
             ServiceSpec service = await ServiceOfAsync(s, streams, definition, config, ct);
             await s.Control.CreateServiceAsync(new() { Spec = service }, cancellationToken: ct);
         }
@@ -89,14 +90,14 @@ internal static class CreateCommand
         s.Output.WriteLine(definition.Name);
     }
 
-    // A partition without a leader has one a moment later, unless its brokers are away.
+    // A partition without a leader soon gets one, unless its brokers are down.
     private static async Task<IEnumerable<CommittedText>> PlacesAsync(
         StreamsRun streams, string name, string start, TimeProvider time, CancellationToken ct)
     {
-        for (int tries = 1; ; tries++)
+        for (int attempt = 1; ; attempt++)
         {
-            FoundOffsets places = await streams.Offsets.FindAsync(await streams.TopicAsync(name, ct), start, ct);
-            if (places.Missing.Count == 0 || tries == Tries)
+            FoundOffsets places = await streams.Kafka.Offsets.FindAsync(await streams.Kafka.TopicAsync(name, ct), start, ct);
+            if (places.Missing.Count == 0 || attempt == MaxAttempts)
             {
                 return places.All().Select(p => new CommittedText(name, p.Key, p.Value, ""));
             }
@@ -104,17 +105,17 @@ internal static class CreateCommand
         }
     }
 
-    // While managers elect a leader, nobody takes commits.
+    // Offset commits fail while the managers elect a leader.
     private static async Task CommitAsync(BrokerStreams brokers, CommittedText[] places, TimeProvider time, CancellationToken ct)
     {
-        for (int tries = 1; ; tries++)
+        for (int attempt = 1; ; attempt++)
         {
             try
             {
                 await brokers.CommitAsync(places, ct);
                 return;
             }
-            catch (IOException) when (tries < Tries)
+            catch (IOException) when (attempt < MaxAttempts)
             {
                 await Task.Delay(Pause, time, ct);
             }
@@ -127,29 +128,29 @@ internal static class CreateCommand
         if (definition.Tasks > partitions)
         {
             throw new UserException(
-                $"tasks = {definition.Tasks}: {definition.Source} has {ofSource}, and a task needs one at least; "
-                + $"write tasks = {partitions}");
+                $"tasks = {definition.Tasks}: {definition.Source} has {ofSource}, and each task needs at least one; "
+                + $"set tasks = {partitions}");
         }
         long needed = definition.BytesNeeded(partitions);
         if (needed > definition.MemoryBytes)
         {
             throw new UserException(
                 $"memory = {ByteSizes.Format(definition.MemoryBytes)}: windows of {definition.Sketch} over {ofSource} may need "
-                + $"{ByteSizes.Format(needed)} in a task; write memory = {(needed >> 20) + 1}m"
+                + $"{ByteSizes.Format(needed)} in a task; set memory = {(needed >> 20) + 1}m"
                 + $"{(definition.Tasks < partitions ? ", or more tasks" : "")}, or a smaller sketch");
         }
     }
 
-    // Makes the topic if there is none.
+    // Creates the topic if it does not exist.
     private static async Task<MetadataTopic> TopicAsync(StreamsRun streams, string name, CreateConfig[] settings, CancellationToken ct)
     {
-        MetadataTopic topic = (await streams.MetadataAsync([name], ct)).Topics[0];
+        MetadataTopic topic = (await streams.Kafka.MetadataAsync([name], ct)).Topics[0];
         if (topic.ErrorCode == 0)
         {
             return topic;
         }
         await TopicCommands.CreateAsync(streams, name, partitions: settings.Length > 0 ? 1 : -1, replicas: -1, settings, ct);
-        return await streams.TopicAsync(name, ct);
+        return await streams.Kafka.TopicAsync(name, ct);
     }
 
     private static async Task<ServiceSpec> ServiceOfAsync(
@@ -174,7 +175,7 @@ internal static class CreateCommand
         {
             placement.Constraints.Add($"engine.labels.{SkepMark.EngineLabel}!=0.2.0");
         }
-        await PipelineConnection.HandOnAsync(s, streams, definition.Name, definition.Group, process, placement, ct);
+        await PipelineConnection.ConfigureTasksAsync(s, streams, definition.Name, definition.Group, process, placement, ct);
         RestartPolicy restart = SpecMerge.NewRestartPolicy();
         restart.Delay = Duration.FromTimeSpan(TimeSpan.FromSeconds(1));
         return new ServiceSpec

@@ -6,7 +6,7 @@ namespace Swarmctl.Pipelines;
 /// <summary>Reads a pipeline's definition from a file, or from standard input ("-").</summary>
 internal static class DefinitionFile
 {
-    /// <summary>The bytes as the user wrote them, and what they say.</summary>
+    /// <summary>The original bytes, and the parsed definition.</summary>
     /// <exception cref="UserException">The file cannot be read, or something in it is wrong.</exception>
     public static async Task<(byte[] Bytes, PipelineDefinition Definition)> ReadAsync(
         string path, CommandEnvironment around, CancellationToken ct)

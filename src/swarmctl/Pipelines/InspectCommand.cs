@@ -11,13 +11,13 @@ using Swarmctl.Tasks;
 
 namespace Swarmctl.Pipelines;
 
-/// <summary><c>pipeline inspect</c>: the definition, how far the pipeline is, and its last result.</summary>
+/// <summary><c>pipeline inspect</c>: the definition, the lag, and its last result.</summary>
 internal static class InspectCommand
 {
     private static readonly Argument<string[]> Words = CommandFactory.Words("NAME");
 
     public static Command Make() => PipelineCommands.Make(
-        "inspect", "Show a pipeline, its lag, its rate and its last result", RunAsync, Words);
+        "inspect", "Show a pipeline with its lag, rate and latest result", RunAsync, Words);
 
     private static async Task RunAsync(Session s, StreamsRun streams, CancellationToken ct)
     {
@@ -55,8 +55,8 @@ internal static class InspectCommand
         var table = TabText.ForObject();
         DefinitionText.Write(table, definition);
         table.Line($"Tasks\t: {ServiceCount.Of(pipeline.Service, tasks, down)}")
-            .Line($"Lag\t: {lags.Sum(static l => l.Lag):N0} records, those of the open window among them")
-            .LineIf("Rate", rate is null ? null : $"{rate:N1} records a second in the last window");
+            .Line($"Lag\t: {lags.Sum(static l => l.Lag):N0} records, including the open window")
+            .LineIf("Rate", rate is null ? null : $"{rate:N1} records per second in the last window");
         s.Output.Write(table);
         s.Output.WriteLine();
         s.Output.WriteLine(last is null ? "No window has ended yet." : "Last result:");

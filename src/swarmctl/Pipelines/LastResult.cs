@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Skep.Pipelines.Definition;
 using Swarmctl.Streams;
 
@@ -10,34 +11,34 @@ namespace Swarmctl.Pipelines;
 internal static class LastResult
 {
     // Other pipelines may write to the same topic.
-    private const int Looked = 200;
+    private const int MaxRecordsSearched = 200;
 
     /// <returns>null if there is none.</returns>
     public static async Task<JsonElement?> FindAsync(StreamsRun run, PipelineDefinition definition, CancellationToken ct)
     {
-        FoundOffsets found = await run.Offsets.FindAsync(await run.TopicAsync(definition.Target, ct), OffsetLookup.End, ct);
+        FoundOffsets found = await run.Kafka.Offsets.FindAsync(await run.Kafka.TopicAsync(definition.Target, ct), OffsetLookup.End, ct);
         if (found.WhyMissing is { } reason)
         {
             run.Around.Warn($"there may be a later result: {reason}");
         }
         (MetadataTopic topic, Dictionary<int, long> ends) = (found.Topic, found.Known);
-        Dictionary<int, long> starts = (await run.Offsets.FindAsync(topic, OffsetLookup.Beginning, ct)).Known;
-        var next = ends.ToDictionary(static e => e.Key, e => Math.Max(starts.GetValueOrDefault(e.Key), e.Value - Looked));
+        Dictionary<int, long> starts = (await run.Kafka.Offsets.FindAsync(topic, OffsetLookup.Beginning, ct)).Known;
+        var next = ends.ToDictionary(static e => e.Key, e => Math.Max(starts.GetValueOrDefault(e.Key), e.Value - MaxRecordsSearched));
         byte[] begin = Encoding.UTF8.GetBytes(definition.Name + "/");
         var last = new Found();
         while (next.Any(n => n.Value < ends[n.Key]))
         {
             await foreach (FetchedPartition partition in RecordFetch.ReadEachAsync(
-                run, OffsetLookup.Only(topic, next.ContainsKey), next, found, ct))
+                run.Kafka, OffsetLookup.Only(topic, next.ContainsKey), next, found, ct))
             {
-                StreamsRun.Check(partition.ErrorCode, null, definition.Target);
+                KafkaErrors.ThrowIfError(partition.ErrorCode, null, definition.Target);
                 next[partition.Index] = last.Read(partition, begin, next[partition.Index]);
             }
         }
         return last.Value;
     }
 
-    // What others write to the topic is none, whatever its key.
+    // Records from other producers are not results, whatever their key.
     private static JsonElement? Parse(ReadOnlySpan<byte> value)
     {
         try

@@ -31,7 +31,7 @@ internal sealed record Pipeline(string Name, Service? Service, Config? Config)
         (await AllAsync(s, ct)).Find(p => p.Name == name)
             ?? throw new UserException($"there is no pipeline '{name}': see swarmctl pipeline ls");
 
-    /// <summary>What it does.</summary>
+    /// <summary>Parses its definition.</summary>
     /// <exception cref="UserException">A part of it is missing, or its definition cannot be read.</exception>
     [MemberNotNull(nameof(Service), nameof(Config))]
     public PipelineDefinition Read()
@@ -40,7 +40,7 @@ internal sealed record Pipeline(string Name, Service? Service, Config? Config)
         {
             throw new UserException(
                 $"pipeline {Name} has no {(Service is null ? "service" : "config")}, since its create or rm was interrupted: "
-                + $"take away the rest with swarmctl pipeline rm {Name}");
+                + $"remove the rest with swarmctl pipeline rm {Name}");
         }
         try
         {
@@ -48,7 +48,8 @@ internal sealed record Pipeline(string Name, Service? Service, Config? Config)
         }
         catch (DefinitionException e)
         {
-            throw new UserException($"the config {Config.Spec.Annotations.Name} holds no definition that this swarmctl knows: {e.Message}");
+            throw new UserException(
+                $"the config {Config.Spec.Annotations.Name} has no definition that this swarmctl can read: {e.Message}");
         }
     }
 }

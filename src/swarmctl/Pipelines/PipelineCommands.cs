@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Docker.Swarmkit.V1;
-using Skep.Kafka;
 using Skep.Pipelines.Definition;
 using Swarmctl.Connection;
 using Swarmctl.Output;
@@ -10,11 +9,11 @@ using Swarmctl.Tasks;
 
 namespace Swarmctl.Pipelines;
 
-/// <summary><c>swarmctl pipeline …</c>: counts the records of topics without a program of the user's.</summary>
+/// <summary><c>swarmctl pipeline …</c>: windowed aggregations over topics, without user code.</summary>
 internal static class PipelineCommands
 {
     public static Command All() => CommandFactory.Group(
-        "pipeline", "Count records of topics in windows of time, as tasks of the cluster",
+        "pipeline", "Run windowed aggregations over topics",
         CreateCommand.Make(),
         InspectCommand.Make(),
         CommandFactory.Make("ls", "List pipelines", ListAsync),
@@ -22,23 +21,12 @@ internal static class PipelineCommands
         RunCommand.Make(),
         WhyPipelineCommand.Make());
 
-    /// <summary>Makes a command that asks managers and brokers.</summary>
+    /// <summary>Creates a command that calls both managers and brokers.</summary>
     public static Command Make(
         string name, string description, Func<Session, StreamsRun, CancellationToken, Task> run, params Symbol[] parts) =>
         CommandFactory.Make(
             name, description,
-            async (s, ct) =>
-            {
-                using var streams = new StreamsRun(s.Flags);
-                try
-                {
-                    await run(s, streams, ct);
-                }
-                catch (Exception e) when (e is IOException or KafkaFormatException or InvalidDataException)
-                {
-                    throw new UserException(e.Message);
-                }
-            },
+            (s, ct) => StreamsRun.RunAsync(s.Flags, (streams, token) => run(s, streams, token), ct),
             [.. parts, .. StreamsRun.Connection]);
 
     private static async Task ListAsync(Session s, CancellationToken ct)
@@ -60,8 +48,7 @@ internal static class PipelineCommands
             (await s.Control.ListTasksAsync(new(), cancellationToken: ct)).Tasks.ToLookup(static t => t.ServiceId);
         if (s.Json)
         {
-            using var streams = new StreamsRun(s.Flags);
-            streams.WriteJsonList(pipelines, (w, p) =>
+            s.WriteJsonList(pipelines, (w, p) =>
             {
                 DefinitionText.Write(w, p.Definition);
                 w.WriteNumber("running", tasks[p.Service.Id].Count(down.IsRunning));

@@ -10,19 +10,19 @@ using Swarmctl.Streams;
 
 namespace Swarmctl.Pipelines;
 
-/// <summary>Hands the settings of the connection to the brokers on to a pipeline's tasks.</summary>
+/// <summary>Passes the broker connection settings on to a pipeline's tasks.</summary>
 internal static class PipelineConnection
 {
     /// <summary>
-    /// Has tasks connect to the brokers that the user named. If these are the cluster's, and named without <c>--server</c> or by an address
-    /// of this machine only, each uses the broker of its own node. Files become secrets.
+    /// Configures tasks to connect to the user's brokers. If those belong to this cluster, and were discovered or given as local addresses,
+    /// each task uses its own node's broker. Files become secrets.
     /// </summary>
-    public static async Task HandOnAsync(
+    public static async Task ConfigureTasksAsync(
         Session s, StreamsRun streams, string pipeline, string group, ProcessSpec process, Placement placement, CancellationToken ct)
     {
         bool isOnlyHere = streams.Servers.Split(',', StringSplitOptions.TrimEntries).All(ServerDiscovery.IsLocal);
         string? cluster = (await s.Control.ListClustersAsync(new(), cancellationToken: ct)).Clusters.FirstOrDefault()?.Id;
-        if ((isOnlyHere || !streams.HasServerFlag) && (await streams.MetadataAsync([], ct)).ClusterId == cluster)
+        if ((isOnlyHere || !streams.HasServerFlag) && (await streams.Kafka.MetadataAsync([], ct)).ClusterId == cluster)
         {
             placement.Constraints.Add(StreamsLabel.Constraint);
         }
@@ -31,7 +31,7 @@ internal static class PipelineConnection
             process.Args.AddRange(["--server", streams.Servers]);
             if (isOnlyHere)
             {
-                s.Around.Warn($"tasks on other nodes do not reach {streams.Servers}: name an address that they do with --server");
+                s.Around.Warn($"tasks on other nodes cannot reach {streams.Servers}: specify a reachable address with --server");
             }
         }
         process.Args.AddRange(TlsFlags.WithoutFiles(s.Flags));

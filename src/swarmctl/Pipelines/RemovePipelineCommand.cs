@@ -1,12 +1,13 @@
 using System.CommandLine;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Skep.Pipelines.Definition;
 using Swarmctl.Connection;
 using Swarmctl.Streams;
 
 namespace Swarmctl.Pipelines;
 
-/// <summary><c>pipeline rm</c>: takes away what <c>pipeline create</c> has made, but for the results and their topic.</summary>
+/// <summary><c>pipeline rm</c>: removes what <c>pipeline create</c> created, except the results and their topic.</summary>
 internal static class RemovePipelineCommand
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -28,7 +29,7 @@ internal static class RemovePipelineCommand
             await s.Control.RemoveServiceAsync(new() { ServiceId = service.Id }, cancellationToken: ct);
         }
 
-        // A task that still runs would commit its place again.
+        // A task that still runs would commit its offsets again.
         long begin = s.Time.GetTimestamp();
         while ((await s.Control.ListTasksAsync(new(), cancellationToken: ct)).Tasks.Any(t => t.ServiceAnnotations?.Name == group)
             && s.Time.GetElapsedTime(begin) < Timeout)
@@ -38,17 +39,17 @@ internal static class RemovePipelineCommand
         await PipelineConnection.ForgetAsync(s, name, ct);
         try
         {
-            await streams.AskAsync<DeleteTopicsResponse>(
+            await streams.Kafka.SendAsync<DeleteTopicsResponse>(
                 new DeleteTopicsRequest { TopicNames = [parts], TimeoutMs = 30_000 }, version: 5, ct);
-            await streams.AskAsync<DeleteGroupsResponse>(
-                await streams.CoordinatorAsync(group, ct), new DeleteGroupsRequest { Groups = [group] }, version: 2, ct);
+            await streams.Kafka.SendAsync<DeleteGroupsResponse>(
+                await streams.Kafka.CoordinatorAsync(group, ct), new DeleteGroupsRequest { Groups = [group] }, version: 2, ct);
         }
-        catch (Exception e) when (e is IOException or UserException)
+        catch (Exception e) when (e is IOException or KafkaException or UserException)
         {
-            s.Around.Warn($"{name} is removed, but not its consumer group {group} and its topic {parts}: {e.Message}");
+            s.Around.Warn($"{name} was removed, but not its consumer group {group} and its topic {parts}: {e.Message}");
         }
 
-        // At last, since a pipeline whose removal is interrupted is found by it.
+        // The config is removed last, so that an interrupted removal can still find the pipeline.
         if (pipeline.Config is { } config)
         {
             await s.Control.RemoveConfigAsync(new() { ConfigId = config.Id }, cancellationToken: ct);

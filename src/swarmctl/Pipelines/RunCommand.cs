@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Skep.Pipelines.Counting;
 using Skep.Pipelines.Definition;
 using Skep.Pipelines.Running;
@@ -9,38 +10,40 @@ using Swarmctl.Streams;
 
 namespace Swarmctl.Pipelines;
 
-/// <summary><c>pipeline run</c>: the program of a pipeline's tasks. It goes on until it is ended, whatever happens to brokers.</summary>
+/// <summary>
+/// <c>pipeline run</c>: the entry point of a pipeline's tasks. It runs until it is stopped, and retries all broker failures.
+/// </summary>
 internal static class RunCommand
 {
     /// <summary>The variable with the slot of the task.</summary>
     public const string SlotVariable = "SWARM_PIPELINE_SLOT";
 
-    // Unpacking needs about three times what it gives.
+    // Decompression needs about three times the size of its output.
     private const int PartOfMemory = 8;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private static readonly Argument<string[]> File = CommandFactory.Words("FILE");
 
     public static Command Make() => StreamsRun.Command(
-        "run", $"Count here what a pipeline counts, as its tasks do (${SlotVariable}: which of them)", RunAsync, File);
+        "run", $"Run a pipeline task in the foreground (${SlotVariable} selects the slot)", RunAsync, File);
 
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
         string file = run.Words(File, 1, 1, "FILE")[0];
         PipelineDefinition definition = (await DefinitionFile.ReadAsync(file, run.Around, ct)).Definition;
         int slot = SlotOf(run.Around.Variable(SlotVariable), definition);
-        await run.Output.WriteLineAsync($"{definition.Name} counts {definition.Source}: task {slot} of {definition.Tasks}");
+        await run.Output.WriteLineAsync($"{definition.Name} aggregates {definition.Source}: task {slot} of {definition.Tasks}");
         await run.Output.FlushAsync(ct);
 
-        // Each has connections of its own, since neither waits for the other.
+        // Counting and merging run concurrently, so each has its own client.
         using var ofMerging = new StreamsRun(run.Flags);
-        BatchUnpacker unpack = BatchContent.Within(definition.MemoryBytes / PartOfMemory);
-        var counting = new CountingTask(definition, slot, new BrokerStreams(run, definition), unpack, run.Around.Time);
-        var merging = new MergingTask(definition, new BrokerStreams(ofMerging, definition), BatchContent.Of);
+        BatchUnpacker decompress = BatchContent.Within(definition.MemoryBytes / PartOfMemory);
+        var counting = new CountingTask(definition, slot, new BrokerStreams(run.Kafka, definition), decompress, run.Around.Time);
+        var merging = new MergingTask(definition, new BrokerStreams(ofMerging.Kafka, definition), BatchContent.Of);
         Task first = RepeatAsync(run, counting.StepAsync, ct);
         if (slot == 1)
         {
-            // Neither ends but by a fault. The task then fails as a whole, and the cluster starts it again.
+            // Both end only with an exception. The task then fails, and the orchestrator restarts it.
             first = await Task.WhenAny(first, RepeatAsync(run, merging.StepAsync, ct));
         }
         await first;
@@ -53,15 +56,15 @@ internal static class RunCommand
 
     private static async Task RepeatAsync(StreamsRun run, Func<CancellationToken, Task> stepAsync, CancellationToken ct)
     {
-        string? trouble = null;
+        string? lastError = null;
         while (!ct.IsCancellationRequested)
         {
             string? now = await TryAsync(stepAsync, ct);
-            if (now != trouble)
+            if (now != lastError)
             {
-                Say(run, now ?? "it goes on");
+                Log(run, now ?? "recovered");
             }
-            trouble = now;
+            lastError = now;
             if (now is not null)
             {
                 await Task.Delay(Pause, run.Around.Time, ct);
@@ -69,7 +72,7 @@ internal static class RunCommand
         }
     }
 
-    // Returns why it did not work.
+    // Returns the error message, or null.
     private static async Task<string?> TryAsync(Func<CancellationToken, Task> stepAsync, CancellationToken ct)
     {
         try
@@ -77,13 +80,13 @@ internal static class RunCommand
             await stepAsync(ct);
             return null;
         }
-        catch (Exception e) when (e is IOException or UserException or InvalidDataException or KafkaFormatException)
+        catch (Exception e) when (e is IOException or KafkaException or UserException or InvalidDataException or KafkaFormatException)
         {
             return e.Message;
         }
     }
 
-    private static void Say(StreamsRun run, string what)
+    private static void Log(StreamsRun run, string what)
     {
         lock (run.Around)
         {

@@ -9,12 +9,12 @@ using Swarmctl.Why;
 
 namespace Swarmctl.Pipelines;
 
-/// <summary><c>pipeline why</c>: says what keeps a pipeline from writing results.</summary>
+/// <summary><c>pipeline why</c>: explains why a pipeline writes no results.</summary>
 internal static class WhyPipelineCommand
 {
     private static readonly Argument<string[]> Words = CommandFactory.Words("NAME");
 
-    public static Command Make() => PipelineCommands.Make("why", "Explain why a pipeline writes no results, or is behind", RunAsync, Words);
+    public static Command Make() => PipelineCommands.Make("why", "Explain why a pipeline produces no results, or lags", RunAsync, Words);
 
     private static async Task RunAsync(Session s, StreamsRun streams, CancellationToken ct)
     {
@@ -23,7 +23,7 @@ internal static class WhyPipelineCommand
         var reasons = new List<string>();
         ServiceExplanation service = (await WhyCommands.Client(s).WhyServiceAsync(
             new() { Service = pipeline.Service.Id }, cancellationToken: ct)).Service;
-        reasons.Add($"{service.RunningTasks} of {service.WantedTasks} tasks run.");
+        reasons.Add($"{service.RunningTasks} of {service.WantedTasks} tasks are running.");
         foreach (Reason reason in service.Reasons.Concat(service.Tasks.SelectMany(static t => t.Reasons)))
         {
             reasons.Add(reason.Mend.Length > 0 ? $"{reason.Summary} → {reason.Mend}" : reason.Summary);
@@ -50,7 +50,7 @@ internal static class WhyPipelineCommand
         foreach (PartitionLag lag in (await GroupCommands.ReadAsync(streams, definition.Group, ct)).Where(
             l => l.Topic == definition.Source && l.Lag > 0).OrderByDescending(static l => l.Lag).Take(5))
         {
-            reasons.Add($"{lag.Topic}, partition {lag.Partition}: {lag.Lag} records are in no result yet.");
+            reasons.Add($"{lag.Topic}, partition {lag.Partition}: {lag.Lag} records are not in a result yet.");
         }
         if (await LastResult.FindAsync(streams, definition, ct) is not { } last)
         {
@@ -62,8 +62,8 @@ internal static class WhyPipelineCommand
             long skipped = last.GetProperty("skipped").EnumerateObject().Sum(static p => p.Value.GetInt64());
             long filtered = last.GetProperty("filtered").GetInt64();
             reasons.Add(KeyText.Printable(
-                $"The last result, of {last.GetProperty("start").GetString()}, has {records} records: {filtered} are left out by "
-                + $"the filter, and {skipped} are skipped{(skipped == 0 ? "" : ": " + Skipped(last))}."));
+                $"The last result, of {last.GetProperty("start").GetString()}, has {records} records: {filtered} were "
+                + $"filtered out, and {skipped} were skipped{(skipped == 0 ? "" : ": " + Skipped(last))}."));
         }
     }
 

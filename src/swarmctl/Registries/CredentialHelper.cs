@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace Swarmctl.Registries;
 
 /// <summary>
-/// Runs a program <c>docker-credential-NAME</c>, which stores logins: it receives a server's address and answers with JSON.
+/// Runs a program <c>docker-credential-NAME</c>, which stores logins: it receives a server's address and responds with JSON.
 /// </summary>
 internal static class CredentialHelper
 {
@@ -13,8 +13,8 @@ internal static class CredentialHelper
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The login for a server; null if the program has none.</summary>
-    /// <exception cref="UserException">The program does not exist, or does not answer.</exception>
-    public static async Task<(string User, string Secret)?> AskAsync(string name, string server, string searchPath, CancellationToken ct)
+    /// <exception cref="UserException">The program does not exist, or does not respond.</exception>
+    public static async Task<(string User, string Secret)?> QueryAsync(string name, string server, string searchPath, CancellationToken ct)
     {
         // By default, .NET would search the working directory first, where anybody may have put such a program.
         string program = "docker-credential-" + name;
@@ -36,20 +36,20 @@ internal static class CredentialHelper
             {
                 await helper.StandardInput.WriteLineAsync(server.AsMemory(), limit.Token);
                 helper.StandardInput.Close();
-                char[] answer = new char[MaxResponse];
-                int length = await helper.StandardOutput.ReadBlockAsync(answer.AsMemory(), limit.Token);
+                char[] response = new char[MaxResponse];
+                int length = await helper.StandardOutput.ReadBlockAsync(response.AsMemory(), limit.Token);
                 await helper.WaitForExitAsync(limit.Token);
                 if (helper.ExitCode != 0)
                 {
                     return null;
                 }
-                using var json = JsonDocument.Parse(answer.AsMemory(0, length));
+                using var json = JsonDocument.Parse(response.AsMemory(0, length));
                 return (json.RootElement.GetProperty("Username").GetString()
                     ?? "", json.RootElement.GetProperty("Secret").GetString() ?? "");
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
-                throw new UserException($"{program}, which stores your registry logins, did not answer within {Timeout.TotalSeconds} s");
+                throw new UserException($"{program}, which stores your registry logins, did not respond within {Timeout.TotalSeconds} s");
             }
             finally
             {

@@ -52,7 +52,7 @@ internal sealed class DockerLogins
         string helper = Text(Member(Member(_config, "credHelpers"), HostOf(server))) is { Length: > 0 } own
             ? own
             : Text(Member(_config, "credsStore"));
-        if (helper.Length > 0 && await CredentialHelper.AskAsync(helper, server, _searchPath, ct) is { } kept)
+        if (helper.Length > 0 && await CredentialHelper.QueryAsync(helper, server, _searchPath, ct) is { } kept)
         {
             return RegistryLogin.Of(server, kept.User, kept.Secret, "");
         }

@@ -35,7 +35,7 @@ internal sealed partial class RegistryClient : IDisposable
     }
 
     /// <summary>Returns the digest that the image's tag has in its registry.</summary>
-    /// <exception cref="RegistryException">The registry cannot be reached, refuses the request, or does not have the image.</exception>
+    /// <exception cref="RegistryException">The registry cannot be reached, rejects the request, or does not have the image.</exception>
     public static async Task<string> DigestAsync(ImageReference image, RegistryLogin? login, CancellationToken ct)
     {
         try
@@ -90,7 +90,7 @@ internal sealed partial class RegistryClient : IDisposable
                 : throw new RegistryException($"{_image.Domain} returned the invalid digest \"{UserText.Short(digest)}\"");
         }
 
-        // The header is optional. A web server that is no registry lacks it, too.
+        // The header is optional. A web server that is not a registry lacks it, too.
         using HttpResponseMessage manifest = await ManifestAsync(HttpMethod.Get, ct);
         return manifest.Content.Headers.ContentType?.MediaType is { } type && ManifestTypes.Split(", ").Contains(type)
             ? "sha256:" + Convert.ToHexStringLower(SHA256.HashData(await manifest.Content.ReadAsByteArrayAsync(ct)))

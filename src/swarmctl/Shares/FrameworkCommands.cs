@@ -10,18 +10,18 @@ using Client = Skep.V1.Frameworks.FrameworksClient;
 
 namespace Swarmctl.Shares;
 
-/// <summary><c>swarmctl framework …</c>: the programs that are offered resources by Mesos's API.</summary>
+/// <summary><c>swarmctl framework …</c>: Mesos frameworks, which receive resource offers.</summary>
 internal static class FrameworkCommands
 {
-    private const string Missing = "expected the name or the id of a framework";
+    private const string Missing = "expected the name or ID of a framework";
 
     private static readonly Argument<string[]> Words = CommandFactory.Words("FRAMEWORK");
     private static readonly Option<bool> Quiet = CommonFlags.Quiet("Only display IDs");
-    private static readonly Option<bool> WithRemoved = new("--all", "-a") { Description = "Also show the newest that were removed" };
+    private static readonly Option<bool> WithRemoved = new("--all", "-a") { Description = "Also show recently removed frameworks" };
 
     public static Command All() => CommandFactory.Group(
-        "framework", "Programs with a scheduler of their own, which speak Mesos's API (swarmd --offers)",
-        CommandFactory.Make("inspect", "Show a framework with its tasks, and why it gets the offers that it gets", InspectAsync, Words),
+        "framework", "Manage Mesos frameworks (swarmd --offers)",
+        CommandFactory.Make("inspect", "Show a framework with its tasks, and explain its offers", InspectAsync, Words),
         ServiceLogs.Command("Obtain log output from the newest tasks of a framework", Words, SelectAsync),
         CommandFactory.Make("ls", "List frameworks", ListAsync, WithRemoved, Quiet),
         CommandFactory.Make("teardown", "Remove frameworks and kill their tasks", TeardownAsync, Words));
@@ -50,7 +50,7 @@ internal static class FrameworkCommands
                 string.Join(',', f.Roles),
                 WireNames.Of(f.State),
                 f.TaskCount,
-                RoleCommands.Cpus(f.UsedNanoCpus),
+                ShareCommands.Cpus(f.UsedNanoCpus),
                 ByteSizes.Format(f.UsedMemoryBytes),
                 f.OfferCount));
         }

@@ -65,7 +65,7 @@ internal static class BloomQuery
         catch (MergeRefusedException e)
         {
             throw new UserException(
-                $"another command has replaced the filter {path} meanwhile, so it was not changed; save the result "
+                $"another command replaced the filter {path} in the meantime, so it was not changed; save the result "
                 + $"with -o FILE: {e.Message}");
         }
         SketchFiles.Save(path, learnt.ToBytes(), around);

@@ -7,12 +7,12 @@ internal static class CorruptSketch
 {
     private const string Remedy = "save the string's bytes with `redis-cli --raw GET KEY > FILE`";
 
-    /// <summary>What damaged the bytes and how to avoid it; null if the cause is not known.</summary>
+    /// <summary>What corrupted the bytes and how to avoid it; null if the cause is not known.</summary>
     public static string? Cause(ReadOnlySpan<byte> bytes)
     {
         if (bytes.TrimEnd("\r\n"u8).IsEmpty)
         {
-            return "it is empty: a key that Redis does not have gives such a file";
+            return "it is empty: the key probably does not exist in Redis";
         }
         if (bytes.StartsWith("\"HYLL"u8) || bytes.StartsWith("HYLL\\x"u8) || bytes.StartsWith("1) \"HYLL"u8))
         {
@@ -24,14 +24,14 @@ internal static class CorruptSketch
         }
         if (bytes is [0xff, 0xfe, (byte)'H' or (byte)'S', 0, (byte)'Y' or (byte)'K', 0, ..])
         {
-            return $"PowerShell wrote the bytes as UTF-16 text, which damaged them; {Remedy} in another shell, or put `cmd /c` in front";
+            return $"PowerShell wrote the bytes as UTF-16 text, which corrupted them; {Remedy} in another shell, or put `cmd /c` in front";
         }
-        return Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 200)]) is { } text && IsRefusal(text)
-            ? $"it holds an answer of Redis, not a value: {text.Trim()}"
+        return Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 200)]) is { } text && IsErrorReply(text)
+            ? $"it contains a Redis reply, not a value: {text.Trim()}"
             : null;
     }
 
-    private static bool IsRefusal(string text) =>
+    private static bool IsErrorReply(string text) =>
         text.StartsWith("WRONGTYPE ", StringComparison.Ordinal) || text.StartsWith("NOAUTH ", StringComparison.Ordinal)
         || text.StartsWith("ERR ", StringComparison.Ordinal) || text.StartsWith("(error) ", StringComparison.Ordinal)
         || text.StartsWith("(nil)", StringComparison.Ordinal);

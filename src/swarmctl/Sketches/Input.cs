@@ -12,18 +12,18 @@ internal static class Input
 
     public static readonly Option<string> Csv = new("--csv")
     {
-        Description = "Read the keys from a column of comma-separated values: its number, from 1, or its name in the header line",
+        Description = "Read the keys from a CSV column: its number (from 1) or its header name",
         HelpName = "string",
     };
     public static readonly Option<string> Delimiter = new("--delimiter")
     {
-        Description = "Character between the columns, \"tab\" for a tab (comma, semicolon and tab are recognized without this flag)",
+        Description = "Column delimiter, \"tab\" for a tab (default: detect comma, semicolon or tab)",
         HelpName = "string",
     };
     public static readonly Option<string> Json = new("--json")
     {
         Description =
-            "Read the keys from a field of JSON objects, one a line, in an array or indented (a.b is a field of that name, "
+            "Read the keys from a JSON field; objects may be one per line, in an array or indented (a.b is a field of that name, "
             + "or field b of object a)",
         HelpName = "string",
     };

@@ -33,7 +33,7 @@ internal sealed class InputFile : IDisposable
             _plain = new LineFile(handle, lengthBytes);
             _stream = whole;
         }
-        Begin.Cut(0);
+        Begin.Truncate(0);
     }
 
     /// <summary>The size; 0 if it is unknown.</summary>

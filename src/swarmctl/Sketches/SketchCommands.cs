@@ -5,22 +5,22 @@ using Swarmctl.Flags;
 
 namespace Swarmctl.Sketches;
 
-/// <summary><c>swarmctl sketch …</c>: answers questions about large files in little memory. No manager is needed.</summary>
+/// <summary><c>swarmctl sketch …</c>: computes approximate statistics of large files in little memory. No manager is needed.</summary>
 internal static class SketchCommands
 {
     private const int MaxShown = 1_000_000;
     private const double DefaultRate = 0.01;
     private static readonly Option<int> Count = new("--count", "-k")
     {
-        Description = "How many keys to show",
+        Description = "Number of keys to show",
         HelpName = "int",
         DefaultValueFactory = _ => 10,
     };
-    private static readonly Option<string[]> Key = CommonFlags.List("--key", "key to look up");
-    private static readonly Option<string[]> From = CommonFlags.List("--from", "saved sketch to add to");
+    private static readonly Option<string[]> Key = CommonFlags.List("--key", "Key to look up");
+    private static readonly Option<string[]> From = CommonFlags.List("--from", "Saved sketch to add to");
     private static readonly Option<double> Epsilon = new("--epsilon")
     {
-        Description = "Largest error, as a fraction of the total count",
+        Description = "Maximum error, as a fraction of the total count",
         HelpName = "number",
         DefaultValueFactory = _ => 5e-5,
     };
@@ -28,7 +28,7 @@ internal static class SketchCommands
     // The sketch fits into a processor's own cache; the bounds of the keys shown are certain with any value.
     private static readonly Option<double> TopEpsilon = new("--epsilon")
     {
-        Description = "Largest error for keys that are not shown, as a fraction of the total count",
+        Description = "Maximum error for keys that are not shown, as a fraction of the total count",
         HelpName = "number",
         DefaultValueFactory = _ => 2e-4,
     };
@@ -51,19 +51,19 @@ internal static class SketchCommands
         DefaultValueFactory = _ => DefaultRate,
     };
     private static readonly Option<string[]> Against = CommonFlags.List(
-        "--against", "saved filter to look keys up in; with several, the output names the filters that may hold each key");
+        "--against", "Saved filter to look keys up in; with several, the output lists the filters that may contain each key");
     public static readonly Option<bool> Invert = new("--invert")
     {
-        Description = "Show the keys that are certainly in none of the filters",
+        Description = "Show the keys that are definitely in none of the filters",
     };
     public static readonly Option<bool> Learn = new("--learn")
     {
-        Description = "Add the keys that the filter does not hold yet, and save it (in place, or with -o)",
+        Description = "Add the keys that the filter does not contain yet, and save it (in place, or with -o)",
     };
     private static readonly Argument<string[]> Sketches = CommandFactory.Words("SKETCH");
 
     public static Command All() => CommandFactory.Group(
-        "sketch", "Count keys of files in fixed memory",
+        "sketch", "Count distinct and frequent keys in files, in fixed memory",
         Make("bloom", "Create a Bloom filter of keys, or look keys up in one", Bloom,
         [
             .. Input.All,

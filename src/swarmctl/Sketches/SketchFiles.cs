@@ -48,7 +48,7 @@ internal static class SketchFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or ArgumentException)
         {
-            throw new UserException($"{path} holds no seed of {SketchSeed.SizeBytes * 2} hex digits: {e.Message}");
+            throw new UserException($"{path} does not contain a seed of {SketchSeed.SizeBytes * 2} hex digits: {e.Message}");
         }
     }
 
@@ -63,7 +63,7 @@ internal static class SketchFiles
         flags.GetValue(Output) is { } path && sources?.Any(s => AreSame(path, s)) == true ? Lock(path, around) : null;
 
     /// <summary>
-    /// Waits until no other command updates a file in the same folder, and makes others wait until the result is disposed.
+    /// Waits until no other command updates a file in the same directory, and makes others wait until the result is disposed.
     /// </summary>
     public static IDisposable? Lock(string path, CommandEnvironment around)
     {

@@ -69,7 +69,7 @@ internal static class SketchOutput
                 }
                 o.Write(table);
                 o.WriteLine(
-                    $"No other key was counted more often than {SketchJson.OthersAtMost(sketch, count):N0} times, of {sketch.Total:N0} in "
+                    $"No other key was counted more than {SketchJson.OthersAtMost(sketch, count):N0} times, of {sketch.Total:N0} in "
                     + "all.");
                 tally?.Write(o);
             });
@@ -92,7 +92,7 @@ internal static class SketchOutput
             }
             o.Write(table);
             o.WriteLine(
-                $"\"At most\" is certain, \"at least\" holds in {100 * (1 - sketch.Delta):0.0} of 100 answers; "
+                $"\"At most\" is guaranteed, \"at least\" holds in {100 * (1 - sketch.Delta):0.0} of 100 cases; "
                 + $"{sketch.Total:N0} keys in all.");
             tally?.Write(o);
         });

@@ -3,13 +3,13 @@ using Swarmctl.Sketches.Reading;
 
 namespace Swarmctl.Sketches;
 
-/// <summary>What an answer says of the records behind it.</summary>
+/// <summary>Statistics about the records that a result is based on.</summary>
 internal interface ITally
 {
     /// <summary>Writes it as fields of the JSON object that is open.</summary>
     void Write(Utf8JsonWriter writer);
 
-    /// <summary>Writes it in words.</summary>
+    /// <summary>Writes it as text.</summary>
     void Write(TextWriter output);
 }
 
@@ -31,7 +31,7 @@ internal sealed class Tally : ITally
     }
 
     /// <summary>Returns this object if at least one line had a key, or if there were no lines.</summary>
-    /// <exception cref="UserException">No line had a key; an answer of 0 would be misleading.</exception>
+    /// <exception cref="UserException">No line had a key; a result of 0 would be misleading.</exception>
     public Tally Checked() =>
         Without < Lines || _cause is null ? this : throw new UserException($"none of {Lines:N0} lines or records has a key: {_cause}");
 
@@ -45,7 +45,7 @@ internal sealed class Tally : ITally
     {
         if (Without > 0)
         {
-            output.WriteLine($"{Without:N0} of {Lines:N0} lines had no such field, or a key too long to keep, and were left out.");
+            output.WriteLine($"{Without:N0} of {Lines:N0} lines had no such field, or a key too long to keep, and were skipped.");
         }
     }
 }

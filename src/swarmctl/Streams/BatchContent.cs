@@ -6,7 +6,7 @@ namespace Swarmctl.Streams;
 /// <summary>Decompresses the records of a batch, within the limit of swarmctl.</summary>
 internal static class BatchContent
 {
-    /// <summary>A batch is at most some megabytes. What grows to more than this was made to do harm.</summary>
+    /// <summary>A batch has at most a few megabytes. One that expands beyond this is a decompression bomb.</summary>
     private const int MaxBytes = 256 * 1024 * 1024;
 
     /// <exception cref="InvalidDataException">The batch is corrupt, or too large.</exception>

@@ -6,20 +6,23 @@ using Swarmctl.Output;
 
 namespace Swarmctl.Streams;
 
-/// <summary><c>streams brokers</c>: what each broker has, so that one sees how evenly partitions are spread.</summary>
+/// <summary><c>streams brokers</c>: shows how replicas and leaders are distributed over the brokers.</summary>
 internal static class BrokersCommand
 {
-    public static Command Make() => StreamsRun.Command("brokers", "List brokers with their copies, leaders and room", RunAsync);
+    // A released value, which scripts compare.
+    private const string UnreachableInJson = "does not answer";
+
+    public static Command Make() => StreamsRun.Command("brokers", "List brokers with their replicas, leaders and free space", RunAsync);
 
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
-        run.RequestTimeout = StreamsRun.DiagnosisTimeout;
-        MetadataResponse known = await run.MetadataAsync(null, ct);
+        run.Kafka.RequestTimeout = StreamsRun.DiagnosisTimeout;
+        MetadataResponse known = await run.Kafka.MetadataAsync(null, ct);
         MetadataPartition[] partitions = [.. known.Topics.SelectMany(static t => t.Partitions)];
-        BrokerState[] told = await AskManagersAsync(run, ct);
-        (BrokerState Broker, int Copies, int Leaders)[] brokers =
+        BrokerState[] reported = await QueryManagersAsync(run, ct);
+        (BrokerState Broker, int Replicas, int Leaders)[] brokers =
         [
-            .. (told.Length > 0 ? told : [.. known.Brokers.Select(static b => new BrokerState
+            .. (reported.Length > 0 ? reported : [.. known.Brokers.Select(static b => new BrokerState
             {
                 Id = b.NodeId,
                 NodeId = b.Host,
@@ -34,8 +37,8 @@ internal static class BrokersCommand
             {
                 w.WriteNumber("id", b.Broker.Id);
                 w.WriteString("node", b.Broker.NodeId);
-                w.WriteString("state", StateOf(b.Broker));
-                w.WriteNumber("copies", b.Copies);
+                w.WriteString("state", StateOf(b.Broker, UnreachableInJson));
+                w.WriteNumber("copies", b.Replicas);
                 w.WriteNumber("leaders", b.Leaders);
                 w.WriteNumber("free_bytes", b.Broker.FreeBytes);
                 w.WriteNumber("total_bytes", b.Broker.TotalBytes);
@@ -44,15 +47,16 @@ internal static class BrokersCommand
             return;
         }
         TabText table = TabText.ForList().Header("Broker", "Node", "State", "Copies", "Leaders", "Free", "Rack");
-        foreach ((BrokerState broker, int copies, int leaders) in brokers)
+        foreach ((BrokerState broker, int replicas, int leaders) in brokers)
         {
             string free = broker.FreeBytes < 0 ? "" : $"{ByteSizes.Format(broker.FreeBytes)} of {ByteSizes.Format(broker.TotalBytes)}";
-            table.Line($"{broker.Id}\t{broker.NodeId}\t{StateOf(broker)}\t{copies}\t{leaders}\t{free}\t{broker.Rack}");
+            string state = StateOf(broker, "unreachable");
+            table.Line($"{broker.Id}\t{broker.NodeId}\t{state}\t{replicas}\t{leaders}\t{free}\t{broker.Rack}");
         }
         run.Output.Write(table);
     }
 
-    private static async Task<BrokerState[]> AskManagersAsync(StreamsRun run, CancellationToken ct)
+    private static async Task<BrokerState[]> QueryManagersAsync(StreamsRun run, CancellationToken ct)
     {
         try
         {
@@ -61,19 +65,19 @@ internal static class BrokersCommand
         catch (IOException e)
         {
             throw new UserException(
-                $"the state of the brokers is unknown, because the managers do not answer ({e.Message}): see swarmctl cluster status");
+                $"the state of the brokers is unknown, because the managers do not respond ({e.Message}): see swarmctl cluster status");
         }
     }
 
-    private static string StateOf(BrokerState broker) => (broker.Standing, broker.IsAlive) switch
+    private static string StateOf(BrokerState broker, string unreachable) => (broker.Standing, broker.IsAlive) switch
     {
         _ when broker.DiskFault == "disk_failed" => "disk failed",
         ("Active", true) when broker.DiskFault == "disk_full" => "disk full",
         ("Active", true) => "ready",
-        ("Active", false) => "does not answer",
+        ("Active", false) => unreachable,
         ("Lost", _) => "lost",
         ("Removed", _) => "removed",
         (_, true) => "drained",
-        _ => "drained, does not answer",
+        _ => $"drained, {unreachable}",
     };
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 
@@ -11,38 +12,39 @@ namespace Swarmctl.Streams;
 internal static class ConsumeCommand
 {
     private static readonly Argument<string[]> Topic = CommandFactory.Words("TOPIC");
-    private static readonly Option<bool> Follow = new("--follow", "-f") { Description = "Go on with new records as they come" };
+    private static readonly Option<bool> Follow = new("--follow", "-f") { Description = "Keep waiting for new records" };
     private static readonly Option<string> From = CommonFlags.Text(
-        "--from", "Where to begin: beginning, end, an offset, or a time such as 2026-01-31T12:00:00Z", "beginning");
+        "--from", "Start position: beginning, end, an offset, or a timestamp such as 2026-01-31T12:00:00Z", "beginning");
     private static readonly Option<int?> Partition = new("--partition") { Description = "Read this partition only", HelpName = "int" };
-    private static readonly Option<long?> Count = new("--count") { Description = "End after so many records", HelpName = "int" };
+    private static readonly Option<long?> Count = new("--count") { Description = "Stop after this many records", HelpName = "int" };
     private static readonly Option<string> Separator = CommonFlags.Text(
-        "--key-separator", "Write each record's key before its value, with this text between them");
+        "--key-separator", "Print each record's key before its value, with this separator");
 
     public static Command Make() => StreamsRun.Command(
-        "consume", "Write a topic's records to standard output, a line each", RunAsync, Topic, Follow, From, Partition, Count, Separator);
+        "consume", "Print a topic's records, one per line", RunAsync, Topic, Follow, From, Partition, Count, Separator);
 
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
         string name = run.Words(Topic, 1, 1, "TOPIC")[0];
         int? only = run.Flags.GetValue(Partition);
-        MetadataTopic topic = await run.TopicAsync(name, ct);
+        MetadataTopic topic = await run.Kafka.TopicAsync(name, ct);
         if (only is not null && !topic.Partitions.Any(p => p.Index == only))
         {
-            throw new UserException($"{name} has {topic.Partitions.Length} partitions, from 0 on; --partition {only} is none of them");
+            throw new UserException($"{name} has no partition {only}: expected --partition 0 to {topic.Partitions.Length - 1}");
         }
 
-        FoundOffsets starts = await run.Offsets.FindAsync(OffsetLookup.Only(topic, p => only is null || p == only), PlaceOf(run), ct);
+        FoundOffsets starts = await run.Kafka.Offsets.FindAsync(
+            OffsetLookup.Only(topic, p => only is null || p == only), PositionOf(run), ct);
         var output = new RecordOutput(run, run.Flags.GetValue(Separator), run.Flags.GetValue(Count) ?? long.MaxValue);
         await (run.Flags.GetValue(Follow) ? FollowAsync(run, starts, output, ct) : ReadToEndAsync(run, starts, output, ct));
     }
 
-    private static string PlaceOf(StreamsRun run) => run.Flags.GetValue(From) ?? "beginning";
+    private static string PositionOf(StreamsRun run) => run.Flags.GetValue(From) ?? "beginning";
 
-    // It writes all that it can read, and then fails if that may not be everything.
+    // Prints all readable records, and then fails if some may be missing.
     private static async Task ReadToEndAsync(StreamsRun run, FoundOffsets starts, RecordOutput output, CancellationToken ct)
     {
-        FoundOffsets ends = await run.Offsets.FindAsync(starts.Topic, OffsetLookup.End, ct);
+        FoundOffsets ends = await run.Kafka.Offsets.FindAsync(starts.Topic, OffsetLookup.End, ct);
         Dictionary<int, long> next = starts.Known;
         HashSet<int> open = [.. next.Keys.Where(p => ends.Known.TryGetValue(p, out long end)
             ? next[p] < end
@@ -53,7 +55,7 @@ internal static class ConsumeCommand
             try
             {
                 await foreach (FetchedPartition partition in RecordFetch.ReadEachAsync(
-                    run, OffsetLookup.Only(topic, open.Contains), next, ends, ct))
+                    run.Kafka, OffsetLookup.Only(topic, open.Contains), next, ends, ct))
                 {
                     Write(topic, partition, next, output);
                     if (next[partition.Index] >= ends.Known.GetValueOrDefault(partition.Index, partition.HighWatermark))
@@ -61,11 +63,11 @@ internal static class ConsumeCommand
                         open.Remove(partition.Index);
                     }
                 }
-                run.EndWait();
+                run.Kafka.EndWait();
             }
-            catch (IOException) when (run.MayWait)
+            catch (IOException) when (run.Kafka.MayWait)
             {
-                topic = await run.WaitForLeadersAsync(topic, ct);
+                topic = await run.Kafka.WaitForLeadersAsync(topic, ct);
             }
         }
         if (!output.IsOver && (starts.WhyMissing ?? ends.WhyMissing) is { } reason)
@@ -79,7 +81,7 @@ internal static class ConsumeCommand
         Dictionary<int, long> next = starts.Known;
         if (starts.WhyMissing is { } reason)
         {
-            run.Around.Warn($"some records may come later: {reason}");
+            run.Around.Warn($"some records may be delayed: {reason}");
         }
         bool IsMissing(int partition) => starts.Missing.ContainsKey(partition) && !next.ContainsKey(partition);
         MetadataTopic? topic = starts.Topic;
@@ -90,16 +92,16 @@ internal static class ConsumeCommand
                 if (topic is null)
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(200), run.Around.Time, ct);
-                    topic = await run.TopicAsync(starts.Topic.Name!, ct);
-                    FoundOffsets late = await run.Offsets.FindAsync(OffsetLookup.Only(topic, IsMissing), PlaceOf(run), ct);
+                    topic = await run.Kafka.TopicAsync(starts.Topic.Name!, ct);
+                    FoundOffsets late = await run.Kafka.Offsets.FindAsync(OffsetLookup.Only(topic, IsMissing), PositionOf(run), ct);
                     next = next.Concat(late.Known).ToDictionary();
                 }
-                await foreach (FetchedPartition partition in RecordFetch.ReadAsync(run, topic, next, waits: true, ct))
+                await foreach (FetchedPartition partition in RecordFetch.ReadAsync(run.Kafka, topic, next, waits: true, ct))
                 {
                     Write(topic, partition, next, output);
                 }
 
-                // Only new metadata tell when a partition has a leader again.
+                // Only fresh metadata shows when a partition has a leader again.
                 topic = topic.Partitions.Any(p => IsMissing(p.Index) || (p.LeaderId < 0 && next.ContainsKey(p.Index))) ? null : topic;
             }
             catch (IOException)
@@ -111,14 +113,14 @@ internal static class ConsumeCommand
 
     private static void Write(MetadataTopic topic, FetchedPartition partition, Dictionary<int, long> next, RecordOutput output)
     {
-        StreamsRun.Check(partition.ErrorCode, null, $"{topic.Name}, partition {partition.Index}, offset {next[partition.Index]}");
+        KafkaErrors.ThrowIfError(partition.ErrorCode, null, $"{topic.Name}, partition {partition.Index}, offset {next[partition.Index]}");
         try
         {
             next[partition.Index] = output.Write(partition, next[partition.Index]);
         }
         catch (IOException e)
         {
-            // The callers would take it for a lost broker, and write the same records again.
+            // The callers would mistake it for a lost broker, and write the same records again.
             throw new UserException($"the records could not be written: {e.Message}");
         }
     }

@@ -1,22 +1,23 @@
 using System.CommandLine;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Output;
 
 namespace Swarmctl.Streams;
 
-/// <summary><c>streams defaults</c>: the settings of the whole cluster, which Kafka's protocol calls those of the brokers.</summary>
+/// <summary><c>streams defaults</c>: cluster-wide settings, which are broker configs in Kafka's protocol.</summary>
 internal static class DefaultsCommand
 {
     private const sbyte BrokerResource = 4, BuiltIn = 5;
     private const string Subject = "cluster defaults";
 
     private static readonly Argument<string[]> Settings = CommandFactory.Words("[KEY=VALUE...]");
-    private static readonly Option<string[]> Reset = CommonFlags.List("--reset", "Setting to put back to its built-in value");
+    private static readonly Option<string[]> Reset = CommonFlags.List("--reset", "Setting to reset to its built-in value");
 
     public static Command Make() =>
-        StreamsRun.Command("defaults", "Show the cluster's defaults for topics and groups, or change them", RunAsync, Settings, Reset);
+        StreamsRun.Command("defaults", "Show or change the cluster's defaults for topics and groups", RunAsync, Settings, Reset);
 
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
@@ -26,7 +27,7 @@ internal static class DefaultsCommand
             .. run.Words(Settings, 0, int.MaxValue, "[KEY=VALUE...]").Select(static text =>
                 text.Split('=', 2) is [{ Length: > 0 } key, var value]
                     ? new IncrementalConfig { Name = key, Value = value, Operation = Set }
-                    : throw new UserException($"invalid setting \"{text}\": expected key=value, for instance num.partitions=6")),
+                    : throw new UserException($"invalid setting \"{text}\": expected key=value, for example num.partitions=6")),
             .. (run.Flags.GetValue(Reset) ?? []).Select(static key => new IncrementalConfig { Name = key, Operation = Delete }),
         ];
         if (changes.Length > 0)
@@ -35,8 +36,9 @@ internal static class DefaultsCommand
             {
                 Resources = [new IncrementalResource { ResourceType = BrokerResource, ResourceName = "", Configs = changes }],
             };
-            IncrementallyAltered altered = (await run.AskAsync<IncrementalAlterConfigsResponse>(request, version: 1, ct)).Responses[0];
-            StreamsRun.Check(altered.ErrorCode, altered.ErrorMessage, Subject);
+            IncrementallyAltered altered = (await run.Kafka.SendAsync<IncrementalAlterConfigsResponse>(request, version: 1, ct))
+                .Responses[0];
+            KafkaErrors.ThrowIfError(altered.ErrorCode, altered.ErrorMessage, Subject);
         }
         Write(run, await DescribeAsync(run, changes.Length > 0 ? [.. changes.Select(static c => c.Name)] : null, ct));
     }
@@ -44,14 +46,14 @@ internal static class DefaultsCommand
     // Only a named broker lists the settings that still have their built-in values.
     private static async Task<DescribedConfig[]> DescribeAsync(StreamsRun run, string[]? names, CancellationToken ct)
     {
-        int broker = (await run.MetadataAsync([], ct)).ControllerId;
+        int broker = (await run.Kafka.MetadataAsync([], ct)).ControllerId;
         var request = new DescribeConfigsRequest
         {
             Resources = [new DescribeResource { ResourceType = BrokerResource, ResourceName = $"{broker}", ConfigurationKeys = names }],
             IncludeDocumentation = true,
         };
-        DescribedResource described = (await run.AskAsync<DescribeConfigsResponse>(broker, request, version: 4, ct)).Results[0];
-        StreamsRun.Check(described.ErrorCode, described.ErrorMessage, Subject);
+        DescribedResource described = (await run.Kafka.SendAsync<DescribeConfigsResponse>(broker, request, version: 4, ct)).Results[0];
+        KafkaErrors.ThrowIfError(described.ErrorCode, described.ErrorMessage, Subject);
         return described.Configs.Length > 0 || names is not null
             ? described.Configs
             : throw new UserException($"broker {broker} has no cluster defaults: upgrade it to Skep 0.3 or later");

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Swarmctl.Connection;
 using Swarmctl.Output;
 
@@ -16,7 +17,7 @@ internal static class DescribeCommand
 
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
-        MetadataTopic topic = await run.TopicAsync(run.Words(Topic, 1, 1, "TOPIC")[0], ct);
+        MetadataTopic topic = await run.Kafka.TopicAsync(run.Words(Topic, 1, 1, "TOPIC")[0], ct);
         DescribedPartition[] partitions = [.. (await ReadAsync(run, topic, ct)).OrderBy(static p => p.Index)];
         if (run.Json)
         {
@@ -45,7 +46,7 @@ internal static class DescribeCommand
     private static async Task<IEnumerable<DescribedPartition>> ReadAsync(StreamsRun run, MetadataTopic topic, CancellationToken ct)
     {
         // Older brokers of Kafka lack the request, and have no eligible leader replicas.
-        ApiVersionsResponse versions = await run.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0, ct);
+        ApiVersionsResponse versions = await run.Kafka.SendAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0, ct);
         if (versions.ApiKeys.All(static a => a.ApiKey != ApiKeys.DescribeTopicPartitions))
         {
             return topic.Partitions.Select(static p => new DescribedPartition
@@ -62,8 +63,8 @@ internal static class DescribeCommand
         var request = new DescribeTopicPartitionsRequest { Topics = [new DescribeTopic { Name = topic.Name! }] };
         do
         {
-            DescribeTopicPartitionsResponse page = await run.AskAsync<DescribeTopicPartitionsResponse>(request, version: 0, ct);
-            StreamsRun.Check(page.Topics[0].ErrorCode, null, topic.Name!);
+            DescribeTopicPartitionsResponse page = await run.Kafka.SendAsync<DescribeTopicPartitionsResponse>(request, version: 0, ct);
+            KafkaErrors.ThrowIfError(page.Topics[0].ErrorCode, null, topic.Name!);
             partitions.AddRange(page.Topics[0].Partitions);
             request.Cursor = page.NextCursor is { } next
                 ? new DescribeCursor { TopicName = next.TopicName, PartitionIndex = next.PartitionIndex }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Output;
@@ -15,27 +16,27 @@ internal static class GroupCommands
     private const string UnknownState = "Dead";
     private static readonly Argument<string[]> Group = CommandFactory.Words("GROUP");
     private static readonly Option<string> To = CommonFlags.Text(
-        "--to", "Where the group goes on: beginning, end, an offset, or a time such as 2026-01-31T12:00:00Z");
-    private static readonly Option<string[]> Topics = CommonFlags.List("--topic", "Topic to reset (default: all that the group has read)");
+        "--to", "New position: beginning, end, an offset, or a timestamp such as 2026-01-31T12:00:00Z");
+    private static readonly Option<string[]> Topics = CommonFlags.List("--topic", "Topic to reset (default: all with committed offsets)");
 
     public static Command List() => StreamsRun.Command("groups", "List consumer groups", ListAsync);
 
-    public static Command Lag() => StreamsRun.Command("lag", "Show how many records a consumer group has still to read", LagAsync, Group);
+    public static Command Lag() => StreamsRun.Command("lag", "Show a consumer group's lag per partition", LagAsync, Group);
 
     public static Command Reset() => StreamsRun.Command(
-        "reset", "Have a consumer group go on at another place; its members must be stopped", ResetAsync, Group, To, Topics);
+        "reset", "Reset a consumer group's offsets. Its members must be stopped first", ResetAsync, Group, To, Topics);
 
-    /// <summary>What a group has committed, and where the partitions end.</summary>
+    /// <summary>A group's committed offsets, with the end offsets of the partitions.</summary>
     public static async Task<List<PartitionLag>> ReadAsync(StreamsRun run, string group, CancellationToken ct)
     {
-        OffsetFetchResponse committed = await run.AskAsync<OffsetFetchResponse>(
-            await run.CoordinatorAsync(group, ct), new OffsetFetchRequest { GroupId = group }, OffsetFetchVersion, ct);
-        StreamsRun.Check(committed.ErrorCode, null, group);
+        OffsetFetchResponse committed = await run.Kafka.SendAsync<OffsetFetchResponse>(
+            await run.Kafka.CoordinatorAsync(group, ct), new OffsetFetchRequest { GroupId = group }, OffsetFetchVersion, ct);
+        KafkaErrors.ThrowIfError(committed.ErrorCode, null, group);
         Dictionary<(string, int), string> owners = await OwnersAsync(run, group, ct);
         var lags = new List<PartitionLag>();
         foreach (OffsetTopic topic in committed.Topics.OrderBy(static t => t.Name, StringComparer.Ordinal))
         {
-            FoundOffsets ends = await run.Offsets.FindAsync(await run.TopicAsync(topic.Name, ct), OffsetLookup.End, ct);
+            FoundOffsets ends = await run.Kafka.Offsets.FindAsync(await run.Kafka.TopicAsync(topic.Name, ct), OffsetLookup.End, ct);
             if (ends.WhyMissing is { } reason)
             {
                 run.Around.Warn($"the lag of {group} may be larger: {reason}");
@@ -51,11 +52,12 @@ internal static class GroupCommands
     {
         const short ListVersion = 4, DescribeVersion = 5;
         var groups = new List<ListedGroup>();
-        foreach (MetadataBroker broker in (await run.MetadataAsync([], ct)).Brokers)
+        foreach (MetadataBroker broker in (await run.Kafka.MetadataAsync([], ct)).Brokers)
         {
-            groups.AddRange((await run.AskAsync<ListGroupsResponse>(broker.NodeId, new ListGroupsRequest(), ListVersion, ct)).Groups);
+            groups.AddRange(
+                (await run.Kafka.SendAsync<ListGroupsResponse>(broker.NodeId, new ListGroupsRequest(), ListVersion, ct)).Groups);
         }
-        DescribeGroupsResponse described = await run.AskAsync<DescribeGroupsResponse>(
+        DescribeGroupsResponse described = await run.Kafka.SendAsync<DescribeGroupsResponse>(
             new DescribeGroupsRequest { Groups = [.. groups.Select(static g => g.GroupId)] }, DescribeVersion, ct);
         var listed = new List<(DescribedGroup Group, long Lag)>();
         foreach (DescribedGroup group in described.Groups)
@@ -107,18 +109,19 @@ internal static class GroupCommands
     private static async Task ResetAsync(StreamsRun run, CancellationToken ct)
     {
         const short Version = 7;
-        string group = run.Words(Group, 1, 1, "GROUP --to PLACE")[0];
-        string to = run.Flags.GetValue(To) ?? throw new UserException("--to is missing: expected beginning, end, an offset, or a time");
+        string group = run.Words(Group, 1, 1, "GROUP --to POSITION")[0];
+        string to = run.Flags.GetValue(To)
+            ?? throw new UserException("--to is missing: expected beginning, end, an offset, or a timestamp");
         string[] topics = run.Flags.GetValue(Topics) is { Length: > 0 } given
             ? given
             : [.. (await ReadAsync(run, group, ct)).Select(static l => l.Topic).Distinct()];
         if (topics.Length == 0)
         {
-            throw new UserException($"{group} has read no topic: name one with --topic");
+            throw new UserException($"{group} has no committed offsets: specify a topic with --topic");
         }
         foreach (string name in topics)
         {
-            Dictionary<int, long> places = (await run.Offsets.FindAsync(await run.TopicAsync(name, ct), to, ct)).All();
+            Dictionary<int, long> places = (await run.Kafka.Offsets.FindAsync(await run.Kafka.TopicAsync(name, ct), to, ct)).All();
             var request = new OffsetCommitRequest
             {
                 GroupId = group,
@@ -128,11 +131,11 @@ internal static class GroupCommands
                     Partitions = [.. places.Select(static p => new CommitPartition { Index = p.Key, Offset = p.Value })],
                 }],
             };
-            OffsetCommitResponse answer = await run.AskAsync<OffsetCommitResponse>(
-                await run.CoordinatorAsync(group, ct), request, Version, ct);
-            short error = answer.Topics.SelectMany(static t => t.Partitions).Select(static p => p.ErrorCode).FirstOrDefault(
+            OffsetCommitResponse response = await run.Kafka.SendAsync<OffsetCommitResponse>(
+                await run.Kafka.CoordinatorAsync(group, ct), request, Version, ct);
+            short error = response.Topics.SelectMany(static t => t.Partitions).Select(static p => p.ErrorCode).FirstOrDefault(
                 static e => e != 0);
-            StreamsRun.Check(error == KafkaError.UnknownMemberId ? KafkaError.NonEmptyGroup : error, null, group);
+            KafkaErrors.ThrowIfError(error == KafkaError.UnknownMemberId ? KafkaError.NonEmptyGroup : error, null, group);
             foreach ((int partition, long offset) in places.OrderBy(static p => p.Key))
             {
                 run.Output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{name}, partition {partition}: {offset}"));
@@ -143,8 +146,8 @@ internal static class GroupCommands
     private static async Task<DescribedGroup> DescribeAsync(StreamsRun run, string group, CancellationToken ct)
     {
         const short Version = 5;
-        return (await run.AskAsync<DescribeGroupsResponse>(
-            await run.CoordinatorAsync(group, ct), new DescribeGroupsRequest { Groups = [group] }, Version, ct)).Groups[0];
+        return (await run.Kafka.SendAsync<DescribeGroupsResponse>(
+            await run.Kafka.CoordinatorAsync(group, ct), new DescribeGroupsRequest { Groups = [group] }, Version, ct)).Groups[0];
     }
 
     // Which member reads which partition. Groups of other types, such as Kafka Connect's, have assignments in formats of their own.
@@ -185,7 +188,7 @@ internal static class GroupCommands
     }
 }
 
-/// <summary>How far a consumer group is in a partition.</summary>
+/// <summary>A consumer group's lag in one partition.</summary>
 internal sealed record PartitionLag(string Topic, int Partition, long Committed, long End, string Member)
 {
     public long Lag => Math.Max(0, End - Math.Max(0, Committed));

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Threading.Channels;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Sketches.Reading;
@@ -14,21 +15,21 @@ internal static class ProduceCommand
     private const int BatchBytes = 512 * 1024;
     private static readonly Argument<string[]> Topic = CommandFactory.Words("TOPIC");
     private static readonly Option<string> Separator = CommonFlags.Text(
-        "--key-separator", "Text between the key and the value of each line; lines have no keys if not given");
+        "--key-separator", "Separator between the key and the value in each line (default: no keys)");
 
     public static Command Make() => StreamsRun.Command(
-        "produce", "Write each line of standard input to a topic as a record; empty lines are left out", RunAsync, Topic, Separator);
+        "produce", "Write each line of standard input to a topic as a record; empty lines are skipped", RunAsync, Topic, Separator);
 
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
         string name = run.Words(Topic, 1, 1, "TOPIC")[0];
-        MetadataTopic topic = await run.TopicAsync(name, ct);
+        MetadataTopic topic = await run.Kafka.TopicAsync(name, ct);
         byte[]? separator = run.Flags.GetValue(Separator) is { Length: > 0 } given ? Encoding.UTF8.GetBytes(given) : null;
         var lines = Channel.CreateBounded<byte[]>(10_000);
         var reading = Task.Run(() => ReadLinesAsync(run.Around.OpenInput(), lines.Writer, ct), ct);
         int next = Random.Shared.Next(topic.Partitions.Length);
 
-        // What is there already goes together; what comes slowly goes at once.
+        // Lines that are already available share a batch; slow input is sent immediately.
         while (await lines.Reader.WaitToReadAsync(ct))
         {
             var batches = new Dictionary<int, RecordBatchBuilder>();
@@ -43,7 +44,8 @@ internal static class ProduceCommand
                 }
                 batch.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), key, value);
             }
-            topic = await RecordWriter.SendAsync(run, topic, batches.ToDictionary(static b => b.Key, static b => b.Value.Build()), ct);
+            topic = await RecordWriter.SendAsync(
+                run.Kafka, topic, batches.ToDictionary(static b => b.Key, static b => b.Value.Build()), ct);
         }
         await reading;
     }
@@ -57,7 +59,7 @@ internal static class ProduceCommand
         return (key, at < 0 ? line : line.AsMemory(at + separator!.Length));
     }
 
-    // Files of Windows and with a byte-order mark give the same records as others.
+    // CRLF line endings and a byte-order mark do not change the records.
     private static async Task ReadLinesAsync(Stream input, ChannelWriter<byte[]> lines, CancellationToken ct)
     {
         try

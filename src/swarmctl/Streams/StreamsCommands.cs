@@ -4,15 +4,14 @@ using Swarmctl.Connection;
 namespace Swarmctl.Streams;
 
 /// <summary>
-/// <c>swarmctl streams …</c>: commands for brokers of Kafka's protocol, Skep's or Kafka's. A manager's control socket tells where
-/// the brokers are, and takes the commands about rights.
+/// <c>swarmctl streams …</c>: commands for Skep's or Kafka's brokers. Broker discovery and the ACL commands use a manager's control socket.
 /// </summary>
 internal static class StreamsCommands
 {
     public static Command All() => CommandFactory.Group(
-        "streams", "Show and change topics and consumer groups of Kafka's protocol, write and read their records",
-        RightCommands.Access(),
-        RightCommands.Allow(),
+        "streams", "Manage Kafka topics, consumer groups and ACLs; produce and consume records",
+        AclCommands.Access(),
+        AclCommands.Allow(),
         BrokersCommand.Make(),
         TopicCommands.Config(),
         ConsumeCommand.Make(),
@@ -20,17 +19,17 @@ internal static class StreamsCommands
         DefaultsCommand.Make(),
         TopicCommands.Delete(),
         DescribeCommand.Make(),
-        AnswerCommands.Distinct(),
+        TopicSketchCommands.Distinct(),
         ElectCommand.Make(),
-        AnswerCommands.Frequency(),
+        TopicSketchCommands.Frequency(),
         GroupCommands.List(),
         GroupCommands.Lag(),
         TopicCommands.List(),
-        MoveCommand.Make(),
+        ReassignCommand.Make(),
         ProduceCommand.Make(),
         GroupCommands.Reset(),
-        RightCommands.Revoke(),
-        RightCommands.List(),
-        AnswerCommands.Top(),
+        AclCommands.Revoke(),
+        AclCommands.List(),
+        TopicSketchCommands.Top(),
         WhyCommand.Make());
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Output;
@@ -12,14 +13,14 @@ internal static class TopicCommands
     private static readonly Argument<string[]> Topics = CommandFactory.Words("TOPIC");
     private static readonly Argument<string[]> TopicAndSettings = CommandFactory.Words("TOPIC [KEY=VALUE...]");
     private static readonly Option<int?> Partitions =
-        new("--partitions") { Description = "Number of partitions (default: num.partitions of streams defaults)", HelpName = "int" };
-    private static readonly Option<int?> Replicas = new("--replicas")
+        new("--partitions") { Description = "Number of partitions (default: num.partitions in streams defaults)", HelpName = "int" };
+    private static readonly Option<int?> Replicas = new("--replication-factor", "--replicas")
     {
-        Description = "Replicas of each partition (default: default.replication.factor of streams defaults)",
+        Description = "Number of replicas per partition (default: default.replication.factor in streams defaults)",
         HelpName = "int",
     };
-    private static readonly Option<string[]> Settings = CommonFlags.List("--config", "Setting of the topic (key=value)");
-    private static readonly Option<string[]> Defaults = CommonFlags.List("--default", "Setting to put back to its default");
+    private static readonly Option<string[]> Settings = CommonFlags.List("--config", "Topic setting (key=value)");
+    private static readonly Option<string[]> Defaults = CommonFlags.List("--default", "Setting to reset to its default");
 
     public static Command List() => StreamsRun.Command("ls", "List topics", ListAsync);
 
@@ -29,18 +30,18 @@ internal static class TopicCommands
     public static Command Delete() => StreamsRun.Command("delete", "Delete topics with all their records", DeleteAsync, Topics);
 
     public static Command Config() =>
-        StreamsRun.Command("config", "Show a topic's settings, or change them", ConfigAsync, TopicAndSettings, Defaults);
+        StreamsRun.Command("config", "Show or change a topic's configuration", ConfigAsync, TopicAndSettings, Defaults);
 
     private static async Task ListAsync(StreamsRun run, CancellationToken ct)
     {
         var listed = new List<(MetadataTopic Topic, long Records, string State)>();
-        foreach (MetadataTopic topic in (await run.MetadataAsync(null, ct)).Topics.Where(static t => !t.IsInternal).OrderBy(
+        foreach (MetadataTopic topic in (await run.Kafka.MetadataAsync(null, ct)).Topics.Where(static t => !t.IsInternal).OrderBy(
             static t => t.Name, StringComparer.Ordinal))
         {
             // The state names the partitions without a leader, so the list does not wait for them.
             HashSet<int> led = [.. topic.Partitions.Where(static p => p.LeaderId >= 0).Select(static p => p.Index)];
-            FoundOffsets starts = await run.Offsets.FindAsync(OffsetLookup.Only(topic, led.Contains), OffsetLookup.Beginning, ct);
-            FoundOffsets ends = await run.Offsets.FindAsync(starts.Topic, OffsetLookup.End, ct);
+            FoundOffsets starts = await run.Kafka.Offsets.FindAsync(OffsetLookup.Only(topic, led.Contains), OffsetLookup.Beginning, ct);
+            FoundOffsets ends = await run.Kafka.Offsets.FindAsync(starts.Topic, OffsetLookup.End, ct);
             if ((starts.WhyMissing ?? ends.WhyMissing) is { } reason)
             {
                 run.Around.Warn($"not all records are counted: {reason}");
@@ -71,7 +72,7 @@ internal static class TopicCommands
         int offline = topic.Partitions.Count(static p => p.LeaderId < 0);
         int behind = topic.Partitions.Count(static p => p.IsrNodes.Length < p.ReplicaNodes.Length);
         return offline > 0 ? $"{offline} of {topic.Partitions.Length} partitions have no leader"
-            : behind > 0 ? $"{behind} of {topic.Partitions.Length} partitions lack a replica"
+            : behind > 0 ? $"{behind} of {topic.Partitions.Length} partitions are under-replicated"
             : "in sync";
     }
 
@@ -85,7 +86,7 @@ internal static class TopicCommands
     }
 
     /// <summary>Creates a topic; -1 for the default number of partitions or replicas.</summary>
-    /// <exception cref="UserException">The brokers refuse it.</exception>
+    /// <exception cref="UserException">The brokers reject it.</exception>
     public static async Task CreateAsync(
         StreamsRun run, string name, int partitions, int replicas, CreateConfig[] settings, CancellationToken ct)
     {
@@ -101,15 +102,15 @@ internal static class TopicCommands
             }],
             TimeoutMs = 30_000,
         };
-        CreatedTopic created = (await run.AskAsync<CreateTopicsResponse>(request, Version, ct)).Topics[0];
-        StreamsRun.Check(created.ErrorCode, created.ErrorMessage, name);
+        CreatedTopic created = (await run.Kafka.SendAsync<CreateTopicsResponse>(request, Version, ct)).Topics[0];
+        KafkaErrors.ThrowIfError(created.ErrorCode, created.ErrorMessage, name);
     }
 
     private static async Task DeleteAsync(StreamsRun run, CancellationToken ct)
     {
         const short Version = 5;
         string[] names = run.Words(Topics, 1, int.MaxValue, "TOPIC [TOPIC...]");
-        DeleteTopicsResponse deleted = await run.AskAsync<DeleteTopicsResponse>(
+        DeleteTopicsResponse deleted = await run.Kafka.SendAsync<DeleteTopicsResponse>(
             new DeleteTopicsRequest { TopicNames = names, TimeoutMs = 30_000 }, Version, ct);
         foreach (DeletedTopic topic in deleted.Responses.Where(static t => t.ErrorCode == 0))
         {
@@ -117,7 +118,7 @@ internal static class TopicCommands
         }
         foreach (DeletedTopic topic in deleted.Responses)
         {
-            StreamsRun.Check(topic.ErrorCode, topic.ErrorMessage, topic.Name!);
+            KafkaErrors.ThrowIfError(topic.ErrorCode, topic.ErrorMessage, topic.Name!);
         }
     }
 
@@ -144,8 +145,8 @@ internal static class TopicCommands
                 ],
             }],
         };
-        IncrementallyAltered altered = (await run.AskAsync<IncrementalAlterConfigsResponse>(request, version: 1, ct)).Responses[0];
-        StreamsRun.Check(altered.ErrorCode, altered.ErrorMessage, words[0]);
+        IncrementallyAltered altered = (await run.Kafka.SendAsync<IncrementalAlterConfigsResponse>(request, version: 1, ct)).Responses[0];
+        KafkaErrors.ThrowIfError(altered.ErrorCode, altered.ErrorMessage, words[0]);
     }
 
     private static async Task ShowAsync(StreamsRun run, string name, CancellationToken ct)
@@ -157,8 +158,8 @@ internal static class TopicCommands
             Resources = [new DescribeResource { ResourceType = Topic, ResourceName = name }],
             IncludeDocumentation = true,
         };
-        DescribedResource described = (await run.AskAsync<DescribeConfigsResponse>(request, Version, ct)).Results[0];
-        StreamsRun.Check(described.ErrorCode, described.ErrorMessage, name);
+        DescribedResource described = (await run.Kafka.SendAsync<DescribeConfigsResponse>(request, Version, ct)).Results[0];
+        KafkaErrors.ThrowIfError(described.ErrorCode, described.ErrorMessage, name);
         if (run.Json)
         {
             run.WriteJsonList(described.Configs, static (w, c) =>
@@ -181,5 +182,5 @@ internal static class TopicCommands
     private static IEnumerable<KeyValuePair<string, string>> Pairs(IEnumerable<string> given) => given.Select(static text =>
         text.Split('=', 2) is [{ Length: > 0 } key, var value]
             ? KeyValuePair.Create(key, value)
-            : throw new UserException($"invalid setting \"{text}\": expected key=value, for instance retention.ms=3600000"));
+            : throw new UserException($"invalid setting \"{text}\": expected key=value, for example retention.ms=3600000"));
 }

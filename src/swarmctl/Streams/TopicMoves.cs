@@ -1,26 +1,26 @@
 using Skep.Api;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 
 namespace Swarmctl.Streams;
 
-/// <summary>The moves of a topic's partitions, and what the managers say of brokers.</summary>
-/// <param name="ByPartition">The partitions that move.</param>
-/// <param name="Brokers">The brokers; none if a broker of Kafka's answers.</param>
-/// <param name="Findings">What the managers find wrong with the topic and its brokers; null if they do not say.</param>
+/// <summary>A topic's ongoing reassignments, and the managers' view of the brokers.</summary>
+/// <param name="Brokers">The brokers; empty if Apache Kafka responds.</param>
+/// <param name="Findings">The managers' findings about the topic and its brokers; null if they report none.</param>
 internal sealed record TopicMoves(Dictionary<int, OngoingReassignment> ByPartition, BrokerState[] Brokers, TopicFinding[]? Findings)
 {
-    /// <summary>Asks the managers through a broker, or through any one.</summary>
+    /// <summary>Queries the managers through the given broker, or through any broker.</summary>
     public static async Task<TopicMoves> ReadAsync(StreamsRun run, string topic, int? broker, CancellationToken ct)
     {
         var request = new ListPartitionReassignmentsRequest { TimeoutMs = 30_000, ExplainTopic = topic };
-        ListPartitionReassignmentsResponse answer = broker is { } id
-            ? await run.AskAsync<ListPartitionReassignmentsResponse>(id, request, version: 0, ct)
-            : await run.AskAsync<ListPartitionReassignmentsResponse>(request, version: 0, ct);
-        StreamsRun.Check(answer.ErrorCode, answer.ErrorMessage, "the brokers");
+        ListPartitionReassignmentsResponse response = broker is { } id
+            ? await run.Kafka.SendAsync<ListPartitionReassignmentsResponse>(id, request, version: 0, ct)
+            : await run.Kafka.SendAsync<ListPartitionReassignmentsResponse>(request, version: 0, ct);
+        KafkaErrors.ThrowIfError(response.ErrorCode, response.ErrorMessage, "the brokers");
         return new TopicMoves(
-            answer.Topics.Where(t => t.Name == topic).SelectMany(static t => t.Partitions).ToDictionary(static p => p.Index),
-            answer.Brokers,
-            answer.IsExplained ? answer.Findings : null);
+            response.Topics.Where(t => t.Name == topic).SelectMany(static t => t.Partitions).ToDictionary(static p => p.Index),
+            response.Brokers,
+            response.IsExplained ? response.Findings : null);
     }
 
     /// <summary>A clause about a broker's full or failed disk; null if its disk is fine.</summary>
@@ -31,25 +31,25 @@ internal sealed record TopicMoves(Dictionary<int, OngoingReassignment> ByPartiti
         _ => null,
     };
 
-    /// <summary>Says of a partition from where to where it moves, why, how far it is and what it waits for.</summary>
-    /// <param name="sizeOn">Its size on a broker; null if the broker does not answer.</param>
+    /// <summary>Describes a reassignment: source, target, reason and progress.</summary>
+    /// <param name="sizeOn">Its size on a broker; null if the broker does not respond.</param>
     public string Explain(MetadataPartition partition, Func<int, long?> sizeOn)
     {
         OngoingReassignment move = ByPartition[partition.Index];
         int[] waits = [.. move.Replicas.Except(move.RemovingReplicas).Except(partition.IsrNodes)];
         string where = move.AddingReplicas.Length == 0 ? $"leaves {WhyCommand.Brokers(move.RemovingReplicas)}"
-            : move.RemovingReplicas.Length == 0 ? $"gets a copy on {WhyCommand.Brokers(move.AddingReplicas)}"
+            : move.RemovingReplicas.Length == 0 ? $"gets a replica on {WhyCommand.Brokers(move.AddingReplicas)}"
             : $"moves from {WhyCommand.Brokers(move.RemovingReplicas)} to {WhyCommand.Brokers(move.AddingReplicas)}";
-        string why = move.Reason.Length > 0 ? $"because {move.Reason}" : "because an operator wants it";
+        string why = move.Reason.Length > 0 ? $"because {move.Reason}" : "because an operator requested it";
         var progress = new List<string>();
         foreach (int broker in waits)
         {
-            progress.Add(DiskFaultOf(broker) is { } fault ? $"it waits for broker {broker}, {fault}"
-                : sizeOn(broker) is not { } copied ? $"it waits for broker {broker}, which does not answer"
-                : sizeOn(partition.LeaderId) is not { } whole ? $"broker {broker} waits for a leader"
+            progress.Add(DiskFaultOf(broker) is { } fault ? $"waiting for broker {broker}, {fault}"
+                : sizeOn(broker) is not { } copied ? $"waiting for broker {broker}, which does not respond"
+                : sizeOn(partition.LeaderId) is not { } whole ? $"broker {broker} is waiting for a leader"
                 : copied < whole
                 ? $"broker {broker} has copied {ByteSizes.Format(copied)} of {ByteSizes.Format(whole)}"
-                : $"broker {broker} has copied everything, and is about to come in");
+                : $"broker {broker} has caught up, and is about to join the in-sync replicas");
         }
         return $"Partition {partition.Index} {where}, {why}{(progress.Count > 0 ? ": " + string.Join("; ", progress) : "")}.";
     }

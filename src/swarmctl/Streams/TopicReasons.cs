@@ -4,8 +4,8 @@ using Skep.Kafka;
 namespace Swarmctl.Streams;
 
 /// <summary>
-/// Says what is wrong with a topic: the managers' findings, and what only the brokers know. All is well only if the managers and every
-/// broker of the topic have responded.
+/// Diagnoses a topic from the managers' findings and the brokers' logs. It is healthy only if the managers and all its brokers have
+/// responded.
 /// </summary>
 internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
 {
@@ -24,8 +24,8 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
 
     public async Task<List<string>> FindAsync(CancellationToken ct)
     {
-        TopicMoves moves = await AskManagersAsync(ct);
-        await AskBrokersAsync(ct);
+        TopicMoves moves = await QueryManagersAsync(ct);
+        await QueryBrokersAsync(ct);
 
         // Replicas that are not in sync are listed below, with their lag.
         _problems.AddRange((moves.Findings ?? []).Where(static f => !f.IsResolved && f.Kind != "under_replicated").Select(
@@ -39,7 +39,7 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
         }
         if (reasons.Count == 0)
         {
-            reasons.Add($"All is well with the topic {_topic.Name}: each partition has a leader, and all replicas are in sync.");
+            reasons.Add($"Topic {_topic.Name} is healthy: each partition has a leader, and all replicas are in sync.");
         }
         else if (lines.Count == 0 && HasManagers && _topic.Partitions.All(p => p.LeaderId >= 0 && p.ReplicaNodes.All(_responded.Contains)))
         {
@@ -49,8 +49,8 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
         return reasons;
     }
 
-    // The first broker may be the only one that is cut off from the managers, so a second one is asked too.
-    private async Task<TopicMoves> AskManagersAsync(CancellationToken ct)
+    // The first broker may be the only one that is partitioned from the managers, so a second one is queried too.
+    private async Task<TopicMoves> QueryManagersAsync(CancellationToken ct)
     {
         string failure = "";
         foreach (int? broker in known.Brokers.Select(static b => (int?)b.NodeId).Where(b => b != known.ControllerId).Take(1).Prepend(null))
@@ -62,7 +62,7 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
                 if (failure.Length > 0)
                 {
                     _problems.Add(
-                        $"Broker {known.ControllerId} got no response from the managers, so its metadata may be out of date.");
+                        $"Broker {known.ControllerId} got no response from the managers, so its metadata may be stale.");
                 }
                 return moves;
             }
@@ -72,13 +72,13 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
             }
         }
         _problems.Add(
-            $"The state of the topic {_topic.Name} is unknown, because the managers do not answer ({failure}). They may have no quorum: "
+            $"The state of the topic {_topic.Name} is unknown, because the managers do not respond ({failure}). They may have no quorum: "
             + "see swarmctl cluster status. Until they are back, no partition gets a new leader, and consumer groups stop.");
         return new TopicMoves([], [], Findings: null);
     }
 
     // The managers notice a frozen broker only after some seconds, and never one that only clients cannot reach.
-    private async Task AskBrokersAsync(CancellationToken ct)
+    private async Task QueryBrokersAsync(CancellationToken ct)
     {
         int silent = 0;
         foreach (int broker in _topic.Partitions.SelectMany(static p => p.ReplicaNodes.Except(p.OfflineReplicas)).Distinct().Order())
@@ -89,7 +89,7 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
             };
             try
             {
-                DescribeLogDirsResponse response = await run.AskAsync<DescribeLogDirsResponse>(broker, request, version: 4, ct);
+                DescribeLogDirsResponse response = await run.Kafka.SendAsync<DescribeLogDirsResponse>(broker, request, version: 4, ct);
                 _responded.Add(broker);
                 foreach (LogDirPartition log in response.Results.SelectMany(static r => r.Topics).SelectMany(static t => t.Partitions))
                 {
@@ -117,13 +117,12 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
             ConfigurationKeys = ["min.insync.replicas"],
         };
         DescribeConfigsResponse response =
-            await run.AskAsync<DescribeConfigsResponse>(new DescribeConfigsRequest { Resources = [resource] }, version: 4, ct);
+            await run.Kafka.SendAsync<DescribeConfigsResponse>(new DescribeConfigsRequest { Resources = [resource] }, version: 4, ct);
         return response.Results[0].Configs is [var config] && int.TryParse(config.Value, CultureInfo.InvariantCulture, out int min)
             ? min
             : 1;
     }
 
-    /// <param name="moves">What the managers say.</param>
     /// <param name="minInSync">The topic's min.insync.replicas; null if the managers' findings cover leaders and that minimum.</param>
     private IEnumerable<string> Explain(MetadataPartition partition, TopicMoves moves, int? minInSync)
     {
@@ -135,7 +134,7 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
         }
         else if (minInSync is { } min && partition.IsrNodes.Length < Math.Min(min, partition.ReplicaNodes.Length - added.Length))
         {
-            yield return $"{where} refuses writes with acks=all: {partition.IsrNodes.Length} of {partition.ReplicaNodes.Length} replicas "
+            yield return $"{where} rejects writes with acks=all: {partition.IsrNodes.Length} of {partition.ReplicaNodes.Length} replicas "
                 + $"are in sync, and min.insync.replicas is {min}.";
         }
         if (move is not null)
@@ -148,13 +147,13 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
         {
             foreach (BrokerState broker in moves.Brokers.Where(b => b.Standing != "Active" && partition.ReplicaNodes.Contains(b.Id)))
             {
-                yield return $"{where} has a copy on broker {broker.Id}, which is {broker.Standing.ToLowerInvariant()}. It moves when it "
-                    + "is its turn and another broker has room and no copy yet.";
+                yield return $"{where} has a replica on broker {broker.Id}, which is {broker.Standing.ToLowerInvariant()}. It will be "
+                    + "reassigned in turn, once a broker without a replica has enough free space.";
             }
         }
         foreach (int missing in partition.ReplicaNodes.Except(partition.IsrNodes).Except(added))
         {
-            yield return $"{where} lacks the replica of broker {missing}, {WhyNotInSync(partition, missing, moves)}.";
+            yield return $"{where} has an out-of-sync replica on broker {missing}, {WhyNotInSync(partition, missing, moves)}.";
         }
     }
 
@@ -162,14 +161,14 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
     private string AdviceWithoutFindings(MetadataPartition partition) =>
         (partition.IsrNodes.Length == 0
             ? ": the last in-sync replica came back without its data."
-            : $": only {WhyCommand.Brokers(partition.IsrNodes)} can lead without a loss. Start one of these nodes.")
+            : $": only {WhyCommand.Brokers(partition.IsrNodes)} can lead without data loss. Start one of these nodes.")
         + " Otherwise, elect the first live replica and lose the records that it lacks: "
         + $"swarmctl streams elect {_topic.Name} --partition {partition.Index} --unclean";
 
     private string WhyNotInSync(MetadataPartition partition, int broker, TopicMoves moves) =>
         moves.DiskFaultOf(broker) is { } fault ? fault
-        : !_responded.Contains(broker) || partition.OfflineReplicas.Contains(broker) ? "which does not answer"
-        : partition.LeaderId < 0 ? "which waits for a leader"
+        : !_responded.Contains(broker) || partition.OfflineReplicas.Contains(broker) ? "which does not respond"
+        : partition.LeaderId < 0 ? "which is waiting for a leader"
         : _logs.GetValueOrDefault((broker, partition.Index))?.OffsetLag is > 0 and var lag ? $"which is {lag} records behind"
         : "which has not caught up with the leader yet";
 }

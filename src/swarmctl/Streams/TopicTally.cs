@@ -4,7 +4,7 @@ using Swarmctl.Sketches;
 
 namespace Swarmctl.Streams;
 
-/// <summary>The records behind an answer about a topic, and how evenly its partitions have them.</summary>
+/// <summary>The records that a result is based on, and their distribution over the partitions.</summary>
 internal sealed class TopicTally : ITally
 {
     private readonly string _window;
@@ -20,7 +20,7 @@ internal sealed class TopicTally : ITally
         }
     }
 
-    // How many times the records that it would have if all had the same.
+    // The busiest partition's record count relative to the mean.
     private double Skew => _all.Records == 0 ? 1 : (double)_partitions.Max(static p => p.Tally.Records) * _partitions.Length / _all.Records;
 
     public void Write(Utf8JsonWriter writer)
@@ -41,18 +41,18 @@ internal sealed class TopicTally : ITally
 
     public void Write(TextWriter output)
     {
-        output.WriteLine($"{_all.Records:N0} records of the last {_window}; {_all[RecordFate.Counted]:N0} are counted.");
+        output.WriteLine($"{_all.Records:N0} records in the last {_window}; {_all[RecordFate.Counted]:N0} were counted.");
         if (_all.Late > 0)
         {
-            output.WriteLine($"{_all.Late:N0} older ones lie among them, and are left out.");
+            output.WriteLine($"{_all.Late:N0} records with older timestamps were ignored.");
         }
         if (_all[RecordFate.Filtered] > 0)
         {
-            output.WriteLine($"{_all[RecordFate.Filtered]:N0} are left out by the filter.");
+            output.WriteLine($"{_all[RecordFate.Filtered]:N0} were filtered out.");
         }
         if (_all.Skipped > 0)
         {
-            output.WriteLine($"{_all.Skipped:N0} are skipped: {string.Join(", ", _all.Explain())}.");
+            output.WriteLine($"{_all.Skipped:N0} were skipped: {string.Join(", ", _all.Explain())}.");
         }
         if (_partitions.Length > 1 && _all.Records > 0)
         {

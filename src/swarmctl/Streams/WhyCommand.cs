@@ -1,22 +1,23 @@
 using System.CommandLine;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Swarmctl.Connection;
 
 namespace Swarmctl.Streams;
 
-/// <summary><c>streams why</c>: says what keeps a topic from taking writes or copies, or a consumer group from going on.</summary>
+/// <summary><c>streams why</c>: explains why a topic rejects writes or is under-replicated, or why a consumer group lags.</summary>
 internal static class WhyCommand
 {
     private static readonly Argument<string[]> Name = CommandFactory.Words("TOPIC|GROUP");
 
     public static Command Make() => StreamsRun.Command(
-        "why", "Explain why a topic lacks a replica or a leader, moves or refuses writes, or why a group is behind", RunAsync, Name);
+        "why", "Explain why a topic is under-replicated, offline, moving or rejecting writes, or why a group lags", RunAsync, Name);
 
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
         string name = run.Words(Name, 1, 1, "TOPIC|GROUP")[0];
-        run.RequestTimeout = StreamsRun.DiagnosisTimeout;
-        MetadataResponse known = await run.MetadataAsync([name], ct);
+        run.Kafka.RequestTimeout = StreamsRun.DiagnosisTimeout;
+        MetadataResponse known = await run.Kafka.MetadataAsync([name], ct);
         bool isTopic = known.Topics[0].ErrorCode == 0;
         var topic = new TopicReasons(run, known);
         List<string> reasons = isTopic ? await topic.FindAsync(ct) : [];
@@ -38,13 +39,13 @@ internal static class WhyCommand
         reasons.ForEach(run.Output.WriteLine);
     }
 
-    /// <summary>Says what is wrong with a topic, if anything is.</summary>
+    /// <summary>Adds the topic's problems, if it has any.</summary>
     public static async Task ExplainTopicAsync(StreamsRun run, string name, List<string> reasons, CancellationToken ct)
     {
-        MetadataResponse known = await run.MetadataAsync([name], ct);
+        MetadataResponse known = await run.Kafka.MetadataAsync([name], ct);
         if (known.Topics[0].ErrorCode != 0)
         {
-            reasons.Add($"There is no topic {name}: make it with swarmctl streams create {name}");
+            reasons.Add($"There is no topic {name}: create it with swarmctl streams create {name}");
         }
         else if (known.Topics[0].Partitions.Any(static p => p.LeaderId < 0 || p.IsrNodes.Length < p.ReplicaNodes.Length))
         {
@@ -61,7 +62,7 @@ internal static class WhyCommand
         }
         catch (IOException e)
         {
-            string unknown = $"whether there is a consumer group '{name}', and how far behind it is, is unknown: {e.Message}. "
+            string unknown = $"the state of consumer group '{name}' is unknown: {e.Message}. "
                 + "See swarmctl cluster status";
             reasons.Add(isTopic ? $"Warning: {unknown}." : throw new UserException($"there is no topic '{name}', and {unknown}"));
             return false;
@@ -70,9 +71,9 @@ internal static class WhyCommand
 
     private static async Task<bool> ExplainGroupAsync(StreamsRun run, string name, List<string> reasons, CancellationToken ct)
     {
-        DescribeGroupsResponse answer =
-            await run.AskAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [name] }, version: 6, ct);
-        if (answer.Groups[0] is not { ErrorCode: 0 } group)
+        DescribeGroupsResponse response =
+            await run.Kafka.SendAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [name] }, version: 6, ct);
+        if (response.Groups[0] is not { ErrorCode: 0 } group)
         {
             return false;
         }
@@ -80,12 +81,12 @@ internal static class WhyCommand
         long behind = lags.Sum(static l => l.Lag);
         reasons.Add(group.State switch
         {
-            "Empty" => $"The group {name} has no members: no consumer runs. {behind} records wait for it.",
+            "Empty" => $"The group {name} has no members: no consumer is running. Its lag is {behind} records.",
             "PreparingRebalance" =>
-                $"The group {name} shares its partitions out again: {group.ErrorMessage ?? "it waits for its members"}.",
+                $"The group {name} is rebalancing: {group.ErrorMessage ?? "waiting for its members"}.",
             "CompletingRebalance" =>
-                $"The group {name} shares its partitions out again: it waits for the assignment of the member that leads it.",
-            _ => $"The group {name} has {group.Members.Length} members, and {behind} records wait for it.",
+                $"The group {name} is rebalancing: waiting for the assignment from the group leader.",
+            _ => $"The group {name} has {group.Members.Length} members, and a lag of {behind} records.",
         });
         reasons.AddRange(lags.Where(static l => l.Lag > 0).OrderByDescending(static l => l.Lag).Take(10).Select(l =>
             $"{l.Topic}, partition {l.Partition}: {l.Lag} records behind; "
@@ -93,5 +94,5 @@ internal static class WhyCommand
         return true;
     }
 
-    public static string Brokers(int[] ids) => ids.Length == 1 ? $"broker {ids[0]}" : $"the brokers {string.Join(", ", ids)}";
+    public static string Brokers(int[] ids) => ids.Length == 1 ? $"broker {ids[0]}" : $"brokers {string.Join(", ", ids)}";
 }

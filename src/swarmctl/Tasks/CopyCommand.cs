@@ -61,9 +61,9 @@ internal static class CopyCommand
             }
             else
             {
-                await TaskArchive.UnpackAsync(archive, to, ct);
+                await TaskArchive.ExtractAsync(archive, to, ct);
             }
-            // The archive may end before the connection does, which says whether it was whole.
+            // The archive may end before the connection does, which says whether it was complete.
             await archive.CopyToAsync(Stream.Null, ct);
         }
         catch (Exception e) when (e is InvalidDataException or UserException && channel.Error.Length > 0)
@@ -81,7 +81,7 @@ internal static class CopyCommand
     {
         if (from != Archive && !Path.Exists(from))
         {
-            throw new UserException($"{from}: there is no such file or folder on this machine");
+            throw new UserException($"{from}: no such file or directory on this machine");
         }
         if (from != Archive)
         {
@@ -92,12 +92,14 @@ internal static class CopyCommand
         PathInfo there = await channel.PathInfoAsync(ct);
         if (!there.IsFolder && (from == Archive || (there.Exists && Directory.Exists(from))))
         {
-            throw new UserException($"{path} is {(there.Exists ? "a file" : "not there")}: an archive or a folder needs a folder to go to");
+            throw new UserException(
+                $"{path} is {(there.Exists ? "a file" : "missing")}: an archive or directory must be copied into a directory");
         }
         Task sending = from == Archive
             ? channel.SendAllAsync(s.Around.OpenInput(), ct)
-            : TaskArchive.PackAsync(from, there.IsFolder ? null : Path.GetFileName(Path.TrimEndingDirectorySeparator(path)), channel, ct);
-        // The task's side ends the connection when it has everything, or cannot go on.
+            : TaskArchive.ArchiveAsync(
+                from, there.IsFolder ? null : Path.GetFileName(Path.TrimEndingDirectorySeparator(path)), channel, ct);
+        // The task's side ends the connection when it has everything, or cannot continue.
         await channel.Output.CopyToAsync(Stream.Null, ct);
         if (channel.Error.Length > 0)
         {

@@ -20,19 +20,19 @@ internal static class ExecCommand
     private static readonly Argument<string[]> Words = CommandFactory.Words("task command [arg...]");
     private static readonly Option<string[]> Env = CommonFlags.List("--env", "Environment variables, as NAME=VALUE").Alias("-e");
     private static readonly Option<string> User = CommonFlags.Text("--user", "User to run as (default: the task's)").Alias("-u");
-    private static readonly Option<string> Directory = CommonFlags.Text("--workdir", "Folder to start in (default: the task's)").Alias(
+    private static readonly Option<string> Directory = CommonFlags.Text("--workdir", "Working directory (default: the task's)").Alias(
         "-w");
     private static readonly Option<bool> Terminal = new("--tty", "-t")
     {
-        Description = "Give the command a terminal (default: where standard input and output are one)",
+        Description = "Allocate a pseudo-TTY (default: if standard input and output are terminals)",
     };
     private static readonly Option<bool> Interactive = new("--interactive", "-i")
     {
-        Description = "Give the command standard input, which it has anyway; taken so that docker exec's habits work",
+        Description = "Accepted for compatibility with docker exec; standard input is always attached",
     };
 
     public static Command Make() => CommandFactory.Make(
-        Name, "Run a command in a running task, on whichever node it is", RunAsync, Words, Env, Interactive, Terminal, User, Directory);
+        Name, "Run a command in a running task on any node", RunAsync, Words, Env, Interactive, Terminal, User, Directory);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
@@ -73,12 +73,12 @@ internal static class ExecCommand
         s.ExitCode = end.ExitCode;
     }
 
-    private static async Task<ConnectionEnd> ReadAsync(Session s, IAsyncStreamReader<TaskFrame> answers, CancellationToken ct)
+    private static async Task<ConnectionEnd> ReadAsync(Session s, IAsyncStreamReader<TaskFrame> responses, CancellationToken ct)
     {
         using Stream output = s.Around.KeyOutput(), errors = s.Around.ErrorOutput();
-        while (await answers.MoveNext(ct))
+        while (await responses.MoveNext(ct))
         {
-            TaskFrame frame = answers.Current;
+            TaskFrame frame = responses.Current;
             if (frame.FrameCase == TaskFrame.FrameOneofCase.End)
             {
                 return frame.End;
@@ -91,10 +91,10 @@ internal static class ExecCommand
             await to.FlushAsync(ct);
         }
 
-        throw new UserException("the connection to the task broke: the command may still run for a moment; run it again");
+        throw new UserException("the connection to the task was lost: the command may still run for a moment; run it again");
     }
 
-    // The first is the command's; the second ends this program, as where the command does not react.
+    // The first signal is forwarded to the command; the second ends swarmctl, in case the command ignores it.
     private static PosixSignalRegistration PassOn(PosixSignal signal, string name, InputSender input)
     {
         int count = 0;
@@ -120,7 +120,7 @@ internal static class ExecCommand
         }
         catch (Exception e) when (e is RpcException or IOException or ObjectDisposedException)
         {
-            // The command has ended, or the connection: the answer says which.
+            // The command has ended, or the connection: the response tells which.
         }
     }
 

@@ -8,7 +8,6 @@ namespace Swarmctl.Tasks;
 /// <summary>
 /// The task that a name such as <c>web</c> or <c>web.1</c> stands for, across updates and restarts. An id stays with its task.
 /// </summary>
-/// <param name="s">The command.</param>
 /// <param name="name">What the user wrote.</param>
 /// <param name="first">The task that it stood for then.</param>
 internal sealed class FollowedTask(Session s, string name, SwarmTask first)
@@ -53,7 +52,7 @@ internal sealed class FollowedTask(Session s, string name, SwarmTask first)
     private async Task<SwarmTask> ReplacementAsync(SwarmTask former, CancellationToken ct)
     {
         var request = new ListTasksRequest { Filters = new() { ServiceIds = { former.ServiceId }, DesiredStates = { TaskState.Running } } };
-        long began = s.Time.GetTimestamp();
+        long start = s.Time.GetTimestamp();
         while (true)
         {
             try
@@ -65,7 +64,7 @@ internal sealed class FollowedTask(Session s, string name, SwarmTask first)
             }
             catch (UserException e)
             {
-                if (s.Time.GetElapsedTime(began) > ReplacementTimeout)
+                if (s.Time.GetElapsedTime(start) > ReplacementTimeout)
                 {
                     throw new UserException($"{name} got no new task within {ReplacementTimeout.TotalSeconds:0} s: {e.Message}");
                 }

@@ -4,7 +4,7 @@ using Swarmctl.Output;
 
 namespace Swarmctl.Tasks;
 
-/// <summary>How far a move has come.</summary>
+/// <summary>The progress of a move.</summary>
 internal enum MoveState
 {
     /// <summary>The task still runs, or its replacement is starting.</summary>
@@ -57,7 +57,7 @@ internal sealed class MovedTask(SwarmTask task, MoveKind kind, Timestamp? since)
         if (old is not null && IsWanted(old) && old.Status?.State != TaskState.Complete)
         {
             return Kind == MoveKind.Rebalance && next is null && replacements.Count > 0
-                ? (MoveState.Failed, $"not moved: {problem ?? "its target cannot take it"}")
+                ? (MoveState.Failed, $"not moved: {problem ?? "its target cannot run it"}")
                 : (MoveState.InProgress, problem ?? (next is null ? "waiting" : Starting));
         }
 

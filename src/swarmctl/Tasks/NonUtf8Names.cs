@@ -18,7 +18,7 @@ internal sealed class NonUtf8Names
     private readonly List<string> _listed = [];
     private int _count;
 
-    /// <summary>Refuses a path whose bytes were lost when the command line was read.</summary>
+    /// <summary>Rejects a path whose bytes were lost when the command line was read.</summary>
     /// <exception cref="UserException">It is such a path.</exception>
     public static void CheckArgument(string path)
     {
@@ -28,7 +28,7 @@ internal sealed class NonUtf8Names
         }
     }
 
-    /// <summary>Refuses a file or directory of this machine that has such names, before any of it is sent.</summary>
+    /// <summary>Rejects a file or directory of this machine that has such names, before any of it is sent.</summary>
     /// <exception cref="UserException">It has some, or cannot be read.</exception>
     public static void CheckSource(string path)
     {

@@ -11,7 +11,7 @@ internal static class PortForwardCommand
     private static readonly Argument<string[]> Words = CommandFactory.Words("task [local-port:]port...");
 
     public static Command Make() => CommandFactory.Make(
-        "port-forward", "Reach a running task's TCP ports on this machine's loopback, until interrupted", RunAsync, Words);
+        "port-forward", "Forward local ports to TCP ports of a running task, until interrupted", RunAsync, Words);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
@@ -33,13 +33,13 @@ internal static class PortForwardCommand
         return numbers.Length <= 2 && numbers[^1] is > 0 and <= ushort.MaxValue && numbers[0] is >= 0 and <= ushort.MaxValue
             ? (numbers[0], numbers[^1])
             : throw new UserException(
-                $"invalid port \"{word}\": expected PORT or LOCAL:PORT, such as 80 or 8080:80; 0:80 takes any free port");
+                $"invalid port \"{word}\": expected PORT or LOCAL:PORT, such as 80 or 8080:80; 0:80 picks any free port");
     }
 
     private static async Task ListenAsync(Session s, FollowedTask task, int local, int port, CancellationToken ct)
     {
         using TcpListener listener = LoopbackPort.Listen(local, $"{local + 1}:{port}");
-        s.Output.WriteLine($"Forwarding {listener.LocalEndpoint} to port {port}; interrupt to end");
+        s.Output.WriteLine($"Forwarding {listener.LocalEndpoint} to port {port}; press Ctrl-C to stop");
         s.Output.Flush();
         await LoopbackPort.ServeAsync(s, listener, client => CarryAsync(s, client, task, port, ct), ct);
     }

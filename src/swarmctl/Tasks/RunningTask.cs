@@ -38,7 +38,7 @@ internal static class RunningTask
             {
                 string names = string.Join(", ", running.Select(NameOf).Order(StringComparer.Ordinal).Take(Listed));
                 throw new UserException(
-                    $"{running.Count} running tasks are meant by {input}: name one of {names}{(running.Count > Listed ? ", …" : "")}");
+                    $"{input} matches {running.Count} running tasks: specify one of {names}{(running.Count > Listed ? ", …" : "")}");
             }
 
             if (running.Count == 1)
@@ -47,10 +47,10 @@ internal static class RunningTask
             }
         }
 
-        // What does not run is looked for as 'task inspect' does, so that the error says what there is.
+        // A task that is not running is looked up as in 'task inspect', so that the error can report its state.
         SwarmTask other = await s.TaskAsync(input, ct);
         throw new UserException(
-            $"task {input} does not run: it is {WireNames.Of(other.Status?.State ?? default)}; 'swarmctl task why {other.Id}' says more");
+            $"task {input} is not running: it is {WireNames.Of(other.Status?.State ?? default)}; see 'swarmctl task why {other.Id}'");
     }
 
     private static string NameOf(SwarmTask task) =>

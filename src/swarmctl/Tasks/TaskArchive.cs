@@ -7,19 +7,17 @@ namespace Swarmctl.Tasks;
 /// <summary>The tar archives in which files go to a task and come from it.</summary>
 internal static class TaskArchive
 {
-    // The name of what a folder contains.
+    // The entry name for a directory's contents.
     private const string Content = ".";
 
-    /// <summary>Sends a file or folder.</summary>
+    /// <summary>Sends a file or directory.</summary>
     /// <param name="path">Its path on this machine.</param>
     /// <param name="name">The name that it gets in the task; null for its own.</param>
-    /// <param name="channel">Takes the archive.</param>
-    /// <param name="ct">Cancels the copy.</param>
-    public static async Task PackAsync(string path, string? name, TaskChannel channel, CancellationToken ct)
+    public static async Task ArchiveAsync(string path, string? name, TaskChannel channel, CancellationToken ct)
     {
         string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 
-        // As in docker cp, "folder/." means what is in the folder.
+        // As in docker cp, "dir/." means the directory's contents.
         bool isContent = path is "." or ".." || path.EndsWith("/.", StringComparison.Ordinal) || full == "/";
         string root = name ?? (isContent ? Content : Path.GetFileName(full));
         var pipe = new Pipe();
@@ -44,23 +42,22 @@ internal static class TaskArchive
             }
             finally
             {
-                // Whoever still writes need not wait for a reader.
+                // Unblocks a writer that still waits for the reader.
                 await pipe.Reader.CompleteAsync();
             }
         }
     }
 
-    /// <summary>Unpacks what comes from a task. Nothing is written outside the destination, whatever the archive says.</summary>
-    /// <param name="to">A folder that is there, or the new name of the file or folder that comes.</param>
-    /// <param name="ct">Cancels the copy.</param>
-    /// <exception cref="UserException">The destination does not suit, an entry would leave it, or a name is not UTF-8.</exception>
-    public static async Task UnpackAsync(Stream archive, string to, CancellationToken ct)
+    /// <summary>Extracts an archive from a task. Nothing is written outside the destination, whatever the archive contains.</summary>
+    /// <param name="to">An existing directory, or the new name of the extracted file or directory.</param>
+    /// <exception cref="UserException">The destination is invalid, an entry is outside it, or a name is not UTF-8.</exception>
+    public static async Task ExtractAsync(Stream archive, string to, CancellationToken ct)
     {
         bool intoDirectory = Directory.Exists(to);
         string target = Path.TrimEndingDirectorySeparator(Path.GetFullPath(to));
         if (!intoDirectory && !Directory.Exists(Path.GetDirectoryName(target)))
         {
-            throw new UserException($"{to}: there is no folder {Path.GetDirectoryName(target)} on this machine");
+            throw new UserException($"{to}: there is no directory {Path.GetDirectoryName(target)} on this machine");
         }
 
         // Links come last, so that no entry is written through one.
@@ -82,7 +79,7 @@ internal static class TaskArchive
                 if (parts.Contains(".."))
                 {
                     throw new UserException(
-                        $"the task's archive has an entry {entry.Name}, which would leave {to}; nothing after it is copied");
+                        $"the task's archive has an entry {entry.Name}, which is outside {to}; nothing after it is copied");
                 }
                 string path = Place(entry.Name, parts, target, intoDirectory);
                 if (entry.EntryType is TarEntryType.SymbolicLink or TarEntryType.HardLink)
@@ -118,12 +115,12 @@ internal static class TaskArchive
 
     private static async Task AddAsync(TarWriter archive, string path, string name, CancellationToken ct)
     {
-        bool isFolder = Directory.Exists(path) && new FileInfo(path).LinkTarget is null;
+        bool isDirectory = Directory.Exists(path) && new FileInfo(path).LinkTarget is null;
         if (name != Content)
         {
             await archive.WriteEntryAsync(path, name, ct); // the destination keeps its own mode and owner
         }
-        string[] entries = isFolder ? [.. Directory.EnumerateFileSystemEntries(path).Order(StringComparer.Ordinal)] : [];
+        string[] entries = isDirectory ? [.. Directory.EnumerateFileSystemEntries(path).Order(StringComparer.Ordinal)] : [];
         foreach (string entry in entries)
         {
             await AddAsync(archive, entry, $"{name}/{Path.GetFileName(entry)}", ct);
@@ -200,7 +197,7 @@ internal static class TaskArchive
         {
             if (new FileInfo(above).LinkTarget is not null)
             {
-                throw new UserException($"{above} is a link, which the copy would follow; remove it, or copy to another folder");
+                throw new UserException($"{above} is a link, which the copy would follow; remove it, or copy to another directory");
             }
         }
     }

@@ -7,10 +7,10 @@ using Swarmctl.Output;
 
 namespace Swarmctl.Tasks;
 
-/// <summary>A connection to something in a task that takes and gives bytes: a port, files, a display.</summary>
+/// <summary>A bidirectional byte stream to a task's port, files or display.</summary>
 internal sealed class TaskChannel : IDisposable
 {
-    /// <summary>The size of the pieces in which files and sockets are best read.</summary>
+    /// <summary>The chunk size for reading files and sockets.</summary>
     public const int PieceBytes = 64 * 1024;
 
     private readonly CancellationTokenSource _closing;
@@ -26,10 +26,10 @@ internal sealed class TaskChannel : IDisposable
     /// <summary>The bytes that come from the task. The stream ends with the connection; then <see cref="Error"/> says why.</summary>
     public Stream Output => _frames;
 
-    /// <summary>Why the connection ended, if not as it should; empty otherwise.</summary>
+    /// <summary>The error that ended the connection; empty after a normal end.</summary>
     public string Error => _frames.Error;
 
-    /// <summary>Whether it ended without a word from the task's node.</summary>
+    /// <summary>Whether it ended without an end frame from the task's node.</summary>
     public bool IsBroken => _frames.IsBroken;
 
     /// <summary>Opens a connection.</summary>
@@ -60,20 +60,20 @@ internal sealed class TaskChannel : IDisposable
     /// <summary>The rest of the output, which the task sends compressed.</summary>
     public Stream Decompressed() => new DeflateStream(_frames, CompressionMode.Decompress, leaveOpen: true);
 
-    /// <summary>What the task's node says about a path, as the first answer to a request to copy files there.</summary>
+    /// <summary>The node's information about the destination path: the first response to a copy into the task.</summary>
     public async Task<PathInfo> PathInfoAsync(CancellationToken ct) =>
         await _call.ResponseStream.MoveNext(ct) && _call.ResponseStream.Current is { File: { } file }
             ? file
-            : throw new UserException(_call.ResponseStream.Current?.End?.Error ?? "the connection to the task broke; try again");
+            : throw new UserException(_call.ResponseStream.Current?.End?.Error ?? "the connection to the task was lost; try again");
 
     /// <summary>Sends bytes to the task. Their memory may be used again afterwards.</summary>
     public Task SendAsync(ReadOnlyMemory<byte> piece, CancellationToken ct) =>
         _call.RequestStream.WriteAsync(new ClientFrame { Input = UnsafeByteOperations.UnsafeWrap(piece) }, ct);
 
-    /// <summary>Says that no more bytes come.</summary>
+    /// <summary>Signals the end of the input.</summary>
     public Task EndInputAsync(CancellationToken ct) => _call.RequestStream.WriteAsync(new ClientFrame { InputEnded = true }, ct);
 
-    /// <summary>Sends everything that a stream gives.</summary>
+    /// <summary>Sends a stream to its end.</summary>
     public async Task SendAllAsync(Stream from, CancellationToken ct)
     {
         byte[] piece = new byte[PieceBytes];
@@ -85,7 +85,7 @@ internal sealed class TaskChannel : IDisposable
         await EndInputAsync(ct);
     }
 
-    /// <summary>Ends the connection, also one that nothing has answered yet.</summary>
+    /// <summary>Closes the connection, even before the first response.</summary>
     public void Dispose()
     {
         _closing.Cancel();
@@ -115,7 +115,7 @@ internal sealed class TaskChannel : IDisposable
             {
                 if (!await frames.MoveNext(closing))
                 {
-                    (_hasEnded, IsBroken, Error) = (true, true, "the connection to the task broke; try again");
+                    (_hasEnded, IsBroken, Error) = (true, true, "the connection to the task was lost; try again");
                 }
                 else if (frames.Current.FrameCase == TaskFrame.FrameOneofCase.End)
                 {

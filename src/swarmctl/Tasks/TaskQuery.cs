@@ -5,7 +5,7 @@ using Swarmctl.Flags;
 
 namespace Swarmctl.Tasks;
 
-/// <summary>Asks the manager for the tasks that match the filters of a list.</summary>
+/// <summary>Fetches the tasks that match the filters of a list.</summary>
 internal static class TaskQuery
 {
     /// <param name="filters">The filters that the user gave.</param>

@@ -10,7 +10,7 @@ using Sort = Skep.V1.UsageTopRequest.Types.Sort;
 
 namespace Swarmctl.Top;
 
-/// <summary><c>top</c>: shows what services, tasks or nodes use, live on a terminal.</summary>
+/// <summary><c>top</c>: shows the resource usage of services, tasks or nodes, live on a terminal.</summary>
 internal static class UsageCommand
 {
     private const string CursorHome = "\e[H";
@@ -36,20 +36,20 @@ internal static class UsageCommand
     };
     private static readonly Option<string> Service = CommonFlags.Text("--service", "Show the tasks of this service");
     private static readonly Option<string> Node = CommonFlags.Text("--node", "Show the tasks on this node");
-    private static readonly Option<ulong> Count = CommonFlags.Count("--count", "How many rows to show, 1 to 500 (default as many as fit)");
+    private static readonly Option<ulong> Count = CommonFlags.Count("--count", "Number of rows, 1 to 500 (default: as many as fit)");
     private static readonly Option<bool> Once = new("--once")
     {
-        Description = "Print the table once and exit (always so if the output is not a terminal)",
+        Description = "Print the table once and exit (the default if the output is not a terminal)",
     };
 
     public static Command Make() => CommandFactory.Make(
-        "top", "Show what services, tasks or nodes use of CPU, memory, disk and network", RunAsync,
+        "top", "Show the CPU, memory, disk and network usage of services, tasks or nodes", RunAsync,
         Kind, SortBy, Service, Node, Count, Once);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
         UsageTopRequest request = await RequestAsync(s, ct);
-        UsageTopResponse top = await AskAsync(s, request, ct);
+        UsageTopResponse top = await QueryAsync(s, request, ct);
         if (s.Json)
         {
             s.WriteJson(top);
@@ -63,7 +63,7 @@ internal static class UsageCommand
             s.Output.Write(Table(s, request, top));
             if (top.Total > top.Rows.Count && !s.Has(Count))
             {
-                s.Around.Warn($"these are the first {top.Rows.Count} of {top.Total} rows");
+                s.Around.Warn($"showing the first {top.Rows.Count} of {top.Total} rows");
             }
         }
     }
@@ -96,7 +96,7 @@ internal static class UsageCommand
         };
     }
 
-    private static async Task<UsageTopResponse> AskAsync(Session s, UsageTopRequest request, CancellationToken ct)
+    private static async Task<UsageTopResponse> QueryAsync(Session s, UsageTopRequest request, CancellationToken ct)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeout.CancelAfter(Timeout);
@@ -106,35 +106,35 @@ internal static class UsageCommand
         }
         catch (Exception) when (timeout.IsCancellationRequested && !ct.IsCancellationRequested)
         {
-            throw new RpcException(new Status(StatusCode.DeadlineExceeded, $"the manager did not answer within {Timeout.TotalSeconds} s"));
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, $"the manager did not respond within {Timeout.TotalSeconds} s"));
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
-            throw new UserException("this manager or its leader does not keep usage: it needs Skep 0.2 or later");
+            throw new UserException("this manager or its leader does not collect usage metrics: it needs Skep 0.2 or later");
         }
     }
 
-    // It leaves the terminal's modes as they were after each picture, so an interrupt has nothing to restore.
+    // It leaves the terminal's modes as they were after each frame, so an interrupt has nothing to restore.
     private static async Task LiveAsync(Session s, UsageTopRequest request, UsageTopResponse top, CancellationToken ct)
     {
         s.Output.Write(ClearScreen);
         string? problem = null;
         while (true)
         {
-            int room = Console.WindowHeight > 0 ? Math.Max(1, Console.WindowHeight - LinesBesideRows) : Paging.DefaultLimit;
-            var shown = new UsageTopResponse { Rows = { top.Rows.Take(room) }, Total = top.Total, Sum = top.Sum };
-            string status = problem ?? $"CPU is in cores. Nodes measure every {UsageLimits.PeriodSeconds} s. Ctrl-C ends it.";
+            int maxRows = Console.WindowHeight > 0 ? Math.Max(1, Console.WindowHeight - LinesBesideRows) : Paging.DefaultLimit;
+            var shown = new UsageTopResponse { Rows = { top.Rows.Take(maxRows) }, Total = top.Total, Sum = top.Sum };
+            string status = problem ?? $"CPU is in cores. Nodes sample every {UsageLimits.PeriodSeconds} s. Press Ctrl-C to stop.";
             s.Output.Write(
                 $"{CursorHome}{ClearRestOfScreen}{WrapOff}{Table(s, request, shown)}{UsageTable.Summary(shown)}\n{status}\n{WrapOn}");
             await s.Output.FlushAsync(ct);
             await Task.Delay(Pace, s.Time, ct);
             try
             {
-                (top, problem) = (await AskAsync(s, request, ct), null);
+                (top, problem) = (await QueryAsync(s, request, ct), null);
             }
             catch (RpcException e) when (!ct.IsCancellationRequested)
             {
-                problem = "These figures are old; trying again: " + OneLine.Of(e.Status.Detail);
+                problem = "These metrics are stale; retrying: " + OneLine.Of(e.Status.Detail);
             }
         }
     }

@@ -35,7 +35,7 @@ internal static class UsageTable
     public static string Summary(UsageTopResponse top)
     {
         var used = Figures.Of(top.Sum.Used);
-        return $"{top.Rows.Count} of {top.Total} shown. In all: CPU {Cores(used.Cpu)}, memory {Bytes(used.Memory)}; "
+        return $"{top.Rows.Count} of {top.Total} shown. Total: CPU {Cores(used.Cpu)}, memory {Bytes(used.Memory)}; "
             + $"{top.Sum.MeasuredTasks} of {top.Sum.Tasks} tasks measured.";
     }
 

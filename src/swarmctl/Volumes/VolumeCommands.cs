@@ -16,21 +16,21 @@ internal static class VolumeCommands
     private static readonly Argument<string[]> Name = CommandFactory.Words("VOLUME");
     private static readonly Option<bool> Quiet = CommonFlags.Quiet("Only display names");
     private static readonly Option<string> ReleasedNode = CommonFlags.Text(
-        "--node", "The copy to release, if services use the name on several nodes", "node");
+        "--node", "Node whose copy to release, if services use the volume on several nodes", "node");
     private static readonly Option<string> To = CommonFlags.Text(
-        "--to", "Continue on this node, with the data that it has under the volume's name; nothing is copied", "node");
+        "--to", "Tie the volume to this node, using the data that it already has; nothing is copied", "node");
     private static readonly Option<string> RemovedNode = CommonFlags.Text("--node", "Delete only the copy on this node", "node");
     private static readonly Option<bool> Force = new("--force", "-f")
     {
-        Description = "Remove the record even if a node cannot delete its data; a volume in use is still refused",
+        Description = "Remove the record even if a node cannot delete its data; a volume in use still cannot be removed",
     };
 
     public static Command All() => CommandFactory.Group(
-        "volume", "Named local volumes, and the nodes that hold their data",
+        "volume", "Manage named local volumes",
         CommandFactory.Make("inspect", "Inspect a volume", InspectAsync, Name),
         CommandFactory.Make("ls", "List volumes with their nodes", ListAsync, Quiet),
         CommandFactory.Make(
-            "release", "Let a volume's tasks start with an empty volume on another node; deletes no data", ReleaseAsync,
+            "release", "Release a volume from its node, so that its tasks can start empty elsewhere; deletes no data", ReleaseAsync,
             Name, ReleasedNode, To),
         RemoveCommand.Make("Delete a volume and its data", Name, NameMissing, RemoveAsync, RemovedNode, Force));
 
@@ -119,7 +119,7 @@ internal static class VolumeCommands
     // An unset variable in a script must not turn one copy into all of them.
     private static string NodeIn(Session s, Option<string> flag) => !s.Has(flag) ? ""
         : s.Flags.GetValue(flag) is { Length: > 0 } node ? node
-        : throw new UserException($"{flag.Name} is empty: expected the name or the id of a node");
+        : throw new UserException($"{flag.Name} is empty: expected the name or ID of a node");
 
     private static string NodeOf(Session s, LocalVolumeCopy copy) => s.Flags.GetValue(GlobalFlags.NoResolve) ? copy.NodeId : copy.NodeName;
 
@@ -134,7 +134,8 @@ internal static class VolumeCommands
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
             throw new UserException(
-                "this manager or its leader does not record volumes: it is Docker's, or an earlier release of Skep; run docker volume ls "
+                "this manager or its leader does not record volumes: it is Docker Swarm, or an earlier release of "
+                + "Skep; run docker volume ls "
                 + "on the nodes");
         }
     }

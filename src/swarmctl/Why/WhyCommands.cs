@@ -12,13 +12,13 @@ internal static class WhyCommands
     public static Func<Session, CancellationToken, Task> TaskAsync(Argument<string[]> words) => async (s, ct) =>
     {
         var request = new WhyTaskRequest { TaskId = s.One(words, "task ID missing"), WithOutput = true };
-        WhyTaskResponse answer = await Client(s).WhyTaskAsync(request, cancellationToken: ct);
+        WhyTaskResponse response = await Client(s).WhyTaskAsync(request, cancellationToken: ct);
         if (s.Json)
         {
-            s.WriteJson(answer.Task);
+            s.WriteJson(response.Task);
             return;
         }
-        Write(s, answer.Task, "");
+        Write(s, response.Task, "");
     };
 
     public static Func<Session, CancellationToken, Task> ServiceAsync(Argument<string[]> words) => async (s, ct) =>
@@ -35,7 +35,7 @@ internal static class WhyCommands
             ? $"{service.Name} ({service.Mode}): {service.CompletedTasks} of {service.WantedTasks} tasks are complete, "
             + $"{service.RunningTasks} run{lost}"
             : $"{service.Name} ({service.Mode}): {service.RunningTasks} of {service.WantedTasks} tasks "
-            + $"run{lost}{(service.Converged && lost.Length == 0 ? "; all is as it should be" : "")}");
+            + $"running{lost}{(service.Converged && lost.Length == 0 ? "; converged" : "")}");
         WriteReasons(s, service.Reasons, "");
         foreach (TaskExplanation task in service.Tasks)
         {
@@ -44,19 +44,19 @@ internal static class WhyCommands
         }
         if (service.MoreTasks > 0)
         {
-            s.Output.WriteLine($"\n  and {service.MoreTasks} more tasks that are not as desired");
+            s.Output.WriteLine($"\n  and {service.MoreTasks} more tasks that are not in their desired state");
         }
     };
 
-    /// <summary>The client for a call that Skep's managers answer, and Docker's do not.</summary>
+    /// <summary>The client for a call that Skep's managers implement, and Docker's do not.</summary>
     public static Skep.V1.Why.WhyClient Client(Session s) => new(s.Connection.Invoker);
 
     private static void Write(Session s, TaskExplanation task, string indent)
     {
         string node = task.NodeName.Length > 0 ? $" on {task.NodeName}" : "";
         s.Output.WriteLine(
-            $"{indent}{task.Name} ({task.TaskId}){node}: {(task.Lost ? LostTasks.StateName : WireNames.Of(task.State))}, wanted "
-            + $"{WireNames.Of(task.DesiredState)}{(task.AsDesired ? "; as it should be" : "")}");
+            $"{indent}{task.Name} ({task.TaskId}){node}: {(task.Lost ? LostTasks.StateName : WireNames.Of(task.State))}, desired "
+            + $"{WireNames.Of(task.DesiredState)}{(task.AsDesired ? "; OK" : "")}");
         WriteReasons(s, task.Reasons, indent);
     }
 
@@ -71,11 +71,11 @@ internal static class WhyCommands
             foreach (FilterExplanation filter in said ? [] : reason.Filters.AsEnumerable())
             {
                 s.Output.WriteLine($"{indent}    {filter.Nodes} node{(filter.Nodes == 1 ? "" : "s")}: {filter.Summary}");
-                WriteMend(s, filter.Mend, indent + "    ");
+                WriteFix(s, filter.Mend, indent + "    ");
             }
             if (reason.EngineMessage.Length > 0 && !reason.Summary.Contains(reason.EngineMessage, StringComparison.Ordinal))
             {
-                s.Output.WriteLine($"{indent}    in the node's words: {OneLine.Of(reason.EngineMessage)}");
+                s.Output.WriteLine($"{indent}    error from the node: {OneLine.Of(reason.EngineMessage)}");
             }
             foreach (string line in reason.Output)
             {
@@ -83,20 +83,20 @@ internal static class WhyCommands
             }
             if (reason.NextTryAt is not null)
             {
-                s.Output.WriteLine($"{indent}    next try: {HumanTime.Ago(reason.NextTryAt, s.Now)}");
+                s.Output.WriteLine($"{indent}    next attempt: {HumanTime.Ago(reason.NextTryAt, s.Now)}");
             }
             if (said || reason.Filters.All(f => f.Mend != reason.Mend))
             {
-                WriteMend(s, reason.Mend, indent + "  ");
+                WriteFix(s, reason.Mend, indent + "  ");
             }
         }
     }
 
-    private static void WriteMend(Session s, string mend, string indent)
+    private static void WriteFix(Session s, string fix, string indent)
     {
-        if (mend.Length > 0)
+        if (fix.Length > 0)
         {
-            s.Output.WriteLine($"{indent}  → {mend}");
+            s.Output.WriteLine($"{indent}  → {fix}");
         }
     }
 }

@@ -46,7 +46,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
         Assert.Matches(
             @"web +198\.51\.100\.1:80/tcp +nat +0 +192\.0\.2\.7:8080 +UP +1 +0 +0 B +0 +192\.0\.2\.7 does not respond on front", services);
         Assert.Matches(@"front +afpacket +([0-9a-f]{2}:){5}[0-9a-f]{2} +192\.0\.2\.1/24", (await CtlAsync("stats")).Ok);
-        Assert.Equal("table 6 is in force\n", (await CtlAsync("apply", await TableAsync("""{ "services": [] }"""))).Ok);
+        Assert.Equal("table 6 is active\n", (await CtlAsync("apply", await TableAsync("""{ "services": [] }"""))).Ok);
 
         Said late = await CtlAsync("apply", await TableAsync("""{ "version": 5 }"""));
         Assert.Equal(
@@ -64,7 +64,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
 
         await KillAsync();
         Assert.Contains(
-            $"cannot connect to {Socket}: nobody listens on it. Is swarmd dataplane running",
+            $"cannot connect to {Socket}: connection refused. Is swarmd dataplane running",
             (await CtlAsync("stats")).Errors,
             StringComparison.Ordinal);
         await StartAsync();
@@ -72,7 +72,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
 
         // What `table` writes is taken again, changed by hand; a second one made from the same table is refused.
         string edited = await TableAsync("""{ "version": "6", "denied": [ "203.0.113.0/24" ] } // office""");
-        Assert.Equal("table 7 is in force\n", (await CtlAsync("apply", edited)).Ok);
+        Assert.Equal("table 7 is active\n", (await CtlAsync("apply", edited)).Ok);
         Assert.Contains(
             "table 6 is not newer than the current table 7", (await CtlAsync("apply", edited)).Errors, StringComparison.Ordinal);
 
@@ -82,7 +82,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
         await File.WriteAllTextAsync(given, """{ "denied": [ "203.0.113.9" ] }""", TestContext.Current.CancellationToken);
         await StartAsync("--table", given);
         Assert.Equal("""{ "version": "8", "denied": [ "203.0.113.9" ] }""" + "\n", (await CtlAsync("table")).Ok);
-        Assert.Equal("table 9 is in force\n", (await CtlAsync("apply", await TableAsync("{ }"))).Ok);
+        Assert.Equal("table 9 is active\n", (await CtlAsync("apply", await TableAsync("{ }"))).Ok);
         await KillAsync();
         await StartAsync("--table", given);
         Assert.Equal("""{ "version": "9" }""" + "\n", (await CtlAsync("table")).Ok);

@@ -12,9 +12,9 @@ public sealed class The_demonstration
         Programs.Need();
         Said said = await Shell.RunAsync(Programs.Swarmctl, ["dataplane", "demo", "--seconds", "9"], timeout: TimeSpan.FromMinutes(3));
         Assert.True(said.Exit == 0, said.Errors + said.Output);
-        Assert.Contains("Every backend saw the address of the client itself.", said.Output, StringComparison.Ordinal);
+        Assert.Contains("Every backend saw the client's own address.", said.Output, StringComparison.Ordinal);
         Match answered = Regex.Match(
-            said.Output, @"([\d,]+) connections answered \(backend-a ([\d,]+), backend-b ([\d,]+), backend-c ([\d,]+)\)");
+            said.Output, @"([\d,]+) connections served \(backend-a ([\d,]+), backend-b ([\d,]+), backend-c ([\d,]+)\)");
         Assert.True(answered.Success, said.Output);
         Assert.All(answered.Groups.Values.Skip(1), g => Assert.NotEqual("0", g.Value));
         Assert.Contains("backend-b is back", said.Output, StringComparison.Ordinal);

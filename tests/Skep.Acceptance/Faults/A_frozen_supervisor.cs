@@ -27,7 +27,7 @@ public sealed class A_frozen_supervisor
             Posix.Signal(supervisor, Posix.Continue);
         }
 
-        await WhyAsync(c, "all is as it should be");
+        await WhyAsync(c, "; converged");
         Assert.Equal(task.Status.Container.Pid, Assert.Single(await c.TasksAsync("web")).Status.Container.Pid);
     }
 

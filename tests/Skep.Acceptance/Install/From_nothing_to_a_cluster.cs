@@ -30,7 +30,7 @@ public sealed class From_nothing_to_a_cluster(Packages packages) : IClassFixture
         _ = (await first.RunAsync($"usermod -aG skep {BareMachines.User}")).Ok;
         string added = (await CtlAsync(
             machines, ["node", "add", "--manager", .. machines.All.Skip(1).Select(m => $"ssh://{BareMachines.User}@{m.Address}")])).Ok;
-        Assert.EndsWith("2 machines: 2 added, 0 in the cluster before, 0 failed\n", added, StringComparison.Ordinal);
+        Assert.EndsWith("2 machines: 2 added, 0 already in the cluster, 0 failed\n", added, StringComparison.Ordinal);
         _ = (await CtlAsync(
             machines, "service", "create", "--name", "sleeper", "--runtime", "process", "--command", "/bin/sleep", "--args", "100000",
             "--mode", "global", "--detach=false")).Ok;

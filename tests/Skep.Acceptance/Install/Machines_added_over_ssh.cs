@@ -42,14 +42,14 @@ public sealed class Machines_added_over_ssh(OneNode nodes) : IClassFixture<OneNo
         string id = (await c.NodeAsync("added")).Id;
 
         Assert.Contains($": is ready as node added ({id})", first.Output, StringComparison.Ordinal);
-        Assert.Contains("installs: copies the programs", first.Output, StringComparison.Ordinal);
-        Assert.Equal("2 machines: 1 added, 0 in the cluster before, 1 failed", first.Output.TrimEnd().Split('\n')[^1]);
-        Assert.Contains("it refuses the connection: is its ssh server running", first.Errors, StringComparison.Ordinal);
+        Assert.Contains("installing: copies the programs", first.Output, StringComparison.Ordinal);
+        Assert.Equal("2 machines: 1 added, 0 already in the cluster, 1 failed", first.Output.TrimEnd().Split('\n')[^1]);
+        Assert.Contains("connection refused: is its ssh server running", first.Errors, StringComparison.Ordinal);
         Assert.Equal(255, first.Exit);
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(_machine, "tmp")));
 
         Said again = await Shell.RunAsync(Programs.Swarmctl, command, null, ssh.Variables, Timeout);
-        Assert.Contains($"is in this cluster already, as node added ({id})", again.Output, StringComparison.Ordinal);
+        Assert.Contains($"is already in this cluster, as node added ({id})", again.Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class Upgrades_of_a_cluster
         }
         Assert.Equal(daemons, c.Daemons.Select(d => d.Pid));
         Assert.Equal(tasks, await TasksAsync(c));
-        Assert.Equal("Every node runs these programs already.\n", (await UpgradeAsync(c, package)).Ok);
+        Assert.Equal("Every node already runs these binaries.\n", (await UpgradeAsync(c, package)).Ok);
     }
 
     [Fact]
@@ -50,8 +50,8 @@ public sealed class Upgrades_of_a_cluster
 
         Assert.Equal(255, said.Exit);
         Assert.Equal(
-            "Error: node-1 runs its former programs again: its swarmd ended without saying why\n0 of 2 nodes were upgraded; both builds "
-            + "work together. To go on when this is mended, run the same command again. To go back, give it the former package.\n",
+            "Error: node-1 rolled back to its previous binaries: its swarmd ended without saying why\n0 of 2 nodes were upgraded; both builds "
+            + "work together. To continue, fix this and run the same command again. To roll back, run it with the previous package.\n",
             said.Errors);
         await c.ReadyAsync(2);
     }

@@ -68,7 +68,7 @@ public sealed class Managers_that_return
             await Wait.Until(
                 "it says why it does not manage", () => joiner.Log.Contains("is to manage and cannot", StringComparison.Ordinal));
             Assert.Matches("is to manage and cannot: .*" + Regex.Escape(joiner.Address), joiner.Log);
-            string why = "should be a manager and is not one yet: .*" + Regex.Escape(joiner.Address);
+            string why = "is not a manager yet: .*" + Regex.Escape(joiner.Address);
             await Wait.Until(
                 "the cluster says why too",
                 async () => Regex.IsMatch(await c.OkAsync("cluster", "status"), "(?m)^node-2 " + why),

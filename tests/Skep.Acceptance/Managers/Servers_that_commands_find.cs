@@ -43,7 +43,7 @@ public sealed class Servers_that_commands_find
         Assert.StartsWith("here", (await RunAsync(remote, null, "coordination", "get", "/found")).Ok, StringComparison.Ordinal);
 
         Said noDaemon = await RunAsync($"ssh://root@127.0.0.1:{ssh.Port}{c.Directory}/none.sock", null, "streams", "ls");
-        Assert.Contains("the control socket there could not be reached", noDaemon.Errors, StringComparison.Ordinal);
+        Assert.Contains("the remote control socket could not be reached", noDaemon.Errors, StringComparison.Ordinal);
 
         // The manager that is left still knows the addresses, and its broker responds.
         await c.Manager.KillAsync();

@@ -33,7 +33,7 @@ public sealed class Commands_from_another_machine(ThreeNodes nodes) : IClassFixt
         Said noHost = await RunAsync(ssh, "ssh://", null, "node", "ls");
 
         Assert.Contains("cannot connect to /nowhere/swarmd.sock: no such file", noDaemon.Errors, StringComparison.Ordinal);
-        Assert.Contains("the control socket there could not be reached, for the reason above", noDaemon.Errors, StringComparison.Ordinal);
+        Assert.Contains("the remote control socket could not be reached, for the reason above", noDaemon.Errors, StringComparison.Ordinal);
         Assert.Contains("ssh could not connect, for the reason above", noServer.Errors, StringComparison.Ordinal);
         Assert.Contains("expected ssh://user@host", noHost.Errors, StringComparison.Ordinal);
     }

@@ -82,7 +82,7 @@ public sealed class Connections_to_tasks(ThreeNodes nodes) : IClassFixture<Three
         await c.CreateAsync("two", Sleep, "--replicas", "2");
         await c.RunsAsync("two", 2);
         Assert.Contains(
-            "2 running tasks are meant by two: name one of two.1, two.2",
+            "two matches 2 running tasks: specify one of two.1, two.2",
             (await c.CtlAsync("exec", "two", "ls")).Errors,
             StringComparison.Ordinal);
         await c.RemoveAsync("two");
@@ -108,7 +108,7 @@ public sealed class Connections_to_tasks(ThreeNodes nodes) : IClassFixture<Three
         try
         {
             Assert.Equal(
-                $"Forwarding 127.0.0.1:{here} to port {there}; interrupt to end",
+                $"Forwarding 127.0.0.1:{here} to port {there}; press Ctrl-C to stop",
                 await swarmctl.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken));
             using var client = new TcpClient();
             await client.ConnectAsync(IPAddress.Loopback, here, TestContext.Current.CancellationToken);

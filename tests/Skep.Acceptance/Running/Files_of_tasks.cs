@@ -71,7 +71,7 @@ public sealed class Files_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNodes>
         [
             ("stuck:/no/file", _directory, "No such file"),
             ("/etc/hostname", "stuck:/no/folder/x", "/no/folder"),
-            ("/no", "stuck:/tmp", "no such file or folder on this machine"),
+            ("/no", "stuck:/tmp", "no such file or directory on this machine"),
             ("/etc/hostname", "/tmp", "neither path is in a task"),
         ])
         {

@@ -172,7 +172,7 @@ public sealed class Services_of_processes(ThreeNodes nodes) : IClassFixture<Thre
         Assert.Equal(TaskState.Pending, task.Status.State);
         Assert.Equal("no suitable node (insufficient resources on 3 nodes)", task.Status.Err);
         string why = await c.OkAsync("service", "why", "greedy");
-        Assert.Contains("0 of 1 tasks run", why, StringComparison.Ordinal);
+        Assert.Contains("0 of 1 tasks running", why, StringComparison.Ordinal);
         Assert.Matches(@"greedy\.1: requires .* of memory; the largest node has ", why);
         Assert.Contains("Lower --memory-reservation", why, StringComparison.Ordinal);
         Assert.Contains("Lower --memory-reservation", await c.OkAsync("task", "why", task.Id), StringComparison.Ordinal);

@@ -23,7 +23,7 @@ public sealed class The_status_of_services
         }
 
         await ShowsAsync(c, @"api +/bin/sh +1/1 \(unstable: 3 crashes\)", "service", "ls");
-        await ShowsAsync(c, @"1 of 1 tasks run\n  unstable: 3 crashes in .*\n    \| FATAL: 42\\x1b\[2J\n", "service", "why", "api");
+        await ShowsAsync(c, @"1 of 1 tasks running\n  unstable: 3 crashes in .*\n    \| FATAL: 42\\x1b\[2J\n", "service", "why", "api");
         await ShowsAsync(c, @"api \(1/1\) is unstable: 3 crashes", "cluster", "status");
         Assert.Contains("service api is unstable", c.Manager.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("FATAL: 42", await c.OkAsync("service", "ps", "api", "--format", "json"), StringComparison.Ordinal);
@@ -52,7 +52,7 @@ public sealed class The_status_of_services
         {
             await ShowsAsync(c, @"pinned +/bin/sh +0/1 \(1 lost\)", "service", "ls");
             await ShowsAsync(c, @"node-2 +\w+ +LOST", "service", "ps", "pinned");
-            await ShowsAsync(c, "(?s)0 of 1 tasks run, 1 lost.*node-2 is DOWN", "service", "why", "pinned");
+            await ShowsAsync(c, "(?s)0 of 1 tasks running, 1 lost.*node-2 is DOWN", "service", "why", "pinned");
             await ShowsAsync(c, @"1 task lost, 1 node down\n  pinned \(0/1\) is waiting", "cluster", "status");
             await MetricAsync("skep_service_running_tasks", "service=\"pinned\"", 0);
             await MetricAsync("skep_service_lost_tasks", "service=\"pinned\"", 1);

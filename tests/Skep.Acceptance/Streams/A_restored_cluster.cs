@@ -34,7 +34,7 @@ public sealed class A_restored_cluster
         c.Ask(next);
         await c.ReadyAsync(1);
         await Wait.Until("the topic has a leader",
-            async () => (await Brokers.OkAsync(c, "why", "kept")).Contains("All is well", StringComparison.Ordinal), c.LogsAsync);
+            async () => (await Brokers.OkAsync(c, "why", "kept")).Contains("is healthy", StringComparison.Ordinal), c.LogsAsync);
 
         Assert.Equal(["one", "two", "three"], await Brokers.ConsumeAsync(c, "kept"));
         Assert.Matches("retention.ms +1234567890", await Brokers.OkAsync(c, "config", "kept"));

@@ -34,7 +34,7 @@ public sealed class Answers_about_a_topic(OneBroker broker) : IAsyncDisposable
         JsonElement key = (await AskAsync("freq", "--json", "path", "--key", "/rare")).GetProperty("keys").EnumerateArray().Single();
         Assert.InRange(500, Number(key, "at_least"), Number(key, "at_most"));
         string text = await CtlAsync(null, "distinct", Topic, "--window", "1h");
-        Assert.Contains("2,001 records of the last 1h", text, StringComparison.Ordinal);
+        Assert.Contains("2,001 records in the last 1h", text, StringComparison.Ordinal);
     }
 
     private static long Number(JsonElement element, string name) => element.GetProperty(name).GetInt64();

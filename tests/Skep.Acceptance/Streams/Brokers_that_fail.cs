@@ -35,7 +35,7 @@ public sealed class Brokers_that_fail
         Daemon leader = c.Daemons[1];
         leader.Signal(Freeze);
         await Wait.Until("others lead",
-            async () => (await AskOthersAsync(c, leader, "why", "frost")).Contains("does not answer", StringComparison.Ordinal));
+            async () => (await AskOthersAsync(c, leader, "why", "frost")).Contains("does not respond", StringComparison.Ordinal));
         leader.Signal(Thaw);
         await storm.EndAsync();
         await InSyncAsync(c, "frost");
@@ -124,7 +124,7 @@ public sealed class Brokers_that_fail
 
     private static Task GoesOnAsync(SkepCluster cluster, string topic) => Wait.Until(
         "writes go on without the killed broker",
-        async () => (await Brokers.OkAsync(cluster, "why", topic)).Contains("which does not answer", StringComparison.Ordinal)
+        async () => (await Brokers.OkAsync(cluster, "why", topic)).Contains("which does not respond", StringComparison.Ordinal)
             && !(await Brokers.OkAsync(cluster, "why", topic)).Contains("has no leader", StringComparison.Ordinal),
         cluster.LogsAsync);
 

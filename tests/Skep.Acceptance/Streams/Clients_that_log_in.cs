@@ -48,7 +48,7 @@ public sealed class Clients_that_log_in(BrokerWithUsers broker) : IClassFixture<
     public async Task The_log_names_the_user_the_right_and_the_topic_of_a_refusal()
     {
         Said refused = await broker.StreamsAsync("reader", "plums\n", "produce", "orders");
-        Assert.Contains("has no right to this topic", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("not authorized to access this topic", refused.Errors, StringComparison.Ordinal);
         Assert.Contains(
             "Denied: reader at 127.0.0.1 lacks the Write permission on the Topic orders", await broker.Cluster.LogsAsync(),
             StringComparison.Ordinal);

@@ -28,7 +28,7 @@ internal sealed class FaultReport(SkepCluster cluster, string topic)
     {
         (string phrase, string label) = Describe(kind);
         await NamesAsync(phrase, [broker], broker, $"skep_streams_active_faults{{kind=\"{label}\"}}");
-        Assert.DoesNotContain("All is well", await WhyAsync(), StringComparison.Ordinal);
+        Assert.DoesNotContain("is healthy", await WhyAsync(), StringComparison.Ordinal);
         Assert.DoesNotContain("; healthy", await StatusAsync(), StringComparison.Ordinal);
     }
 
@@ -42,7 +42,7 @@ internal sealed class FaultReport(SkepCluster cluster, string topic)
     /// <summary>Waits until no fault is active any more.</summary>
     public async Task IsHealthyAsync()
     {
-        await UntilAsync("streams why", "All is well", WhyAsync);
+        await UntilAsync("streams why", "is healthy", WhyAsync);
         await UntilAsync("cluster status", "; healthy", StatusAsync);
     }
 

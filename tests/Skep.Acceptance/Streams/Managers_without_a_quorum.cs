@@ -28,7 +28,7 @@ public sealed class Managers_without_a_quorum
         await Task.WhenAll(managers.Select(static m => m.KillAsync()));
         await report.MeasuresAsync(worker, "skep_streams_managers_connected", static v => v == 0);
         await report.SaysAsync("is unknown, because the managers");
-        Assert.DoesNotContain("All is well", await report.WhyAsync(), StringComparison.Ordinal);
+        Assert.DoesNotContain("is healthy", await report.WhyAsync(), StringComparison.Ordinal);
         Assert.Empty(await traffic.EndAsync());
 
         // New clients work too, unless they need the managers.

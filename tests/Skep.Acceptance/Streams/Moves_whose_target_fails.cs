@@ -20,7 +20,7 @@ public sealed class Moves_whose_target_fails
         await Wait.Until(
             "the copy is under way",
             async () => (await Brokers.OkAsync(cluster, "why", "large")).Contains(
-                "to broker 4, because an operator wants it: broker 4 has copied", StringComparison.Ordinal),
+                "to broker 4, because an operator requested it: broker 4 has copied", StringComparison.Ordinal),
             cluster.LogsAsync);
         await target.KillAsync();
 
@@ -75,7 +75,7 @@ public sealed class Moves_whose_target_fails
     {
         await Wait.Until(
             "the former brokers have the partition", async () => await CopiesAsync(cluster) is [1, 1, 1, 0], cluster.LogsAsync);
-        Assert.Contains("All is well", await Brokers.OkAsync(cluster, "why", "large"), StringComparison.Ordinal);
+        Assert.Contains("is healthy", await Brokers.OkAsync(cluster, "why", "large"), StringComparison.Ordinal);
         Assert.Equal(Records, (await Brokers.ConsumeAsync(cluster, "large")).Length);
     }
 

@@ -48,7 +48,7 @@ public sealed class Partitions_that_move_by_themselves
         Assert.Empty(await traffic.EndAsync());
         foreach (string topic in Topics)
         {
-            Assert.Contains("All is well", await Brokers.OkAsync(cluster, "why", topic), StringComparison.Ordinal);
+            Assert.Contains("is healthy", await Brokers.OkAsync(cluster, "why", topic), StringComparison.Ordinal);
         }
     }
 

@@ -88,7 +88,7 @@ public sealed class Replicas_on_bad_disks
             async () => (await c.OkAsync("cluster", "status")).Contains($"({broker.Name}) does not respond", StringComparison.Ordinal));
         await Wait.Until("all brokers serve", async () => (await StreamsAsync(null, "create", Topic, "--replicas", "3")).Exit == 0);
         await Wait.Until(
-            "all is well", async () => (await StreamsAsync(null, "why", Topic)).Ok.Contains("All is well", StringComparison.Ordinal));
+            "all is well", async () => (await StreamsAsync(null, "why", Topic)).Ok.Contains("is healthy", StringComparison.Ordinal));
 
         _ = (await StreamsAsync("on three", "produce", Topic)).Ok;
         await brokers[0].KillAsync();
@@ -101,7 +101,7 @@ public sealed class Replicas_on_bad_disks
         await GoneAsync(brokers[1]);
 
         Assert.Equal("on three\non two\n", (await StreamsAsync(null, "consume", Topic)).Ok);
-        Assert.Contains("refuses writes", (await StreamsAsync(null, "why", Topic)).Ok, StringComparison.Ordinal);
+        Assert.Contains("rejects writes", (await StreamsAsync(null, "why", Topic)).Ok, StringComparison.Ordinal);
         await brokers[2].KillAsync();
         await GoneAsync(brokers[2]);
         brokers[0].Start();

@@ -37,8 +37,8 @@ public sealed class Order_of_an_upgrade
         Assert.Equal("next", Assert.Single(Assert.Single(plan.Steps)).Id);
         Assert.Equal([done], plan.Done);
         Assert.Equal([engine], plan.Foreign);
-        Assert.Equal([old], plan.Unable);
-        Assert.Equal([down], plan.Away);
+        Assert.Equal([old], plan.Unsupported);
+        Assert.Equal([down], plan.Down);
     }
 
     [Fact]
@@ -50,9 +50,9 @@ public sealed class Order_of_an_upgrade
             Members = { new ManagerMember { Hostname = "m1", Reachable = true }, new ManagerMember { Hostname = "m2" } },
         };
 
-        Assert.Equal("the manager m2 does not answer", UpgradePlan.Trouble(status));
+        Assert.Equal("the manager m2 is unreachable", UpgradePlan.FindProblem(status));
         status.Members[1].Reachable = true;
-        Assert.Null(UpgradePlan.Trouble(status));
+        Assert.Null(UpgradePlan.FindProblem(status));
     }
 
     private static Node Node(string name, bool? leads = null, string package = "") => new()

@@ -27,10 +27,10 @@ public sealed class Silent_nodes : IAsyncLifetime
         Assert.EndsWith(
             """
 
-            The leader was paused or overloaded for 30s, until 5 minutes ago. That time does not count as silence of its nodes
+            The leader was paused or overloaded for 30s, until 5 minutes ago. That time does not count toward the nodes' heartbeat timeouts
             Silent nodes: 7 of 10 (node-4, node?-5 and 5 more)
-              Most nodes fell silent together, so the managers may be cut off. These nodes keep their tasks and get no new ones
-              They are marked down in 9m15s. If they are really down, run swarmctl cluster mark-down
+              Most nodes became unreachable together, possibly by a network partition. These nodes keep their tasks and get no new ones
+              They will be marked down in 9m15s. If they are really down, run swarmctl cluster mark-down
 
             """,
             (await _manager.RunAsync("cluster", "status")).Succeeds().Output,
@@ -43,6 +43,6 @@ public sealed class Silent_nodes : IAsyncLifetime
         CommandResult result = await _manager.RunAsync("cluster", "mark-down");
 
         Assert.Equal(255, result.ExitCode);
-        Assert.Contains("marks silent nodes down by itself", result.Errors, StringComparison.Ordinal);
+        Assert.Contains("marks silent nodes down automatically", result.Errors, StringComparison.Ordinal);
     }
 }

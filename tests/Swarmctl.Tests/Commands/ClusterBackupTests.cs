@@ -36,7 +36,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime
         CommandResult result = await _manager.RunAsync("cluster", "backup", File, "--passphrase-file", PassphraseFile);
 
         Assert.Equal(
-            $"{File}: cluster qernf2v2gp1dsbpi9qaw1b0sh at index 4711, {_content.Length} bytes, encrypted to the cluster's unlock key\n",
+            $"{File}: cluster qernf2v2gp1dsbpi9qaw1b0sh at index 4711, {_content.Length} bytes, encrypted with the cluster's unlock key\n",
             result.Succeeds().Output);
         Assert.Equal(_content, await System.IO.File.ReadAllBytesAsync(File));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, System.IO.File.GetUnixFileMode(File));
@@ -68,7 +68,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime
     {
         await System.IO.File.WriteAllTextAsync(File, "older");
         (await _manager.RunAsync(
-            "cluster", "backup", File, "--with-unlock-key")).Fails($"{File} exists already; name another file, or replace it with --force");
+            "cluster", "backup", File, "--with-unlock-key")).Fails($"{File} already exists; specify another file, or overwrite it with --force");
         Assert.Null(_manager.Managers.Asked);
 
         (await _manager.RunAsync("cluster", "backup", File, "--with-unlock-key", "--force")).Succeeds();
@@ -108,9 +108,9 @@ public sealed class ClusterBackupTests : IAsyncLifetime
             "--passphrase-file",
             PassphraseFile,
             "--with-unlock-key"))
-                .Fails("a backup is encrypted with a passphrase or with the unlock key: give --passphrase-file or --with-unlock-key");
+                .Fails("a backup is encrypted with a passphrase or with the unlock key: specify --passphrase-file or --with-unlock-key");
         (await _manager.RunAsync("cluster", "backup", _directory, "--with-unlock-key")).Fails(
-            $"{_directory} is a directory; name a file in it");
+            $"{_directory} is a directory; specify a file in it");
         Assert.Null(_manager.Managers.Asked);
         Assert.StartsWith("Error: file missing", (await _manager.RunAsync("cluster", "backup")).Errors, StringComparison.Ordinal);
     }
@@ -118,7 +118,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime
     [Theory]
     [InlineData("correct horse", "correct horse", null)]
     [InlineData("correct horse", "correct house", "the two passphrases differ; try again")]
-    [InlineData(null, null, "there is no terminal to ask for a passphrase on; give --passphrase-file or --with-unlock-key")]
+    [InlineData(null, null, "there is no terminal to prompt for a passphrase; specify --passphrase-file or --with-unlock-key")]
     public async Task A_passphrase_is_asked_for_twice_on_a_terminal(string? first, string? second, string? error)
     {
         var typed = new Queue<string?>([first, second]);

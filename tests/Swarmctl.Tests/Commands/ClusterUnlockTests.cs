@@ -14,9 +14,9 @@ public sealed class ClusterUnlockTests
         await File.WriteAllTextAsync(file, Key + "\n", TestContext.Current.CancellationToken);
 
         Assert.Equal(
-            "The manager is unlocked and starts\n", (await manager.RunAsync("cluster", "unlock", "--key-file", file)).Succeeds().Output);
+            "The manager is unlocked and starting\n", (await manager.RunAsync("cluster", "unlock", "--key-file", file)).Succeeds().Output);
         Assert.Equal(
-            "The manager is unlocked and starts\n", (await manager.RunAsync($"  {Key}\n", ["cluster", "unlock"])).Succeeds().Output);
+            "The manager is unlocked and starting\n", (await manager.RunAsync($"  {Key}\n", ["cluster", "unlock"])).Succeeds().Output);
         Assert.Equal([Key, Key], manager.Unlocking.Keys);
     }
 
@@ -35,7 +35,7 @@ public sealed class ClusterUnlockTests
         (await manager.RunAsync(
             "\n",
             ["cluster", "unlock"]))
-                .Fails("no key was given: expected SWMKEY-1-…, which another manager's `swarmctl cluster unlock-key default` shows");
+                .Fails("no key was given: expected SWMKEY-1-…; run `swarmctl cluster unlock-key default` on another manager to get it");
         Assert.StartsWith("Error: invalid argument \"/nowhere/key\" for --key-file: ", (await manager.RunAsync(
             "cluster", "unlock", "--key-file", "/nowhere/key")).Errors, StringComparison.Ordinal);
         (await manager.RunAsync(

@@ -175,7 +175,7 @@ public sealed class ObjectTests : IAsyncLifetime
             MoreTasks = 3,
         };
         const string Explained = """
-            redis.1 (t1): PENDING, wanted RUNNING
+            redis.1 (t1): PENDING, desired RUNNING
               no node can run it
                 3 nodes: asks 64 GiB of memory; the largest node has 24 GiB (node-2)
                   → ask for at most 24 GiB
@@ -184,7 +184,7 @@ public sealed class ObjectTests : IAsyncLifetime
         Assert.Equal(Explained, (await RunAsync("task why t1")).Succeeds().Output);
         string indented = "  " + Explained.TrimEnd().Replace("\n", "\n  ", StringComparison.Ordinal);
         Assert.Equal(
-            $"redis (replicated): 1 of 2 tasks run\n\n{indented}\n\n  and 3 more tasks that are not as desired\n",
+            $"redis (replicated): 1 of 2 tasks running\n\n{indented}\n\n  and 3 more tasks that are not in their desired state\n",
             (await RunAsync("service why redis")).Succeeds().Output);
     }
 
@@ -201,7 +201,7 @@ public sealed class ObjectTests : IAsyncLifetime
             Reasons = { new Reason { Summary = "redis.1: " + Summary, Mend = Mend, Filters = { filter } } },
         };
         Assert.Equal(
-            $"redis.1 (t1): NEW, wanted NEW\n  redis.1: {Summary}\n    → {Mend}\n", (await RunAsync("task why t1")).Succeeds().Output);
+            $"redis.1 (t1): NEW, desired NEW\n  redis.1: {Summary}\n    → {Mend}\n", (await RunAsync("task why t1")).Succeeds().Output);
     }
 
     private Task<CommandResult> RunAsync(string command) => _manager.RunAsync(command.Split(' '));

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Docker.Swarmkit.V1;
+using Grpc.Core;
+using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Tests.Support;
 
@@ -47,8 +49,23 @@ public sealed class ConnectionTests : IAsyncDisposable
 
     [Fact]
     public async Task A_socket_that_is_not_there_is_named() => (await _manager.RunAsync("node", "ls")).Fails(
-        $"cannot connect to {_manager.Socket}: no such file. Is swarmd running, and is its control socket named by "
-        + "--socket or SWARM_SOCKET?");
+        $"cannot connect to {_manager.Socket}: no such file. Is swarmd running, and does "
+        + "--socket or SWARM_SOCKET point to its control socket?");
+
+    [Fact]
+    public async Task Streaming_calls_report_a_missing_socket_too()
+    {
+        using var connection = new ControlConnection(_manager.Socket, static _ => { });
+        using AsyncServerStreamingCall<SubscribeLogsMessage> logs = new Logs.LogsClient(connection.Invoker).SubscribeLogs(new());
+        using AsyncDuplexStreamingCall<ClientFrame, TaskFrame> exec =
+            new TaskConnections.TaskConnectionsClient(connection.Invoker).Exec();
+        Task[] steps = [logs.ResponseStream.MoveNext(), exec.RequestStream.WriteAsync(new()), exec.ResponseStream.MoveNext()];
+        foreach (Task step in steps)
+        {
+            RpcException e = await Assert.ThrowsAsync<RpcException>(() => step);
+            Assert.Equal((StatusCode.Unavailable, "no such file"), (e.StatusCode, ControlConnection.WhyUnreachable(e, _manager.Socket)));
+        }
+    }
 
     [Fact]
     public async Task A_socket_that_nobody_listens_on_is_named()
@@ -62,7 +79,7 @@ public sealed class ConnectionTests : IAsyncDisposable
         await File.WriteAllTextAsync(_manager.Socket, "");
         CommandResult result = await _manager.RunAsync("node", "ls");
         Assert.Equal(255, result.ExitCode);
-        Assert.StartsWith($"Error: cannot connect to {_manager.Socket}: nobody listens on it.", result.Errors, StringComparison.Ordinal);
+        Assert.StartsWith($"Error: cannot connect to {_manager.Socket}: connection refused.", result.Errors, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -38,8 +38,8 @@ public sealed class Servers_that_nobody_names
 
         Assert.All([noSocket, noBrokers, noCall], static found => Assert.Equal([Default], found.Addresses));
         Assert.EndsWith("cannot be reached: no such file)", noSocket.Origin, StringComparison.Ordinal);
-        Assert.EndsWith("knows of none)", noBrokers.Origin, StringComparison.Ordinal);
-        Assert.EndsWith("cannot name one)", noCall.Origin, StringComparison.Ordinal);
+        Assert.EndsWith("lists no server)", noBrokers.Origin, StringComparison.Ordinal);
+        Assert.EndsWith("does not support discovery)", noCall.Origin, StringComparison.Ordinal);
     }
 
     private static Task<FoundServers> FindAsync(string socket, Func<ParseResult, string, CancellationToken, Task<FoundServers>> find) =>

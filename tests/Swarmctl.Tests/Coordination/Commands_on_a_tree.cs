@@ -63,23 +63,23 @@ public sealed class Commands_on_a_tree
     {
         string error = await new Command("127.0.0.1:1").ErrorAsync("ls");
         Assert.Equal(
-            "Error: no coordination service answers at 127.0.0.1:1: no process listens there. Does swarmd serve one there "
-            + "(`swarmd --coordination 2181`), without TLS? Name another server with --server or $SWARM_COORDINATION\n",
+            "Error: no coordination service is reachable at 127.0.0.1:1: connection refused. Does swarmd run one there "
+            + "(`swarmd --coordination 2181`), without TLS? Specify another server with --server or $SWARM_COORDINATION\n",
             error);
         Assert.Contains(
-            "no coordination service answers", await new Command("127.0.0.1:1").ErrorAsync("sessions"), StringComparison.Ordinal);
+            "no coordination service is reachable", await new Command("127.0.0.1:1").ErrorAsync("sessions"), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("session ends with this command", "create", "/a", "--ephemeral")]
-    [InlineData("begins with a slash", "get", "a")]
+    [InlineData("must start with a slash", "get", "a")]
     [InlineData("expected: swarmctl coordination set PATH DATA", "set", "/a")]
     [InlineData("for --acl: expected scheme:identity:permissions", "create", "/a", "--acl", "world:anyone")]
     [InlineData("for --ttl: expected a duration", "create", "/a", "--ttl", "0s")]
     [InlineData("--container cannot be combined", "create", "/a", "--container", "--sequential")]
     [InlineData("for --auth: expected scheme:credentials", "ls", "--auth", "hunter2")]
     [InlineData("--tls-cert and --tls-key", "ls", "--tls-cert", "x")]
-    [InlineData("no such file or folder", "import", "/missing")]
+    [InlineData("no such file or directory", "import", "/missing")]
     public async Task What_cannot_be_is_refused_with_the_reason(string reason, params string[] args) =>
         Assert.Contains(reason, await new Command("127.0.0.1:1").ErrorAsync(args), StringComparison.Ordinal);
 

@@ -1,8 +1,8 @@
 using Skep.Coordination.Client;
+using Skep.Coordination.Migration;
+using Skep.Coordination.Migration.Files;
 using Skep.Jute;
 using Skep.TestEngine;
-using Swarmctl.Coordination.Moving;
-using Swarmctl.Coordination.ZooKeeperFiles;
 
 namespace Swarmctl.Tests.Coordination;
 
@@ -34,7 +34,7 @@ public sealed class Counters_that_are_far_on : IDisposable
 
         string refused = await command.ErrorAsync("import", _directory);
         Assert.Contains(
-            "the server cannot take over the counters for sequential names below /jobs, /mails:", refused, StringComparison.Ordinal);
+            "the server cannot set the sequence counters below /jobs, /mails:", refused, StringComparison.Ordinal);
         Assert.Contains("--lower-counters imports without them", refused, StringComparison.Ordinal);
         Assert.Equal(["zookeeper"], (await client.GetChildrenAsync("/")).Children);
 
@@ -42,7 +42,7 @@ public sealed class Counters_that_are_far_on : IDisposable
         {
             (int exitCode, _, string warning) = await command.RunAsync("", "import", _directory, flag);
             Assert.Equal(0, exitCode);
-            Assert.StartsWith("Warning: the server cannot take over", warning, StringComparison.Ordinal);
+            Assert.StartsWith("Warning: the server cannot set", warning, StringComparison.Ordinal);
         }
         Assert.Equal(["jobs", "mails", "zookeeper"], (await client.GetChildrenAsync("/")).Children.Order());
     }

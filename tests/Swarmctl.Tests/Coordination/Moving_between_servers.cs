@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Skep.Coordination.Client;
+using Skep.Coordination.Migration;
+using Skep.Coordination.Migration.Files;
 using Skep.TestEngine;
-using Swarmctl.Coordination.Moving;
-using Swarmctl.Coordination.ZooKeeperFiles;
 
 namespace Swarmctl.Tests.Coordination;
 
@@ -49,7 +49,7 @@ public sealed class Moving_between_servers
 
         // Again: not without a word, and elsewhere.
         Assert.Contains(
-            "are there already, for instance /big", await command.ErrorAsync("import", first.DataDirectory), StringComparison.Ordinal);
+            "are already present, for example /big", await command.ErrorAsync("import", first.DataDirectory), StringComparison.Ordinal);
         await command.OutputAsync("import", first.DataDirectory, "--into", "/deep/copy");
         Assert.Equal(original, await Trees.DescribeAsync(reader, "/deep/copy"));
         await command.OutputAsync("rm", "-r", "/deep", "--auth", "digest:super:admin");

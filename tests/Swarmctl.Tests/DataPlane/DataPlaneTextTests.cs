@@ -35,7 +35,7 @@ public sealed class DataPlaneTextTests
         Assert.DoesNotContain("one in eight", TopText.Summary(top, byBytes: false), StringComparison.Ordinal);
         top.SampledPackets = 90_000;
         Assert.EndsWith(
-            " The data plane was busy, so it sampled 75 % of the packets, one in eight: the numbers are right for all "
+            " The data plane was busy, so it sampled 75 % of the packets, one in eight: the numbers are accurate for all "
             + "but 3 of 1,000 clients.",
             TopText.Summary(top, byBytes: false),
             StringComparison.Ordinal);

@@ -32,13 +32,13 @@ public sealed class Machines_to_add : IDisposable
     [InlineData("", null)]
     [InlineData("system=Linux machine=x86_64 glibc=glibc_2.36 openssl=3 avx2=yes root=yes free=9999999", null)]
     [InlineData("system=FreeBSD machine=amd64", "it runs FreeBSD")]
-    [InlineData("machine=aarch64", "its processor is aarch64, and the manager's programs are for x86_64")]
+    [InlineData("machine=aarch64", "its processor is aarch64, and the manager's binaries are for x86_64")]
     [InlineData("glibc=glibc_2.31", "glibc 2.34 or newer, and it has glibc 2.31")]
     [InlineData("glibc=none", "and it has none")]
     [InlineData("openssl=none", "OpenSSL 3 is missing")]
-    [InlineData("root=password user=ann", "sudo asks ann for a password")]
+    [InlineData("root=password user=ann", "sudo requires a password for ann")]
     [InlineData("root=no user=ann", "ann is not root there, and there is no sudo")]
-    [InlineData("free=1024 folder=/var/tmp", "its disk with /var/tmp has 1.0 MiB free, and 150 MiB are needed")]
+    [InlineData("free=1024 directory=/var/tmp", "the disk of /var/tmp has 1.0 MiB free, and 150 MiB are needed")]
     public void What_a_machine_lacks_is_said_plainly(string facts, string? why)
     {
         string? told = new MachineReport(facts.Replace(' ', '\n').Replace('_', ' ').Replace("x86 64", "x86_64")).WhyNot(Package);
@@ -57,9 +57,9 @@ public sealed class Machines_to_add : IDisposable
     [InlineData("Host key verification failed.", "accept it: ssh -p 2222 ann@web-1")]
     [InlineData("@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\nHost key verification failed.", "ssh-keygen -R '[web-1]:2222'")]
     [InlineData("ann@web-1: Permission denied (publickey).", "ssh-copy-id -p 2222 ann@web-1")]
-    [InlineData("ssh: Could not resolve hostname web-1: Name or service not known", "no machine of the name web-1")]
+    [InlineData("ssh: Could not resolve hostname web-1: Name or service not known", "cannot resolve the hostname web-1")]
     [InlineData("ssh: connect to host web-1 port 2222: Connection refused", "is its ssh server running")]
-    [InlineData("ssh: connect to host web-1 port 2222: Connection timed out", "does a firewall let ssh through")]
+    [InlineData("ssh: connect to host web-1 port 2222: Connection timed out", "does a firewall allow ssh")]
     [InlineData("kex_exchange_identification: odd", "ssh could not connect: kex_exchange_identification: odd")]
     public void An_error_of_ssh_comes_with_the_next_step(string errors, string step) =>
         Assert.Contains(step, SshFailure.Explain(new("web-1", "ann", 2222), errors.Split('\n')), StringComparison.Ordinal);
@@ -102,7 +102,7 @@ public sealed class Machines_to_add : IDisposable
     {
         string line = MachineScripts.Install(0, "/nowhere", needsSudo: false, []);
 
-        Assert.Equal(MachineScripts.NotUnpacked, (await RunAsync(line, Archive("exit 0")[..50])).Exit);
+        Assert.Equal(MachineScripts.NotExtracted, (await RunAsync(line, Archive("exit 0")[..50])).Exit);
         Assert.Equal(MachineScripts.NotInstalled, (await RunAsync(line, Archive("echo 'Error: no' >&2; exit 1"))).Exit);
         Assert.Equal(MachineScripts.NotStarted, (await RunAsync(line, Archive("exit 1", "exit 1"))).Exit);
         Assert.Empty(Directory.GetFileSystemEntries(_directory));

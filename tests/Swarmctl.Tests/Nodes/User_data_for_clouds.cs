@@ -66,7 +66,7 @@ public sealed class User_data_for_clouds : IAsyncLifetime
         Managers("127.0.0.1:4242");
         CommandResult said = await _manager.RunAsync("node", "add", "--cloud-init");
 
-        Assert.Contains("known at 127.0.0.1:4242, which other machines cannot reach. Name", said.Errors, StringComparison.Ordinal);
+        Assert.Contains("advertise 127.0.0.1:4242, which other machines cannot reach. Specify", said.Errors, StringComparison.Ordinal);
         Assert.Contains(
             "'10.9.9.9:4242'",
             (await _manager.RunAsync("node", "add", "--cloud-init", "--join-addr", "10.9.9.9:4242")).Output,
@@ -83,13 +83,13 @@ public sealed class User_data_for_clouds : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("name the machines", "")]
-    [InlineData("leave the machines out", "--cloud-init ssh://web-1")]
-    [InlineData("--hostname names one node", "--hostname x ssh://web-1 ssh://web-2")]
-    [InlineData("\"web-1\" is no machine", "web-1")]
-    [InlineData("\"ssh://web-1/run/swarmd.sock\" is no machine", "ssh://web-1/run/swarmd.sock")]
+    [InlineData("specify the machines", "")]
+    [InlineData("do not specify machines", "--cloud-init ssh://web-1")]
+    [InlineData("--hostname can only be used with a single machine", "--hostname x ssh://web-1 ssh://web-2")]
+    [InlineData("\"web-1\" is not a valid machine address", "web-1")]
+    [InlineData("\"ssh://web-1/run/swarmd.sock\" is not a valid machine address", "ssh://web-1/run/swarmd.sock")]
     [InlineData("expected 1 to 64", "--parallel 65 ssh://web-1")]
-    [InlineData("--join-token cannot stand behind", "ssh://web-1 -- --join-token=x")]
+    [InlineData("--join-token is not allowed after", "ssh://web-1 -- --join-token=x")]
     public async Task Mistakes_are_named_before_anything_happens(string error, string arguments)
     {
         CommandResult said = await _manager.RunAsync(

@@ -126,7 +126,7 @@ public sealed class Files_that_commands_write : IDisposable
     {
         System.IO.File.WriteAllText(File, "older");
         Assert.Contains(
-            "exists already", Assert.Throws<UserException>(() => Write(File, "newer", replace: false)).Message, StringComparison.Ordinal);
+            "already exists", Assert.Throws<UserException>(() => Write(File, "newer", replace: false)).Message, StringComparison.Ordinal);
         Assert.Contains("is a directory", Assert.Throws<UserException>(() => Write(_directory, "newer")).Message, StringComparison.Ordinal);
         System.IO.File.CreateSymbolicLink(Link, Link);
         Assert.Contains("links", Assert.Throws<UserException>(() => Write(Link, "newer")).Message, StringComparison.Ordinal);

@@ -37,7 +37,7 @@ public sealed class Lost_tasks_and_crashes : IAsyncLifetime
         _manager.Why.Service = new() { Name = "redis", Mode = "replicated", WantedTasks = 2, LostTasks = 1, Reasons = { reason } };
 
         Assert.Equal(
-            "redis (replicated): 0 of 2 tasks run, 1 lost\n  it failed: [2J\n    | FATAL: no host\n    → Set it.\n",
+            "redis (replicated): 0 of 2 tasks running, 1 lost\n  it failed: [2J\n    | FATAL: no host\n    → Set it.\n",
             (await _manager.RunAsync("service", "why", "redis")).Succeeds().Output);
     }
 

@@ -74,7 +74,7 @@ public sealed class Files_as_people_save_them : IDisposable
         {
             (int exitCode, string output, string error) = await RunAsync([], "sketch", "distinct", File("cut", whole[..length]));
             Assert.Equal((CommandFactory.FailureExitCode, ""), (exitCode, output));
-            Assert.Contains($"the {saved} file is cut short", error, StringComparison.Ordinal);
+            Assert.Contains($"the {saved} file is truncated", error, StringComparison.Ordinal);
         }
     }
 

@@ -101,10 +101,10 @@ public sealed class Filters_in_pipes : IDisposable
     }
 
     [Theory]
-    [InlineData("\n", "a key that Redis does not have")]
+    [InlineData("\n", "the key probably does not exist in Redis")]
     [InlineData("\"HYLL\\x01\\x00\"\n", "redis-cli --raw GET")]
     [InlineData("SFlMTAEAAAA=\n", "base64 -d")]
-    [InlineData("WRONGTYPE Operation against a key holding the wrong kind of value\n", "an answer of Redis")]
+    [InlineData("WRONGTYPE Operation against a key holding the wrong kind of value\n", "a Redis reply")]
     public async Task What_is_left_of_a_sketch_of_Redis_says_how_to_get_it_whole(string text, string remedy)
     {
         await File.WriteAllTextAsync(Filter, text);

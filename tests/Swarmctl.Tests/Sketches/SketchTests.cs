@@ -52,7 +52,7 @@ public sealed class SketchTests : IDisposable
             --------  -------  ---
             50        50       /page/50
             49        49       /page/49
-            No other key was counted more often than 48 times, of 1,275 in all.
+            No other key was counted more than 48 times, of 1,275 in all.
 
             """,
             output);
@@ -111,7 +111,7 @@ public sealed class SketchTests : IDisposable
     {
         Directory.CreateDirectory(At("taken"));
         Assert.Contains(
-            "is a directory; name a file in it",
+            "is a directory; specify a file in it",
             await ErrorAsync("a\n", "sketch", "distinct", "-o", At("taken")),
             StringComparison.Ordinal);
         Assert.Equal([At("taken")], Directory.GetFileSystemEntries(_directory));

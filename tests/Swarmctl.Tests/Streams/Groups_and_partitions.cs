@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Kafka.Client.Tests;
 using Swarmctl.Connection;
 using Swarmctl.Tests.Support;
 

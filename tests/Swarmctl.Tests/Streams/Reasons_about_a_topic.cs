@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Kafka.Client.Tests;
 using Swarmctl.Connection;
 
 namespace Swarmctl.Tests.Streams;
@@ -6,7 +7,7 @@ namespace Swarmctl.Tests.Streams;
 /// <summary><c>streams why</c> and <c>streams brokers</c>, for a topic whose only partition is in sync on broker 1.</summary>
 public sealed class Reasons_about_a_topic : IDisposable
 {
-    private const string AllIsWell = "All is well with the topic orders: each partition has a leader, and all replicas are in sync.\n";
+    private const string AllIsWell = "Topic orders is healthy: each partition has a leader, and all replicas are in sync.\n";
 
     private readonly ScriptedPartition _partition = new("a");
     private readonly ListPartitionReassignmentsResponse _managers = new() { IsExplained = true };
@@ -39,7 +40,7 @@ public sealed class Reasons_about_a_topic : IDisposable
     }
 
     [Theory]
-    [InlineData(ApiKeys.ListPartitionReassignments, "is unknown, because the managers do not answer")]
+    [InlineData(ApiKeys.ListPartitionReassignments, "is unknown, because the managers do not respond")]
     [InlineData(ApiKeys.DescribeLogDirs, "Broker 1 counts as alive, but this client cannot reach it")]
     public async Task Say_what_could_not_be_found_out(short failing, string reason)
     {

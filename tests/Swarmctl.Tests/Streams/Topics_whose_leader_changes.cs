@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Skep.Kafka;
+using Skep.Kafka.Client.Tests;
 using Skep.Pipelines.Running;
 using Swarmctl.Connection;
 using Swarmctl.Pipelines;
@@ -10,7 +11,7 @@ namespace Swarmctl.Tests.Streams;
 public sealed class Topics_whose_leader_changes
 {
     private const string NewLeader =
-        "orders, partition 0: the leader is new, and learns which records are committed only when enough replicas are in sync; "
+        "orders, partition 0: the leader is new, and its high watermark is unknown until enough replicas are in sync; "
         + "see swarmctl streams why orders\n";
 
     [Fact]
@@ -81,7 +82,7 @@ public sealed class Topics_whose_leader_changes
 
         (int exitCode, string output, string error) = await RunAsync(broker, "consume", "orders");
         Assert.Equal((255, "a\n"), (exitCode, output));
-        Assert.Contains("orders, partition 1: no broker leads the partition", error, StringComparison.Ordinal);
+        Assert.Contains("orders, partition 1: the partition has no leader", error, StringComparison.Ordinal);
         Assert.Equal((0, "a\n", ""), await RunAsync(broker, "consume", "orders", "--partition", "0"));
     }
 
@@ -95,7 +96,7 @@ public sealed class Topics_whose_leader_changes
 
         (int exitCode, string output, string error) = await RunAsync(broker, "consume", "orders", "--follow", "--count", "1");
         Assert.Equal((0, "a\n"), (exitCode, output));
-        Assert.StartsWith("Warning: some records may come later: orders, partition 0: no broker leads", error, StringComparison.Ordinal);
+        Assert.StartsWith("Warning: some records may be delayed: orders, partition 0: the partition has no leader", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -123,7 +124,7 @@ public sealed class Topics_whose_leader_changes
         IReadOnlyList<FetchedRecords> fetched = [];
         Command command = StreamsRun.Command("fetch", "", async (run, ct) =>
         {
-            var streams = new BrokerStreams(run, definition: null!);
+            var streams = new BrokerStreams(run.Kafka, definition: null!);
             Dictionary<int, long> offsets = new() { [0] = 0 };
             await Assert.ThrowsAsync<IOException>(() => streams.FetchAsync("orders", offsets, ct));
             partition.OldWatermark = null;

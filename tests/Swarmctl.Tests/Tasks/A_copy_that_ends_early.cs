@@ -22,7 +22,7 @@ public sealed class A_copy_that_ends_early : IDisposable
         }
 
         await Assert.ThrowsAsync<UserException>(
-            () => TaskArchive.UnpackAsync(new MemoryStream(archive.ToArray()[..5000]), path, TestContext.Current.CancellationToken));
+            () => TaskArchive.ExtractAsync(new MemoryStream(archive.ToArray()[..5000]), path, TestContext.Current.CancellationToken));
 
         Assert.Equal("precious", await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(_root))));
     }

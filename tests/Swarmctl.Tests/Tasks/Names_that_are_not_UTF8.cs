@@ -26,7 +26,7 @@ public sealed class Names_that_are_not_UTF8 : IDisposable
     {
         Shell($"{Valid}; {Invalid}; tar --format={format} --sort=name -cf d.tar d");
 
-        UserException error = await Assert.ThrowsAsync<UserException>(UnpackAsync);
+        UserException error = await Assert.ThrowsAsync<UserException>(ExtractAsync);
 
         Assert.StartsWith(
             "the name or link target of 3 files is not UTF-8: d/a\uFFFD, d/a\uFFFD, d/link. All other files were copied.",
@@ -52,15 +52,15 @@ public sealed class Names_that_are_not_UTF8 : IDisposable
         Shell($"{Valid}; tar -cf d.tar d");
 
         NonUtf8Names.CheckSource(Path.Combine(_root, "d"));
-        await UnpackAsync();
+        await ExtractAsync();
 
         Assert.Equal(["a\uFFFD=real\n", "plain=plain\n", "to=real\n", "é=é\n"], Copied());
     }
 
-    private async Task UnpackAsync()
+    private async Task ExtractAsync()
     {
         await using FileStream archive = File.OpenRead(Path.Combine(_root, "d.tar"));
-        await TaskArchive.UnpackAsync(archive, Path.Combine(_root, "out"), TestContext.Current.CancellationToken);
+        await TaskArchive.ExtractAsync(archive, Path.Combine(_root, "out"), TestContext.Current.CancellationToken);
     }
 
     private IEnumerable<string> Copied() => Directory.GetFiles(Path.Combine(_root, "out", "d")).Order(StringComparer.Ordinal)

@@ -56,7 +56,7 @@ public sealed class The_top_command : IAsyncLifetime
     [InlineData("top web", "expected: swarmctl top [services|tasks|nodes]; for the tasks of one service, use --service NAME")]
     [InlineData("top nodes --service web", "--service and --node select tasks; use them with `swarmctl top tasks`")]
     [InlineData("top --count 501", "invalid argument \"501\" for --count: expected 1 to 500")]
-    [InlineData("top", "this manager or its leader does not keep usage: it needs Skep 0.2 or later")]
+    [InlineData("top", "this manager or its leader does not collect usage metrics: it needs Skep 0.2 or later")]
     public async Task Says_what_is_wrong(string line, string error)
     {
         _manager.Usage.Answer = null;

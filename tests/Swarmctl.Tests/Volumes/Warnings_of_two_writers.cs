@@ -67,6 +67,6 @@ public sealed class Warnings_of_two_writers
     public async Task An_empty_node_does_not_delete_all_copies()
     {
         await using var manager = new FakeManager();
-        (await manager.RunAsync("volume", "rm", "data", "--node", "")).Fails("--node is empty: expected the name or the id of a node");
+        (await manager.RunAsync("volume", "rm", "data", "--node", "")).Fails("--node is empty: expected the name or ID of a node");
     }
 }

@@ -14,15 +14,15 @@ internal sealed class DemoClients(string place, IReadOnlyList<IPAddress> address
     public const int TimeoutMs = 2_000;
     private const int RoundMs = 10;
     private readonly ConcurrentDictionary<string, int> _byBackend = [];
-    private int _answered, _failed, _otherSource;
+    private int _served, _failed, _otherSource;
     private volatile bool _stopping;
 
-    public int Answered => _answered;
+    public int Served => _served;
 
     /// <summary>Connections that were refused, broke off or took too long.</summary>
     public int Failed => _failed;
 
-    /// <summary>Answers in which the backend had not seen the client's own address.</summary>
+    /// <summary>Responses in which the backend had not seen the client's own address.</summary>
     public int OtherSource => _otherSource;
 
     public IEnumerable<KeyValuePair<string, int>> ByBackend => _byBackend.OrderBy(static b => b.Key, StringComparer.Ordinal);
@@ -35,7 +35,7 @@ internal sealed class DemoClients(string place, IReadOnlyList<IPAddress> address
             {
                 if (round % (1 << (addresses.Count - 1 - client)) == 0)
                 {
-                    Ask(addresses[client]);
+                    Request(addresses[client]);
                 }
             }
             Thread.Sleep(RoundMs);
@@ -44,7 +44,7 @@ internal sealed class DemoClients(string place, IReadOnlyList<IPAddress> address
 
     public void Stop() => _stopping = true;
 
-    private void Ask(IPAddress own)
+    private void Request(IPAddress own)
     {
         try
         {
@@ -63,7 +63,7 @@ internal sealed class DemoClients(string place, IReadOnlyList<IPAddress> address
                 _failed++;
                 return;
             }
-            _answered++;
+            _served++;
             _byBackend.AddOrUpdate(words[0], 1, static (_, n) => n + 1);
             _otherSource += words[1] == own.ToString() ? 0 : 1;
         }

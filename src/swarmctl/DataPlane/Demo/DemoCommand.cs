@@ -12,13 +12,13 @@ namespace Swarmctl.DataPlane.Demo;
 
 /// <summary>
 /// <c>dataplane demo</c>: sends real TCP connections between namespaces of this machine through a data plane. One backend dies and comes
-/// back; a live list shows the clients that send most.
+/// back; a live list shows the top talkers.
 /// </summary>
 internal static class DemoCommand
 {
     private static readonly Option<int> Seconds = new("--seconds")
     {
-        Description = "How many seconds the demo runs",
+        Description = "Duration of the demo in seconds",
         HelpName = "int",
         DefaultValueFactory = _ => 15,
     };
@@ -35,7 +35,7 @@ internal static class DemoCommand
     {
         Command command = CommandFactory.Make(
             "demo",
-            "Balance real TCP connections between network namespaces of this machine, and show it live; needs root",
+            "Run a live demo that load-balances TCP connections between local network namespaces; needs root",
             static (_, _) => Task.CompletedTask,
             Seconds,
             Driver);
@@ -55,13 +55,13 @@ internal static class DemoCommand
             throw new UserException("network namespaces and packet sockets need root: run the command with sudo");
         }
         using var network = new DemoNetwork();
-        around.Output.WriteLine("Six clients, three backends and a data plane between them, each in a network namespace of its own.");
+        around.Output.WriteLine("Six clients, three backends and a data plane between them, each in its own network namespace.");
         await network.StartAsync(parsed.GetValue(Driver)!, around.Time, ct);
         using var connection = new ControlConnection(network.Socket, around.WarnOfStale);
         var client = new Client(connection.Invoker);
         await client.ApplyAsync(
             new ApplyRequest { Table = JsonParser.Default.Parse<DataPlaneTable>(DemoNetwork.Table()) }, cancellationToken: ct);
-        var clients = new DemoClients(network.ClientPlace, network.Clients, DemoNetwork.Service);
+        var clients = new DemoClients(network.ClientNamespace, network.Clients, DemoNetwork.Service);
         Thread asking = clients.Start();
         try
         {
@@ -74,13 +74,13 @@ internal static class DemoCommand
         clients.Stop();
         asking.Join();
         around.Output.WriteLine(
-            $"{clients.Answered:N0} connections answered "
+            $"{clients.Served:N0} connections served "
             + $"({string.Join(", ", clients.ByBackend.Select(static b => $"{b.Key} {b.Value:N0}"))}), {clients.Failed:N0} failed before "
             + $"the data plane noticed that {DemoNetwork.Backends[1]} was dead.");
         around.Output.WriteLine(clients.OtherSource == 0
-            ? "Every backend saw the address of the client itself."
-            : $"In {clients.OtherSource:N0} connections the backend did not see the address of the client itself.");
-        return clients.Answered > 0 && clients.OtherSource == 0 ? 0 : CommandFactory.FailureExitCode;
+            ? "Every backend saw the client's own address."
+            : $"In {clients.OtherSource:N0} connections the backend did not see the client's own address.");
+        return clients.Served > 0 && clients.OtherSource == 0 ? 0 : CommandFactory.FailureExitCode;
     }
 
     private static async Task ShowAsync(
@@ -143,7 +143,7 @@ internal static class DemoCommand
         TopTalkers top = await client.TopAsync(new TopRequest(), cancellationToken: ct);
         return string.Join(
             '\n',
-            [$"{second} s, {clients.Answered:N0} connections answered, {clients.Failed:N0} failed", .. events, "", StatsText.Services(stats)
+            [$"{second} s, {clients.Served:N0} connections served, {clients.Failed:N0} failed", .. events, "", StatsText.Services(stats)
                 .ToString(), TopText.Of(top, byBytes: false).ToString(), TopText.Summary(top, byBytes: false), ""]);
     }
 }

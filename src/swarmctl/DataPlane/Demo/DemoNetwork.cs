@@ -21,7 +21,7 @@ internal sealed class DemoNetwork : IDisposable
 
     public IReadOnlyList<DemoBackend> Servers => _servers;
 
-    public string ClientPlace { get; private set; } = "";
+    public string ClientNamespace { get; private set; } = "";
 
     public IReadOnlyList<IPAddress> Clients { get; } = [.. Enumerable.Range(11, 6).Select(static n => IPAddress.Parse($"192.0.2.{n}"))];
 
@@ -29,16 +29,16 @@ internal sealed class DemoNetwork : IDisposable
     /// <exception cref="UserException">Something that the demo needs is not available.</exception>
     public async Task StartAsync(string driver, TimeProvider time, CancellationToken ct)
     {
-        ClientPlace = _namespaces.Add("client");
+        ClientNamespace = _namespaces.Add("client");
         string middle = _namespaces.Add("balancer");
         Namespaces.Shell(
             middle,
             "echo 0 > /proc/sys/net/ipv4/ip_forward; for f in all default; do echo 1 > /proc/sys/net/ipv6/conf/$f/disable_ipv6 "
             + "2>/dev/null; done; true");
-        Link(middle, "front", ClientPlace, "192.0.2.10", "192.0.2.1");
+        Link(middle, "front", ClientNamespace, "192.0.2.10", "192.0.2.1");
         foreach (IPAddress client in Clients)
         {
-            Namespaces.Ip($"-n {ClientPlace} addr add {client}/24 dev eth0");
+            Namespaces.Ip($"-n {ClientNamespace} addr add {client}/24 dev eth0");
         }
         List<string> ports = [Port(driver, "front", "192.0.2.1")];
         for (int n = 1; n <= Backends.Length; n++)

@@ -76,7 +76,7 @@ internal sealed partial class Namespaces : IDisposable
         }
         catch (Win32Exception e)
         {
-            throw new UserException($"the program {program} cannot be run (Debian: iproute2): {e.Message}");
+            throw new UserException($"{program} cannot be run (Debian: iproute2): {e.Message}");
         }
     }
 

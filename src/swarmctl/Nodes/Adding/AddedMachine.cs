@@ -1,9 +1,9 @@
 namespace Swarmctl.Nodes.Adding;
 
-/// <summary>What became of a machine that is to be added.</summary>
+/// <summary>The outcome of adding a machine.</summary>
 internal enum MachineOutcome
 {
-    /// <summary>It is being added, or waits for its turn.</summary>
+    /// <summary>It is being added, or is queued.</summary>
     Open,
 
     /// <summary>It has joined and is ready.</summary>
@@ -16,28 +16,28 @@ internal enum MachineOutcome
     Failed,
 }
 
-/// <summary>A machine that is to be added, and how far it is.</summary>
+/// <summary>A machine to add, with its progress.</summary>
 /// <param name="address">As the user named it.</param>
 /// <param name="changed">Called after each change.</param>
 internal sealed class AddedMachine(string address, Action<AddedMachine> changed)
 {
     public string Address => address;
 
-    /// <summary>What happens there at the moment, or what became of it.</summary>
-    public string Text { get; private set; } = "waits for its turn";
+    /// <summary>The current step, or the result.</summary>
+    public string Text { get; private set; } = "queued";
 
     public MachineOutcome Outcome { get; private set; }
 
-    /// <summary>The node that it is, once that is known.</summary>
+    /// <summary>Its node, once that is known.</summary>
     public string NodeId { get; set; } = "";
 
-    /// <summary>How much of the package has gone to it, where a terminal shows that.</summary>
+    /// <summary>The upload progress, shown on a terminal.</summary>
     public int PercentSent { get; set; }
 
-    /// <summary>Tells the next step.</summary>
-    public void Say(string text) => End(MachineOutcome.Open, text);
+    /// <summary>Reports the next step.</summary>
+    public void Report(string text) => End(MachineOutcome.Open, text);
 
-    /// <summary>Tells what became of it.</summary>
+    /// <summary>Reports the result.</summary>
     public void End(MachineOutcome outcome, string text)
     {
         (Outcome, Text) = (outcome, text);

@@ -3,10 +3,10 @@ using Swarmctl.Connection;
 
 namespace Swarmctl.Nodes.Adding;
 
-/// <summary>Writes the user data with which a cloud's machines join at their first start (cloud-init). Pure.</summary>
+/// <summary>Generates cloud-init user data that joins a machine on first boot. Pure.</summary>
 internal static class CloudInit
 {
-    // A folder in memory, which cloud-init asks for instead of /tmp.
+    // A directory in memory, which cloud-init recommends instead of /tmp.
     private const string Directory = "/run/skep";
 
     /// <param name="offer">What the machines need to join.</param>
@@ -18,26 +18,26 @@ internal static class CloudInit
             # Fetches Skep from a manager, installs it and joins the cluster. It can be run again.
             umask 077
             digest={{offer.Package.Digest}}
-            folder=$(mktemp -d /var/tmp/skep.XXXXXX) || exit 1
-            trap 'rm -rf "$folder"' EXIT
+            work=$(mktemp -d /var/tmp/skep.XXXXXX) || exit 1
+            trap 'rm -rf "$work"' EXIT
 
-            # The digest tells whether the file is the right one, so the manager needs no certificate that this machine knows.
+            # The digest authenticates the file, so this machine need not trust the manager's certificate.
             fetch() {
               for attempt in $(seq 60); do
                 for manager in {{string.Join(' ', offer.Addresses.Select(SshConnection.Quote))}}; do
-                  if curl -fsS --insecure --noproxy '*' --connect-timeout 10 --max-time 1800 -o "$folder/package" "https://$manager/skep/package/$digest" &&
-                    echo "$digest  $folder/package" | sha256sum --check --status; then
+                  if curl -fsS --insecure --noproxy '*' --connect-timeout 10 --max-time 1800 -o "$work/package" "https://$manager/skep/package/$digest" &&
+                    echo "$digest  $work/package" | sha256sum --check --status; then
                     return 0
                   fi
                 done
                 sleep 5
               done
-              echo "Error: no manager gave the package $digest. Can this machine reach one? After an upgrade, make new user data." >&2
+              echo "Error: no manager served the package $digest. Can this machine reach one? After an upgrade, generate new user data." >&2
               return 1
             }
 
-            fetch && tar -xzf "$folder/package" -C "$folder" &&
-              "$folder/skep/bin/swarmd" install --config {{Directory}}/join.toml --join-addr "$manager"{{string.Concat(flags.Select(f => " " + SshConnection.Quote(f)))}} &&
+            fetch && tar -xzf "$work/package" -C "$work" &&
+              "$work/skep/bin/swarmd" install --config {{Directory}}/join.toml --join-addr "$manager"{{string.Concat(flags.Select(f => " " + SshConnection.Quote(f)))}} &&
               rm -rf {{Directory}}
 
             """;

@@ -5,21 +5,20 @@ using Swarmctl.Connection;
 
 namespace Swarmctl.Nodes.Adding;
 
-/// <summary>What a machine needs to join: the managers' addresses, a token, and the programs that the leader can give it.</summary>
-/// <param name="ClusterId">The cluster.</param>
+/// <summary>What a machine needs to join: the managers' addresses, a token, and the package that the leader serves.</summary>
 /// <param name="Addresses">Where managers can be reached, the leader first.</param>
-/// <param name="Token">The join token of the role that was asked for.</param>
-/// <param name="Package">The leader's own programs.</param>
+/// <param name="Token">The join token of the requested role.</param>
+/// <param name="Package">The leader's own binaries.</param>
 internal sealed record JoinOffer(string ClusterId, IReadOnlyList<string> Addresses, string Token, PackageDescription Package)
 {
-    /// <summary>Asks the managers.</summary>
-    /// <param name="asManager">Whether the machine is to manage.</param>
-    /// <param name="address">The address that the user named; null to take the managers' own.</param>
-    /// <exception cref="UserException">The managers cannot be joined from another machine, or have no programs to give.</exception>
-    public static async Task<JoinOffer> AskAsync(Session s, bool asManager, string? address, CancellationToken ct)
+    /// <summary>Queries the managers.</summary>
+    /// <param name="asManager">Whether the machine joins as a manager.</param>
+    /// <param name="address">The address from the command line; null to use the advertised ones.</param>
+    /// <exception cref="UserException">The managers cannot be joined from another machine, or have no package.</exception>
+    public static async Task<JoinOffer> QueryAsync(Session s, bool asManager, string? address, CancellationToken ct)
     {
         Cluster cluster = (await s.Control.ListClustersAsync(new(), cancellationToken: ct)).Clusters.FirstOrDefault()
-            ?? throw new UserException("the cluster is not founded yet; try again in a moment");
+            ?? throw new UserException("the cluster is not bootstrapped yet; try again in a moment");
         JoinTokens tokens = cluster.RootCa.JoinTokens;
         try
         {
@@ -32,12 +31,12 @@ internal sealed record JoinOffer(string ClusterId, IReadOnlyList<string> Address
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
             throw new UserException(
-                "the leading manager cannot give its programs to other machines: it runs Skep 0.1.0 or Docker. Upgrade it, or install Skep "
+                "the leader cannot serve its binaries to other machines: it runs Skep 0.1.0 or Docker. Upgrade it, or install Skep "
                 + "on the machine yourself and start swarmd there with --join-addr and --join-token");
         }
     }
 
-    /// <summary>The managers' addresses that mean something on another machine, the leader's first.</summary>
+    /// <summary>The managers' addresses that are reachable from other machines, the leader's first.</summary>
     /// <exception cref="UserException">There are none.</exception>
     internal static IReadOnlyList<string> Reachable(ManagersStatus status)
     {
@@ -45,8 +44,8 @@ internal sealed record JoinOffer(string ClusterId, IReadOnlyList<string> Address
             .OrderByDescending(static m => m.Leader).ThenByDescending(static m => m.Reachable)];
         List<string> addresses = [.. members.Select(static m => m.Address).Where(static a => !ServerDiscovery.IsLocal(a))];
         return addresses.Count > 0 ? addresses : throw new UserException(
-            $"the managers are known at {string.Join(", ", members.Select(static m => m.Address))}, which other machines cannot reach. "
-            + "Name an address that they can: --join-addr 10.0.0.1:4242; or start the manager with --advertise-remote-api 10.0.0.1:4242 "
+            $"the managers advertise {string.Join(", ", members.Select(static m => m.Address))}, which other machines cannot reach. "
+            + "Specify a reachable address: --join-addr 10.0.0.1:4242; or start the manager with --advertise-remote-api 10.0.0.1:4242 "
             + "and --listen-remote-api 0.0.0.0:4242");
     }
 }

@@ -7,12 +7,11 @@ using Swarmctl.Connection;
 namespace Swarmctl.Nodes.Adding;
 
 /// <summary>
-/// Installs Skep on machines and joins them, over <c>ssh</c> alone: a machine needs no internet, and no way to the user's.
+/// Installs Skep on machines and joins them, over <c>ssh</c> alone: a machine needs no internet access, and no route to the user's machine.
 /// </summary>
 /// <param name="offer">What the machines need to join.</param>
-/// <param name="package">The programs.</param>
 /// <param name="hostname">The name for the machine; null for its own.</param>
-/// <param name="asManager">Whether the machines are to manage.</param>
+/// <param name="asManager">Whether the machines join as managers.</param>
 /// <param name="flags">More flags of <c>swarmd</c>.</param>
 internal sealed class MachineInstaller(
     Session s, JoinOffer offer, PackageCopy package, string? hostname, bool asManager, IReadOnlyList<string> flags)
@@ -27,13 +26,13 @@ internal sealed class MachineInstaller(
 
     private readonly string _stateDirectory = StateDirectory(flags);
 
-    /// <summary>Adds one machine. Its outcome says how that went.</summary>
-    /// <exception cref="OperationCanceledException">The user gave up.</exception>
+    /// <summary>Adds one machine, and records its outcome.</summary>
+    /// <exception cref="OperationCanceledException">The user canceled.</exception>
     public async Task AddAsync(AddedMachine machine, SshMachine where, CancellationToken ct)
     {
         try
         {
-            machine.Say("looks at the machine");
+            machine.Report("checking the machine");
             MachineReport report = await LookAsync(where, ct);
             if (!await IsPresentAsync(machine, report, ct))
             {
@@ -42,14 +41,14 @@ internal sealed class MachineInstaller(
                     throw new UserException(why);
                 }
                 machine.NodeId = await InstallAsync(machine, where, report, ct);
-                machine.Say("waits until the node is ready");
+                machine.Report("waiting until the node is ready");
                 Node node = await ReadyAsync(machine.NodeId, ct);
                 machine.End(MachineOutcome.Added, $"is ready as node {node.Description?.Hostname} ({node.Id})");
             }
         }
         catch (Exception e) when (e is UserException or UnreachableException or RpcException)
         {
-            machine.End(MachineOutcome.Failed, e is RpcException rpc ? $"the manager does not answer: {rpc.Status.Detail}" : e.Message);
+            machine.End(MachineOutcome.Failed, e is RpcException rpc ? $"the manager does not respond: {rpc.Status.Detail}" : e.Message);
         }
     }
 
@@ -92,11 +91,11 @@ internal sealed class MachineInstaller(
                 + $"swarmd on it, delete {_stateDirectory} there, and run this again");
         }
         Node known = await GetAsync(node.NodeId, ct) ?? throw new UserException(
-            $"it was node {node.NodeId} of this cluster and has been removed from it. To add it anew, run on it: sudo swarmd uninstall "
+            $"it was node {node.NodeId} of this cluster and has been removed from it. To add it again, run on it: sudo swarmd uninstall "
             + "--delete-data; then run this again");
         if (known.Status?.State != NodeStatus.Types.State.Ready)
         {
-            // An installation that stopped half-way goes on.
+            // An interrupted installation is resumed.
             return false;
         }
         machine.NodeId = known.Id;
@@ -104,16 +103,16 @@ internal sealed class MachineInstaller(
         string role = asManager == (known.Spec?.DesiredRole == NodeRole.Manager) ? ""
             : asManager ? $", a worker; to change that: swarmctl node promote {name}"
             : $", a manager; to change that: swarmctl node demote {name}";
-        machine.End(MachineOutcome.Present, $"is in this cluster already, as node {name} ({known.Id}){role}");
+        machine.End(MachineOutcome.Present, $"is already in this cluster, as node {name} ({known.Id}){role}");
         return true;
     }
 
     /// <returns>The id of the new node.</returns>
     private async Task<string> InstallAsync(AddedMachine machine, SshMachine where, MachineReport report, CancellationToken ct)
     {
-        machine.Say("gets the package from the manager");
+        machine.Report("fetching the package from the manager");
         await using Stream programs = await package.OpenAsync();
-        machine.Say($"receives the package ({ByteSizes.Format(offer.Package.SizeBytes)})");
+        machine.Report($"uploading the package ({ByteSizes.Format(offer.Package.SizeBytes)})");
         byte[] settings = MachineScripts.Settings(
             ("join-addr", offer.Addresses[0]), ("join-token", offer.Token), ("hostname", hostname));
         string? last = null;
@@ -141,7 +140,7 @@ internal sealed class MachineInstaller(
                 }
                 if (line != MachineScripts.Installed)
                 {
-                    machine.Say(line == MachineScripts.Unpacked ? "installs" : "installs: " + Output.OneLine.Of(line));
+                    machine.Report(line == MachineScripts.Extracted ? "installing" : "installing: " + Output.OneLine.Of(line));
                 }
             },
             ct);
@@ -150,7 +149,7 @@ internal sealed class MachineInstaller(
             throw new UserException(WhyNotInstalled(result, problems, hasPackage: last is not null));
         }
         return NodeOnMachine.In(certificate.ToString())?.NodeId ?? throw new UserException(
-            $"it is installed, but has no certificate in {_stateDirectory}; its log says why: ssh {where} journalctl -u swarmd");
+            $"it is installed, but has no certificate in {_stateDirectory}; check its log: ssh {where} journalctl -u swarmd");
     }
 
     private static async Task SendAsync(Stream programs, Stream input, AddedMachine machine, CancellationToken ct)
@@ -169,22 +168,23 @@ internal sealed class MachineInstaller(
         {
             case SshResult.Broken:
                 return hasPackage
-                    ? "the connection broke during the installation, which may still go on there; run this again: it goes on from what is "
+                    ? "the connection broke during the installation, which may still be running there; run this "
+                        + "again to resume from what is "
                         + "there"
                     : "the connection broke before the package had arrived, and nothing was installed; run this again";
             case MachineScripts.NoDirectory:
-                return $"there is no place for the package: {SshFailure.Last(result.Errors)}. Make room there, or set TMPDIR";
-            case MachineScripts.NotUnpacked:
-                // The first line is the reason; tar adds how it gives up.
-                return "the package could not be unpacked, and nothing was installed: "
-                    + $"{SshFailure.Last([.. result.Errors.Take(1)])}. If the disk is full, make room there; then run this again";
+                return $"the package cannot be stored: {SshFailure.Last(result.Errors)}. Free up space there, or set TMPDIR";
+            case MachineScripts.NotExtracted:
+                // The first line is the reason; tar adds a generic exit message.
+                return "the package could not be extracted, and nothing was installed: "
+                    + $"{SshFailure.Last([.. result.Errors.Take(1)])}. If the disk is full, free up space there; then run this again";
             case MachineScripts.NotStarted:
-                return $"the programs do not start there, and nothing was installed: {SshFailure.Last(result.Errors)}. If "
-                    + "/var/tmp is mounted with noexec, set TMPDIR there to another folder";
+                return $"the binaries do not start there, and nothing was installed: {SshFailure.Last(result.Errors)}. If "
+                    + "/var/tmp is mounted with noexec, set TMPDIR there to another directory";
             case MachineScripts.NotInstalled when problems.Count > 0:
                 return $"swarmd would not work there: {string.Join("; ", problems)}";
             default:
-                // Its error may have several lines, such as the daemon's last words.
+                // Its error may have several lines, such as the daemon's last log lines.
                 string said = string.Join(
                     '\n', result.Errors.SkipWhile(static line => !line.StartsWith(Error, StringComparison.Ordinal)));
                 return said.Length > 0 ? said[Error.Length..] : SshFailure.Last(result.Errors);
@@ -220,7 +220,7 @@ internal sealed class MachineInstaller(
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable)
         {
-            // The managers elect a leader: whoever waits asks again.
+            // The managers are electing a leader; the caller retries.
             return null;
         }
     }

@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Swarmctl.Nodes.Adding;
 
-/// <summary>Who a machine is in a cluster, as its certificate says.</summary>
+/// <summary>A machine's cluster and node ID, from its certificate.</summary>
 internal sealed record NodeOnMachine(string ClusterId, string NodeId)
 {
     /// <summary>Reads the first certificate in a text; null where there is none.</summary>
@@ -26,14 +26,16 @@ internal sealed record NodeOnMachine(string ClusterId, string NodeId)
     }
 }
 
-/// <summary>What <see cref="MachineScripts.Look"/> found on a machine. What it could not tell is no reason to refuse the machine.</summary>
+/// <summary>
+/// What <see cref="MachineScripts.Look"/> found on a machine. A fact that it could not determine does not reject the machine.
+/// </summary>
 internal sealed class MachineReport
 {
-    // The oldest that the programs run with: that of Debian 12 and Ubuntu 22.04 is newer.
+    // The oldest version that the binaries support; Debian 12 and Ubuntu 22.04 have newer ones.
     private static readonly Version OldestGlibc = new(2, 34);
     private static readonly Version FirstWithoutAvx2 = new(0, 3);
 
-    // The package beside what it unpacks to.
+    // Space for the package and its extracted files.
     private const int SizesNeeded = 5;
 
     private readonly Dictionary<string, string> _facts = new(StringComparer.Ordinal);
@@ -50,17 +52,17 @@ internal sealed class MachineReport
         Node = NodeOnMachine.In(text);
     }
 
-    /// <summary>The node that the machine is already; null where it is none.</summary>
+    /// <summary>The machine's existing node identity; null if it has none.</summary>
     public NodeOnMachine? Node { get; }
 
-    /// <summary>Whether the user is no administrator there but may become one with <c>sudo</c>.</summary>
+    /// <summary>Whether the user is not root, but can use <c>sudo</c>.</summary>
     public bool NeedsSudo => Of("root") == "sudo";
 
-    /// <summary>Why the package cannot be installed there, and what to do; null where nothing is in the way.</summary>
+    /// <summary>Why the package cannot be installed there, and what to do; null if it can.</summary>
     public string? WhyNot(PackageDescription package) =>
         Of("system") is { } system && system != "Linux" ? $"it runs {system}, and Skep runs on Linux"
         : Of("machine") is { } machine && package.Architecture.Length > 0 && machine != package.Architecture
-            ? $"its processor is {machine}, and the manager's programs are for {package.Architecture}; take another machine"
+            ? $"its processor is {machine}, and the manager's binaries are for {package.Architecture}; use another machine"
         : Of("avx2") == "no" && Of("machine") == "x86_64" && NeedsAvx2(package)
             ? $"its processor has no AVX2, which Skep {package.Version} needs; upgrade the cluster first (swarmctl cluster upgrade)"
         : Of("glibc") is { } libc && !IsNewEnough(libc)
@@ -69,13 +71,13 @@ internal sealed class MachineReport
         : Of("root") is "password" or "no" ? WhyNoRoot
         : Of("free") is { } free && long.TryParse(free, NumberStyles.None, CultureInfo.InvariantCulture, out long kib)
             && kib * 1024 < package.SizeBytes * SizesNeeded
-            ? $"its disk with {Of("folder")} has {ByteSizes.Format(kib * 1024)} free, and "
-            + $"{ByteSizes.Format(package.SizeBytes * SizesNeeded)} are needed; make room there"
+            ? $"the disk of {Of("directory")} has {ByteSizes.Format(kib * 1024)} free, and "
+            + $"{ByteSizes.Format(package.SizeBytes * SizesNeeded)} are needed; free up space there"
         : null;
 
     private string WhyNoRoot => Of("root") == "no"
         ? $"{Of("user")} is not root there, and there is no sudo; log in as root (ssh://root@HOST), or install sudo"
-        : $"sudo asks {Of("user")} for a password there; log in as root (ssh://root@HOST), or allow sudo without one: a line "
+        : $"sudo requires a password for {Of("user")}; log in as root (ssh://root@HOST), or allow sudo without one: a line "
         + $"\"{Of("user")} ALL=(ALL) NOPASSWD: ALL\" in /etc/sudoers.d/{Of("user")}";
 
     private string? Of(string fact) => _facts.GetValueOrDefault(fact) is { Length: > 0 } value ? value : null;

@@ -11,27 +11,27 @@ namespace Swarmctl.Nodes.Adding;
 /// </summary>
 internal static class MachineScripts
 {
-    /// <summary>The line that says that the package has arrived whole.</summary>
-    public const string Unpacked = "skep-unpacked";
+    /// <summary>Printed when the package has been extracted.</summary>
+    public const string Extracted = "skep-unpacked";
 
-    /// <summary>The line that says that the machine is installed; its certificate follows.</summary>
+    /// <summary>Printed when the installation is complete; the node's certificate follows.</summary>
     public const string Installed = "skep-installed";
 
-    /// <summary>Exit code: there is no room or no right for a temporary folder.</summary>
+    /// <summary>Exit code: no free space or no permission for a temporary directory.</summary>
     public const int NoDirectory = 81;
 
-    /// <summary>Exit code: the package did not arrive whole, or could not be unpacked.</summary>
-    public const int NotUnpacked = 82;
+    /// <summary>Exit code: the package was truncated, or could not be extracted.</summary>
+    public const int NotExtracted = 82;
 
-    /// <summary>Exit code: the programs do not start there.</summary>
+    /// <summary>Exit code: the binaries do not start there.</summary>
     public const int NotStarted = 83;
 
-    /// <summary>Exit code: <c>swarmd install</c> failed and has said why.</summary>
+    /// <summary>Exit code: <c>swarmd install</c> failed and printed the reason.</summary>
     public const int NotInstalled = 84;
 
     private const string LookScript = """
         D=${TMPDIR:-/var/tmp};
-        echo user=$(id -un); echo system=$(uname -s); echo machine=$(uname -m); echo folder=$D;
+        echo user=$(id -un); echo system=$(uname -s); echo machine=$(uname -m); echo directory=$D;
         if command -v getconf >/dev/null; then echo glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null || echo none); fi;
         L=$(/sbin/ldconfig -p 2>/dev/null);
         case "$L" in "") ;; *libssl.so.3*) echo openssl=3 ;; *) echo openssl=none ;; esac;
@@ -45,7 +45,7 @@ internal static class MachineScripts
         set -- $(df -Pk "$D" 2>/dev/null | tail -n 1); echo free=$4
         """;
 
-    // What is under way when the connection breaks goes on: half an installation would be worse.
+    // A step in progress continues if the connection is lost: a partial installation would be worse.
     private const string InstallScript = """
         umask 077; T=$(mktemp -d "${TMPDIR:-/var/tmp}/skep.XXXXXX") || exit 81;
         clean() { rm -rf "$T"; }; trap clean EXIT; trap "exit 82" INT TERM; trap "" HUP PIPE;
@@ -56,12 +56,12 @@ internal static class MachineScripts
         echo skep-installed; SUDO cat "$D/certificates/swarm-node.crt"
         """;
 
-    /// <summary>Tells what a machine is and has, as lines <c>name=value</c>, and its node's certificate if it has one.</summary>
+    /// <summary>Prints facts about a machine as <c>name=value</c> lines, and its node's certificate if it has one.</summary>
     public static string Look(string stateDirectory) => Line(LookScript, stateDirectory);
 
     /// <summary>
-    /// Installs the package that comes on standard input behind the settings. The token is among the settings, since every user of the
-    /// machine can read the arguments of its programs.
+    /// Installs the package that follows the settings on standard input. The token is among the settings, since every user of the machine
+    /// can read process arguments.
     /// </summary>
     /// <param name="settingsBytes">How many bytes of standard input are the settings.</param>
     /// <param name="stateDirectory">Where the node keeps its certificate.</param>

@@ -8,7 +8,7 @@ using Swarmctl.Flags;
 namespace Swarmctl.Nodes.Adding;
 
 /// <summary>
-/// <c>node add</c>: installs Skep on other machines and joins them to the cluster, or writes what a cloud's machines do so with.
+/// <c>node add</c>: installs Skep on other machines and joins them to the cluster, or prints cloud-init user data for that.
 /// </summary>
 internal static class NodeAddCommand
 {
@@ -16,7 +16,7 @@ internal static class NodeAddCommand
 
     private const int UsualParallel = 8;
     private const int MaxParallel = 64;
-    private const string Expected = "name the machines, as in: swarmctl node add ssh://admin@10.0.0.5 ssh://admin@10.0.0.6";
+    private const string Expected = "specify the machines, as in: swarmctl node add ssh://admin@10.0.0.5 ssh://admin@10.0.0.6";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
@@ -24,34 +24,36 @@ internal static class NodeAddCommand
     private static readonly Option<bool> AsManager = new("--manager") { Description = "Join as managers (default: as workers)" };
     private static readonly Option<bool> ForCloud = new("--cloud-init")
     {
-        Description = "Print user data for cloud machines, which join at their first start; it contains a join token",
+        Description = "Print cloud-init user data that joins a machine on first boot; it contains a join token",
     };
-    private static readonly Option<string> Hostname = CommonFlags.Text("--hostname", "Name of the node (default: the machine's own)");
+    private static readonly Option<string> Hostname = CommonFlags.Text("--hostname", "Name of the node (default: the machine's hostname)");
     private static readonly Option<string> JoinAddr = CommonFlags.Text(
-        "--join-addr", "Address of a manager that the machines can reach (default: as the managers advertise it)");
+        "--join-addr", "Address of a manager that the machines can reach (default: the managers' advertised address)");
     private static readonly Option<ulong> Parallel = CommonFlags.Count(
-        "--parallel", $"How many machines are installed at a time, up to {MaxParallel} (default {UsualParallel})");
+        "--parallel", $"Number of machines to install in parallel, up to {MaxParallel} (default {UsualParallel})");
 
     public static Command Make() => CommandFactory.Make(
-        Name, "Install Skep on machines over ssh and join them", RunAsync, Words, ForCloud, Hostname, JoinAddr, AsManager, Parallel);
+        Name, "Install Skep on machines over ssh and join them to the cluster", RunAsync, Words, ForCloud, Hostname, JoinAddr, AsManager,
+        Parallel);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
         string[] words = s.Flags.GetValue(Words) ?? [];
 
-        // A machine is no flag, so the first flag is the first word behind "--".
+        // A machine address is never a flag, so the first flag is the first argument after "--".
         string[] machines = [.. words.TakeWhile(static word => !word.StartsWith('-'))];
         string[] flags = words[machines.Length..];
         Check(s, machines, flags);
         bool asManager = s.Flags.GetValue(AsManager);
         (string Address, SshMachine Where)[] targets = [.. machines.Distinct().Select(static m => (m, Parse(m)))];
-        JoinOffer offer = await JoinOffer.AskAsync(s, asManager, s.Flags.GetValue(JoinAddr), ct);
+        JoinOffer offer = await JoinOffer.QueryAsync(s, asManager, s.Flags.GetValue(JoinAddr), ct);
         if (s.Flags.GetValue(ForCloud))
         {
             string role = asManager ? "manager" : "worker";
             s.Around.Warn(
-                $"this text contains the join token for {role}s: whoever can read it can join the cluster. When the machines have joined, "
-                + $"change the token: swarmctl cluster update default --rotate-join-token {role}");
+                $"this text contains the join token for {role}s: anyone who can read it can join the cluster. When "
+                + "the machines have joined, "
+                + $"rotate the token: swarmctl cluster update default --rotate-join-token {role}");
             s.Output.Write(CloudInit.Of(offer, flags));
             return;
         }
@@ -91,11 +93,11 @@ internal static class NodeAddCommand
         {
             throw new UserException(machines.Length == 0
                 ? $"{Expected}; or print user data for cloud machines: swarmctl node add --cloud-init"
-                : "--cloud-init prints user data for any number of machines; leave the machines out");
+                : "--cloud-init prints user data for any number of machines; do not specify machines");
         }
         if (s.Has(Hostname) && machines.Length != 1)
         {
-            throw new UserException("--hostname names one node; give it with a single machine");
+            throw new UserException("--hostname can only be used with a single machine");
         }
         if (s.Has(Parallel) && s.Flags.GetValue(Parallel) is 0 or > MaxParallel)
         {
@@ -103,13 +105,13 @@ internal static class NodeAddCommand
         }
         if (flags.FirstOrDefault(static f => f.Split('=')[0] is "--config" or "--join-token" or "--join-addr") is { } own)
         {
-            throw new UserException($"{own.Split('=')[0]} cannot stand behind \"--\", since node add sets it itself; leave it out");
+            throw new UserException($"{own.Split('=')[0]} is not allowed after \"--\", because node add sets it; remove it");
         }
     }
 
     private static SshMachine Parse(string machine) =>
         SshMachine.Parse(machine) is ({ } where, "" or "/") ? where
-            : throw new UserException($"\"{machine}\" is no machine; {Expected}");
+            : throw new UserException($"\"{machine}\" is not a valid machine address; {Expected}");
 
     private static Task ShowAsync(Session s, List<AddedMachine> all, Task adding) =>
         AnsiConsole.Live(new Text("")).StartAsync(async live =>
@@ -128,7 +130,7 @@ internal static class NodeAddCommand
     {
         Grid grid = new Grid().AddColumn().AddColumn();
 
-        // As many machines as fit on the screen: first those that something happens on.
+        // As many machines as fit on the screen: active ones first.
         foreach (AddedMachine machine in all.OrderBy(static m => m.Outcome != MachineOutcome.Open)
             .Take(Math.Max(5, AnsiConsole.Profile.Height - 3)))
         {
@@ -159,8 +161,9 @@ internal static class NodeAddCommand
         }
         int Count(MachineOutcome outcome) => all.Count(m => m.Outcome == outcome);
         s.Output.WriteLine(
-            $"{all.Count} machine{(all.Count == 1 ? "" : "s")}: {Count(MachineOutcome.Added)} added, {Count(MachineOutcome.Present)} in "
-            + $"the cluster before, {Count(MachineOutcome.Failed)} failed");
+            $"{all.Count} machine{(all.Count == 1 ? "" : "s")}: {Count(MachineOutcome.Added)} added, "
+            + $"{Count(MachineOutcome.Present)} already "
+            + $"in the cluster, {Count(MachineOutcome.Failed)} failed");
     }
 
     private static void WriteJson(Session s, List<AddedMachine> all)

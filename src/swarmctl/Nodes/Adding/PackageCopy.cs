@@ -48,7 +48,7 @@ internal sealed class PackageCopy : IAsyncDisposable
             }
             return Convert.ToHexStringLower(hash.GetHashAndReset()) == package.Digest
                 ? file
-                : throw new UserException("the manager's package came damaged; run this again");
+                : throw new UserException("the manager's package arrived corrupt; run this again");
         }
         catch (Exception e)
         {
@@ -60,7 +60,8 @@ internal sealed class PackageCopy : IAsyncDisposable
             {
                 IOException or UnauthorizedAccessException =>
                     new UserException($"the package cannot be written to {path} here: {e.Message}"),
-                RpcException rpc => new UserException($"the manager's package did not come: {rpc.Status.Detail}; run this again"),
+                RpcException rpc =>
+                    new UserException($"the manager's package could not be downloaded: {rpc.Status.Detail}; run this again"),
                 _ => e,
             };
         }

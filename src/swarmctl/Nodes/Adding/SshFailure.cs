@@ -4,7 +4,7 @@ using Swarmctl.Output;
 
 namespace Swarmctl.Nodes.Adding;
 
-/// <summary>Says what an error of <c>ssh</c> means, and what to do. Pure.</summary>
+/// <summary>Explains an <c>ssh</c> error, and what to do. Pure.</summary>
 internal static class SshFailure
 {
     /// <param name="machine">Where it was to connect.</param>
@@ -15,24 +15,24 @@ internal static class SshFailure
         string line = $"ssh {machine}";
         bool Has(string text) => said.Contains(text, StringComparison.OrdinalIgnoreCase);
         return Has("IDENTIFICATION HAS CHANGED")
-                ? "its host key has changed since you last connected. If the machine was installed anew, forget the old key "
+                ? "its host key has changed since you last connected. If the machine was reinstalled, remove the old key "
                 + $"(ssh-keygen -R {KnownAs(machine)}) and connect once: {line}"
             : Has("Host key verification failed") || Has("host key is known")
                 ? $"its host key is not known here. Connect once, compare the key and accept it: {line}"
             : Has("Permission denied")
-                ? "it does not accept your key. Name the user (ssh://USER@HOST), load the key (ssh-add), or have it accepted there "
+                ? "it does not accept your key. Specify the user (ssh://USER@HOST), load the key (ssh-add), or authorize it there "
                 + $"(ssh-copy-id {machine})"
-            : Has("Could not resolve hostname") ? $"there is no machine of the name {machine.Host}; check the name, or give its address"
-            : Has("Connection refused") ? $"it refuses the connection: is its ssh server running, and on this port? Try {line}"
+            : Has("Could not resolve hostname") ? $"cannot resolve the hostname {machine.Host}; check the name, or use its address"
+            : Has("Connection refused") ? $"connection refused: is its ssh server running, and on this port? Try {line}"
             : Has("timed out") || Has("No route to host") || Has("Network is unreachable")
-                ? $"it does not answer: is it running, and does a firewall let ssh through? Try {line}"
+                ? $"it is unreachable: is it running, and does a firewall allow ssh? Try {line}"
             : $"ssh could not connect: {Last(errors)}. Try {line}";
     }
 
-    /// <summary>The last line that says something, without the word before it that is printed anyway.</summary>
+    /// <summary>The last non-empty line, without its "Error:" prefix.</summary>
     public static string Last(IReadOnlyList<string> errors)
     {
-        string last = OneLine.Of(errors.LastOrDefault(static line => line.Trim().Length > 0) ?? "it did not say why").Trim().TrimEnd('.');
+        string last = OneLine.Of(errors.LastOrDefault(static line => line.Trim().Length > 0) ?? "no error message").Trim().TrimEnd('.');
         return last.StartsWith("Error: ", StringComparison.Ordinal) ? last["Error: ".Length..] : last;
     }
 

@@ -13,7 +13,7 @@ internal abstract class BufferConsumer
     public abstract string? Cause { get; }
 
     /// <summary>The length of the complete lines at the beginning of the buffer. Any thread may call this.</summary>
-    public abstract int Whole(ReadOnlySpan<byte> buffer);
+    public abstract int CompleteLength(ReadOnlySpan<byte> buffer);
 
     /// <summary>Processes all complete lines and returns their length; the rest is the beginning of another line.</summary>
     public abstract int TakeLines(ReadOnlySpan<byte> buffer);
@@ -39,7 +39,7 @@ internal interface IRecords
     int Next(ReadOnlySpan<byte> buffer, out ReadOnlySpan<byte> record);
 
     /// <summary>The length of the complete records at the beginning of the buffer.</summary>
-    int Whole(ReadOnlySpan<byte> buffer);
+    int CompleteLength(ReadOnlySpan<byte> buffer);
 
     /// <summary>The last record of the text, if the rest is a complete one; otherwise nothing.</summary>
     ReadOnlySpan<byte> Last(ReadOnlySpan<byte> rest);

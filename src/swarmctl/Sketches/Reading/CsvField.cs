@@ -52,7 +52,7 @@ internal readonly struct CsvField(int column, byte delimiter) : IField
             {
                 throw new UserException(
                     $"a CSV field continues after its closing quote (expected {KeyText.Shown([delimiter])} or the end of the line) in "
-                    + $"the record that begins with {KeyText.Shown(line)}");
+                    + $"the record that starts with {KeyText.Shown(line)}");
             }
             rest = more ? behind[1..] : default;
             return quoted[..close];
@@ -73,7 +73,7 @@ internal readonly struct CsvField(int column, byte delimiter) : IField
             if (found < 0)
             {
                 throw new UserException(
-                    $"a quoted CSV field has no closing quote in the record that begins with {KeyText.Shown(line)}");
+                    $"a quoted CSV field has no closing quote in the record that starts with {KeyText.Shown(line)}");
             }
             at += found;
             if (at + 1 == quoted.Length || quoted[at + 1] != Quote)

@@ -19,8 +19,8 @@ internal static class CsvHeader
     /// <param name="delimiter">The delimiter that the file uses.</param>
     public static CsvField Find(InputFile file, string column, byte? given, out byte delimiter)
     {
-        byte? told = SkipToFirst(file);
-        delimiter = given ?? told ?? Detect(file.Begin.Content);
+        byte? declared = SkipToFirst(file);
+        delimiter = given ?? declared ?? Detect(file.Begin.Content);
         if (int.TryParse(column, NumberStyles.None, CultureInfo.InvariantCulture, out int number))
         {
             return number > 0 ? new CsvField(number - 1, delimiter) : throw new UserException("columns are counted from 1");
@@ -104,7 +104,7 @@ internal static class CsvHeader
             1 => found[0],
             0 => throw new UserException(NotFound(header, name, titles, delimiter)),
             _ => throw new UserException(
-                $"the columns {string.Join(" and ", found.Select(static i => i + 1))} are all named \"{name}\": give the number of the "
+                $"the columns {string.Join(" and ", found.Select(static i => i + 1))} are all named \"{name}\": specify the number of the "
                 + $"one you mean, such as --csv {found[0] + 1}"),
         };
     }
@@ -114,8 +114,8 @@ internal static class CsvHeader
         string columns = string.Join(", ", titles.Take(MaxNamed).Select(KeyText.Shown));
         string taken = $"no column \"{name}\" in the header line {KeyText.Shown(header)}";
         return titles.Count(static t => !string.IsNullOrWhiteSpace(t)) <= 1
-            ? $"{taken}: it has only one column. Remove the lines above the header (`tail -n +2 FILE`), or name the character between "
-            + "the columns with --delimiter"
+            ? $"{taken}: it has only one column. Remove the lines above the header (`tail -n +2 FILE`), or specify the "
+            + "delimiter with --delimiter"
             : $"{taken}: it has {titles.Count} columns, with {KeyText.Shown([delimiter])} between them: "
             + $"{columns}{(titles.Count > MaxNamed ? ", …" : "")}";
     }
@@ -123,7 +123,7 @@ internal static class CsvHeader
     // Skips blank lines and Excel's own first line (sep=;), which names the delimiter.
     private static byte? SkipToFirst(InputFile file)
     {
-        byte? told = null;
+        byte? declared = null;
         while (true)
         {
             int newline = file.Begin.Content.IndexOf((byte)'\n');
@@ -132,13 +132,13 @@ internal static class CsvHeader
                 continue;
             }
             ReadOnlySpan<byte> line = WithoutMark(newline < 0 ? file.Begin.Content : file.Begin.Content[..newline]).TrimEnd((byte)'\r');
-            if (line.Length == 5 && line.StartsWith("sep="u8) && told is null)
+            if (line.Length == 5 && line.StartsWith("sep="u8) && declared is null)
             {
-                told = line[4];
+                declared = line[4];
             }
             else if (newline < 0 || !line.IsEmpty)
             {
-                return told;
+                return declared;
             }
             file.Begin.Drop(newline < 0 ? file.Begin.Held : newline + 1);
         }

@@ -38,7 +38,7 @@ internal readonly struct CsvRecords(byte delimiter) : IRecords
         }
     }
 
-    public int Whole(ReadOnlySpan<byte> buffer)
+    public int CompleteLength(ReadOnlySpan<byte> buffer)
     {
         if (!buffer.Contains(Quote))
         {

@@ -13,14 +13,14 @@ internal sealed class DecompressedStream : ReadOnlyStream
 
     private DecompressedStream(Stream inner, string kind) => (_inner, _kind) = (inner, kind);
 
-    public static DecompressedStream OfGzip(Stream packed)
+    public static DecompressedStream OfGzip(Stream compressed)
     {
-        // Without this switch, .NET accepts a file that was cut short.
+        // Without this switch, .NET accepts a truncated file.
         AppContext.SetSwitch("System.IO.Compression.UseStrictValidation", true);
-        return new DecompressedStream(new GZipStream(packed, CompressionMode.Decompress), "gzip");
+        return new DecompressedStream(new GZipStream(compressed, CompressionMode.Decompress), "gzip");
     }
 
-    public static DecompressedStream OfZstandard(Stream packed) => new(new DecompressionStream(packed, leaveOpen: false), "zstd");
+    public static DecompressedStream OfZstandard(Stream compressed) => new(new DecompressionStream(compressed, leaveOpen: false), "zstd");
 
     public override int Read(Span<byte> buffer)
     {
@@ -36,7 +36,7 @@ internal sealed class DecompressedStream : ReadOnlyStream
         catch (Exception e) when (e is InvalidDataException or EndOfStreamException or ZstdException)
         {
             throw new UserException(
-                $"the {_kind} file is cut short or damaged ({e.Message}): fetch it again, or take what is whole with `{_kind} -dc FILE "
+                $"the {_kind} file is truncated or corrupt ({e.Message}): fetch it again, or read the intact part with `{_kind} -dc FILE "
                 + "2>/dev/null | swarmctl sketch …`");
         }
     }

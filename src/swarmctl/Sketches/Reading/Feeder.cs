@@ -59,7 +59,7 @@ internal sealed class Feeder(IReadOnlyList<BufferConsumer> consumers, Progress p
                 }
 
                 // Returned even after a failure, because the reader may be waiting for the buffer.
-                buffer.Cut(0);
+                buffer.Truncate(0);
                 empty.Add(buffer);
             }
         });
@@ -87,12 +87,12 @@ internal sealed class Feeder(IReadOnlyList<BufferConsumer> consumers, Progress p
             {
                 continue;
             }
-            int lines = read == 0 ? current.Held : consumers[0].Whole(current.Content);
+            int lines = read == 0 ? current.Held : consumers[0].CompleteLength(current.Content);
             if (lines > 0)
             {
                 LineBuffer next = empty.Take();
                 next.Append(current.Content[lines..]);
-                current.Cut(lines);
+                current.Truncate(lines);
                 full.Add(current);
                 current = next;
             }

@@ -13,7 +13,7 @@ internal readonly struct JsonField : IField
     public JsonField(string path) => _path = PathOf(path);
 
     /// <summary>The path that a user gives with <c>--json</c>.</summary>
-    /// <exception cref="UserException">It is none.</exception>
+    /// <exception cref="UserException">The path is invalid.</exception>
     public static JsonPath PathOf(string path)
     {
         try
@@ -53,7 +53,7 @@ internal readonly struct JsonField : IField
         }
         return found.Count == 0
             ? $"the first line is not a JSON object with fields: {KeyText.Shown(line)}"
-            : $"no text, number, true or false is named \"{_path.Text}\"; the first object has the fields "
+            : $"no string, number or boolean field is named \"{_path.Text}\"; the first object has the fields "
             + $"{string.Join(", ", found.Take(MaxNamed))}{(found.Count > MaxNamed ? ", …" : "")}";
     }
 }

@@ -27,7 +27,7 @@ internal readonly struct JsonRecords : IRecords
             }
             return text is [(byte)'[', ..]
                 ? behind is [(byte)'{' or (byte)']', ..]
-                : text is [(byte)'{', ..] && IsNoWholeLine(newline < 0 ? text : text[..newline]);
+                : text is [(byte)'{', ..] && IsIncompleteLine(newline < 0 ? text : text[..newline]);
         }
     }
 
@@ -64,7 +64,7 @@ internal readonly struct JsonRecords : IRecords
         return 0;
     }
 
-    public int Whole(ReadOnlySpan<byte> buffer)
+    public int CompleteLength(ReadOnlySpan<byte> buffer)
     {
         int whole = 0;
         for (int bytes = Next(buffer, out _); bytes > 0; bytes = Next(buffer[whole..], out _))
@@ -75,7 +75,7 @@ internal readonly struct JsonRecords : IRecords
     }
 
     public ReadOnlySpan<byte> Last(ReadOnlySpan<byte> rest) => rest.Contains((byte)'{')
-        ? throw new UserException($"the JSON is cut short: its last object is not closed, {KeyText.Shown(rest[rest.IndexOf((byte)'{')..])}")
+        ? throw new UserException($"the JSON is truncated: its last object is not closed, {KeyText.Shown(rest[rest.IndexOf((byte)'{')..])}")
         : default;
 
     // The position of the quote that closes a string, or the end of the buffer.
@@ -99,7 +99,7 @@ internal readonly struct JsonRecords : IRecords
     }
 
     // Whether an object continues on the next line, as in indented JSON, or another object follows on the same line.
-    private static bool IsNoWholeLine(ReadOnlySpan<byte> line)
+    private static bool IsIncompleteLine(ReadOnlySpan<byte> line)
     {
         line = line.TrimEnd(Blank);
         int end = default(JsonRecords).Next(line, out _);

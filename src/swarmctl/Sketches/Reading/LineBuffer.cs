@@ -52,7 +52,7 @@ internal sealed class LineBuffer
     }
 
     /// <summary>Keeps only the first <paramref name="count"/> bytes.</summary>
-    public void Cut(int count) => Held = count;
+    public void Truncate(int count) => Held = count;
 
     /// <summary>Removes the first <paramref name="count"/> bytes.</summary>
     public void Drop(int count)

@@ -13,7 +13,7 @@ internal sealed class LineConsumer<TField, TSink>(TField field, TSink sink) : Ke
 {
     private const int StepBytes = 64;
 
-    public override int Whole(ReadOnlySpan<byte> buffer) => buffer.LastIndexOf((byte)'\n') + 1;
+    public override int CompleteLength(ReadOnlySpan<byte> buffer) => buffer.LastIndexOf((byte)'\n') + 1;
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public override int TakeLines(ReadOnlySpan<byte> buffer)

@@ -19,7 +19,7 @@ internal sealed class LineFile(SafeFileHandle handle, long lengthBytes)
         long begin = segment * SegmentBytes, end = Math.Min(lengthBytes, begin + SegmentBytes);
         bool inside = segment > 0;
         long at = inside ? begin - 1 : begin;
-        buffer.Cut(0);
+        buffer.Truncate(0);
         while (at < end)
         {
             Span<byte> free = buffer.Free;

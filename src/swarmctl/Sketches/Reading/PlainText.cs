@@ -36,7 +36,7 @@ internal static class PlainText
                     return peeked;
             }
         }
-        throw new UserException($"the file was compressed more than {MaxLayers} times over: unpack it first");
+        throw new UserException($"the file was compressed more than {MaxLayers} times: decompress it first");
     }
 
     private static Kind KindOf(ReadOnlySpan<byte> begin) => begin switch
@@ -49,9 +49,9 @@ internal static class PlainText
         // UTF-16 without a byte-order mark: each of the first two letters has a zero byte.
         [not 0, 0, not 0, 0, ..] => Kind.Utf16,
         [0, not 0, 0, not 0, ..] => Kind.Utf16BigEndian,
-        [0xfd, (byte)'7', (byte)'z', (byte)'X', (byte)'Z', 0, ..] => throw Packed("xz", "xz -dc"),
-        [(byte)'B', (byte)'Z', (byte)'h', _, 0x31, 0x41, 0x59, 0x26, ..] => throw Packed("bzip2", "bzip2 -dc"),
-        [0x04, 0x22, 0x4d, 0x18, ..] => throw Packed("lz4", "lz4 -dc"),
+        [0xfd, (byte)'7', (byte)'z', (byte)'X', (byte)'Z', 0, ..] => throw UnsupportedCompression("xz", "xz -dc"),
+        [(byte)'B', (byte)'Z', (byte)'h', _, 0x31, 0x41, 0x59, 0x26, ..] => throw UnsupportedCompression("bzip2", "bzip2 -dc"),
+        [0x04, 0x22, 0x4d, 0x18, ..] => throw UnsupportedCompression("lz4", "lz4 -dc"),
         [(byte)'P', (byte)'K', 3, 4, ..] => throw new UserException(
             "this is a ZIP archive, perhaps an Excel workbook (.xlsx): save the sheet as CSV, or read the archived file with `unzip -p "
             + "FILE | swarmctl sketch …`"),
@@ -59,7 +59,7 @@ internal static class PlainText
         _ => Kind.Text,
     };
 
-    private static UserException Packed(string kind, string command) =>
+    private static UserException UnsupportedCompression(string kind, string command) =>
         new($"this file is compressed with {kind}: read it with `{command} FILE | swarmctl sketch …`");
 
     private enum Kind

@@ -7,7 +7,7 @@ internal sealed class Progress : IDisposable
 {
     private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(200);
 
-    private readonly long _began = Stopwatch.GetTimestamp();
+    private readonly long _startZxid = Stopwatch.GetTimestamp();
     private readonly TextWriter _writer;
     private readonly long _totalBytes;
     private readonly Timer? _timer;
@@ -47,7 +47,7 @@ internal sealed class Progress : IDisposable
     private void Show()
     {
         long read = Interlocked.Read(ref _bytes);
-        double rate = read / Stopwatch.GetElapsedTime(_began).TotalSeconds / 1e6;
+        double rate = read / Stopwatch.GetElapsedTime(_startZxid).TotalSeconds / 1e6;
         string part = _totalBytes > 0 ? $"{100.0 * read / _totalBytes:0} %, " : "";
         _writer.Write($"\r\e[K{part}{read / 1e6:N0} MB read, {rate:N0} MB/s");
         _shown = true;

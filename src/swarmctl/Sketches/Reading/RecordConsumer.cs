@@ -7,7 +7,7 @@ internal sealed class RecordConsumer<TRecords, TField, TSink>(
     where TField : struct, IField
     where TSink : struct, IKeySink
 {
-    public override int Whole(ReadOnlySpan<byte> buffer) => records.Whole(buffer);
+    public override int CompleteLength(ReadOnlySpan<byte> buffer) => records.CompleteLength(buffer);
 
     public override int TakeLines(ReadOnlySpan<byte> buffer)
     {

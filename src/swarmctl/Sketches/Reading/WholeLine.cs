@@ -12,5 +12,5 @@ internal readonly struct WholeLine : IField
         return true;
     }
 
-    public string Missing(ReadOnlySpan<byte> line) => $"it is no key: {KeyText.Shown(line)}";
+    public string Missing(ReadOnlySpan<byte> line) => $"it is not a valid key: {KeyText.Shown(line)}";
 }

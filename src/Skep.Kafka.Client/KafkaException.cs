@@ -1,0 +1,4 @@
+namespace Skep.Kafka.Client;
+
+/// <summary>A failure that the client does not retry. Transient failures of one request are <see cref="IOException"/>s.</summary>
+public sealed class KafkaException(string message) : Exception(message);

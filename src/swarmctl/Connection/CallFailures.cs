@@ -1,0 +1,96 @@
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+
+namespace Swarmctl.Connection;
+
+/// <summary>
+/// Reports every transport failure as UNAVAILABLE with a message for users, and the caller's own cancellation as <see
+/// cref="OperationCanceledException"/>. The channel's option for the latter would also hide errors of the manager.
+/// </summary>
+internal sealed class CallFailures : Interceptor
+{
+    public static RpcException Unavailable(string message, Exception cause) => new(new Status(StatusCode.Unavailable, message, cause));
+
+    public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+    {
+        AsyncUnaryCall<TResponse> call = continuation(request, context);
+        return new(
+            ResultAsync(call.ResponseAsync, context.Options), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+    }
+
+    public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation)
+    {
+        AsyncServerStreamingCall<TResponse> call = continuation(request, context);
+        var responses = new Reader<TResponse>(call.ResponseStream, context.Options);
+        return new(responses, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+    }
+
+    public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
+        ClientInterceptorContext<TRequest, TResponse> context, AsyncClientStreamingCallContinuation<TRequest, TResponse> continuation)
+    {
+        AsyncClientStreamingCall<TRequest, TResponse> call = continuation(context);
+        var requests = new Writer<TRequest>(call.RequestStream, context.Options);
+        Task<TResponse> response = ResultAsync(call.ResponseAsync, context.Options);
+        return new(requests, response, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+    }
+
+    public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
+        ClientInterceptorContext<TRequest, TResponse> context, AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation)
+    {
+        AsyncDuplexStreamingCall<TRequest, TResponse> call = continuation(context);
+        var requests = new Writer<TRequest>(call.RequestStream, context.Options);
+        var responses = new Reader<TResponse>(call.ResponseStream, context.Options);
+        return new(requests, responses, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+    }
+
+    private static async Task<T> ResultAsync<T>(Task<T> step, CallOptions call, CancellationToken ct = default)
+    {
+        await TranslateAsync(step, call, ct);
+        return await step;
+    }
+
+    private static async Task TranslateAsync(Task step, CallOptions call, CancellationToken ct)
+    {
+        try
+        {
+            await step;
+        }
+        catch (Exception e) when (e is RpcException or HttpRequestException or IOException)
+        {
+            ct.ThrowIfCancellationRequested();
+            call.CancellationToken.ThrowIfCancellationRequested();
+            switch ((e as RpcException)?.Status.DebugException ?? e)
+            {
+                case HttpRequestException cause: throw Unavailable(cause.Message, cause);
+                case IOException cause: throw Unavailable("the manager closed the connection before it responded", cause);
+                default: throw;
+            }
+        }
+    }
+
+    private sealed class Reader<T>(IAsyncStreamReader<T> inner, CallOptions call) : IAsyncStreamReader<T>
+    {
+        public T Current => inner.Current;
+
+        public Task<bool> MoveNext(CancellationToken cancellationToken) =>
+            ResultAsync(inner.MoveNext(cancellationToken), call, cancellationToken);
+    }
+
+    private sealed class Writer<T>(IClientStreamWriter<T> inner, CallOptions call) : IClientStreamWriter<T>
+    {
+        public WriteOptions? WriteOptions { get => inner.WriteOptions; set => inner.WriteOptions = value; }
+
+        public Task WriteAsync(T message) => WriteAsync(message, CancellationToken.None);
+
+        public Task WriteAsync(T message, CancellationToken cancellationToken) =>
+            TranslateAsync(inner.WriteAsync(message, cancellationToken), call, cancellationToken);
+
+        public Task CompleteAsync() => inner.CompleteAsync();
+    }
+}

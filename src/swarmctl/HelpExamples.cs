@@ -1,0 +1,86 @@
+namespace Swarmctl;
+
+/// <summary>The examples in help, man pages and the reference. A test parses each one with the real command tree.</summary>
+internal static class HelpExamples
+{
+    public static readonly Dictionary<string, string[]> ByCommand = new()
+    {
+        [""] =
+        [
+            "swarmctl service create --name web --image nginx --replicas 3 --publish 8080:80",
+            "swarmctl service ls",
+            "swarmctl cluster status",
+        ],
+        ["audit"] = ["swarmctl audit --limit 20"],
+        ["cluster"] = ["swarmctl cluster status", "swarmctl cluster inspect default"],
+        ["cluster backup"] = ["swarmctl cluster backup cluster.skep --passphrase-file passphrase.txt"],
+        ["cluster update"] = ["swarmctl cluster update default --rotate-join-token worker"],
+        ["cluster upgrade"] = ["swarmctl cluster upgrade skep_amd64.deb --parallel 10"],
+        ["completion"] = ["source <(swarmctl completion bash)"],
+        ["config"] = ["swarmctl config create nginx.conf --file nginx.conf", "swarmctl config ls"],
+        ["console"] = ["swarmctl console --open"],
+        ["coordination"] = ["swarmctl coordination ls --recursive /app", "swarmctl coordination get /app/config --server zk1:2181"],
+        ["coordination create"] = ["swarmctl coordination create --parents /app/config v1"],
+        ["coordination export"] = ["swarmctl coordination export zookeeper-data/"],
+        ["coordination import"] = ["swarmctl coordination import /var/lib/zookeeper --dry-run"],
+        ["dataplane"] = ["swarmctl dataplane apply table.json", "swarmctl dataplane services"],
+        ["dataplane capture"] = ["swarmctl dataplane capture --port 80 --count 100 --write web.pcap"],
+        ["dataplane devices"] = ["swarmctl dataplane devices bind vfio-pci 0000:03:00.0"],
+        ["exec"] = ["swarmctl exec web.1 sh", "swarmctl exec --user root web.1 ls /etc"],
+        ["framework"] = ["swarmctl framework ls", "swarmctl framework inspect spark"],
+        ["gui"] = ["swarmctl gui run --runtime process xcalc", "swarmctl gui attach editor"],
+        ["network"] = ["swarmctl network create --name backend", "swarmctl network ls"],
+        ["node"] = ["swarmctl node ls", "swarmctl node promote node-2"],
+        ["node add"] = ["swarmctl node add ssh://admin@10.0.0.5 ssh://admin@10.0.0.6", "swarmctl node add --cloud-init > user-data"],
+        ["node drain"] = ["swarmctl node drain node-2 --deadline 5m"],
+        ["node update"] = ["swarmctl node update node-2 --label-add zone=eu-1"],
+        ["pipeline"] = ["swarmctl pipeline create visitors.pipeline", "swarmctl pipeline inspect visitors"],
+        ["port-forward"] = ["swarmctl port-forward web.1 8080:80"],
+        ["secret"] = ["swarmctl secret ls", "swarmctl secret rm db-password"],
+        ["secret create"] =
+        [
+            "swarmctl secret create db-password --file password.txt",
+            "printf s3cret | swarmctl secret create db-password",
+        ],
+        ["service"] = ["swarmctl service create --name web --image nginx", "swarmctl service ps web", "swarmctl service rm web"],
+        ["service create"] =
+        [
+            "swarmctl service create --name web --image nginx --replicas 3 --publish 8080:80",
+            "swarmctl service create --name db --image postgres --secret db-password \\",
+            "  --mount type=volume,source=db,target=/var/lib/postgresql",
+            "# A process on the host instead of a container",
+            "swarmctl service create --name files --runtime process --command python3 --args -m,http.server",
+        ],
+        ["service logs"] = ["swarmctl service logs --follow --tail 100 web"],
+        ["service ls"] = ["swarmctl service ls --filter label=team=shop --format json"],
+        ["service rollback"] = ["swarmctl service rollback web"],
+        ["service scale"] = ["swarmctl service scale web=5"],
+        ["service update"] =
+        [
+            "swarmctl service update web --image nginx:1.27 --update-order start-first",
+            "swarmctl service update web --env-add LOG_LEVEL=debug",
+        ],
+        ["service why"] = ["swarmctl service why web"],
+        ["share"] = ["swarmctl share set team-a --weight 2 --limit-cpu 8 --limit-memory 32g", "swarmctl share ls"],
+        ["sketch"] = ["swarmctl sketch distinct --csv user_id visits.csv", "swarmctl sketch top --json path --count 20 access.jsonl"],
+        ["sketch bloom"] =
+        [
+            "swarmctl sketch bloom --keys 1000000 --output seen.bloom ids.txt",
+            "swarmctl sketch bloom --against seen.bloom --invert new-ids.txt",
+        ],
+        ["streams"] = ["swarmctl streams ls", "swarmctl streams lag billing", "swarmctl streams why orders"],
+        ["streams allow"] = ["swarmctl streams allow billing read orders --group billing"],
+        ["streams config"] = ["swarmctl streams config orders retention.ms=86400000"],
+        ["streams consume"] = ["swarmctl streams consume orders --from end --follow"],
+        ["streams create"] = ["swarmctl streams create orders --partitions 6 --replication-factor 3"],
+        ["streams produce"] = ["echo 'ann:2 books' | swarmctl streams produce orders --key-separator :"],
+        ["streams reassign"] = ["swarmctl streams reassign orders --partition 2 --to 3,1,2"],
+        ["streams reset"] = ["swarmctl streams reset billing --topic orders --to 2026-01-31T12:00:00Z"],
+        ["streams top"] = ["swarmctl streams top requests --window 5m --json path --filter 'status >= 500'"],
+        ["task"] = ["swarmctl task ls --all", "swarmctl task why web.1"],
+        ["task cp"] = ["swarmctl task cp web.1:/etc/nginx/nginx.conf ."],
+        ["top"] = ["swarmctl top nodes", "swarmctl top tasks --service web --sort memory"],
+        ["user"] = ["swarmctl user add ann", "swarmctl user role ann operator --label team=shop"],
+        ["volume"] = ["swarmctl volume ls", "swarmctl volume release db --to node-2"],
+    };
+}

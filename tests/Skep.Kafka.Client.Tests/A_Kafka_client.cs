@@ -1,0 +1,67 @@
+using System.Net;
+
+namespace Skep.Kafka.Client.Tests;
+
+public sealed class A_Kafka_client
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Skips_a_bootstrap_server_that_serves_no_requests()
+    {
+        using ScriptedBroker broken = Broken(), working = new(new ScriptedPartition());
+        using KafkaClient client = Connect(broken, working);
+
+        Assert.Single((await client.TopicAsync("orders", Ct)).Partitions);
+    }
+
+    [Fact]
+    public async Task Reports_the_first_failure_if_no_server_is_reachable()
+    {
+        using ScriptedBroker first = Broken(), second = Broken();
+        using KafkaClient client = Connect(first, second);
+
+        KafkaException e = await Assert.ThrowsAsync<KafkaException>(() => client.TopicAsync("orders", Ct));
+        Assert.StartsWith("no broker is reachable: the broker closed the connection", e.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Reconnects_after_a_broken_connection()
+    {
+        using ScriptedBroker broker = Broken();
+        using KafkaClient client = Connect(broker);
+
+        await Assert.ThrowsAsync<IOException>(() => client.TopicAsync("orders", Ct));
+        broker.OnRequest = static _ => { };
+        Assert.Equal("orders", (await client.TopicAsync("orders", Ct)).Name);
+    }
+
+    [Fact]
+    public async Task Does_not_mistake_a_partition_with_a_new_leader_for_an_empty_one()
+    {
+        using var broker = new ScriptedBroker(new ScriptedPartition("a", "b"), new ScriptedPartition("c") { OldWatermark = 0 });
+        using KafkaClient client = Connect(broker);
+
+        FoundOffsets ends = await client.Offsets.QueryOnceAsync(await client.TopicAsync("orders", Ct), OffsetLookup.End, Ct);
+        Assert.Equal(new Dictionary<int, long> { [0] = 2 }, ends.Known);
+        Assert.StartsWith("orders, partition 1: ", Assert.Throws<KafkaException>(ends.All).Message, StringComparison.Ordinal);
+    }
+
+    // The hashes of murmur2 in Kafka's Java client.
+    [Theory]
+    [InlineData("21", -973932308)]
+    [InlineData("abc", 479470107)]
+    [InlineData("foobar", -790332482)]
+    [InlineData("a-little-bit-long-string", -985981536)]
+    public void Partitions_keys_like_the_Java_client(string key, int hash) =>
+        Assert.Equal((hash & int.MaxValue) % 1000, Partitioner.Of(System.Text.Encoding.UTF8.GetBytes(key), 1000));
+
+    private static ScriptedBroker Broken() => new() { OnRequest = static _ => throw new IOException("closes the connection") };
+
+    private static KafkaClient Connect(params ScriptedBroker[] brokers)
+    {
+        var options = new KafkaClientOptions(
+            "test", [.. brokers.Select(static b => new DnsEndPoint("127.0.0.1", IPEndPoint.Parse(b.Address).Port))]);
+        return new KafkaClient(_ => Task.FromResult(options), TimeProvider.System);
+    }
+}

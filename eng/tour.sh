@@ -112,7 +112,7 @@ swarmctl service logs --tail 1 $service 2>&1 | head -n 12 || true
 
 tell "Create a topic for Kafka clients, with a replica on each node"
 export SWARM_STREAMS="127.0.0.1:${ports[node-1-streams]},127.0.0.1:${ports[node-2-streams]},127.0.0.1:${ports[node-3-streams]}"
-until_true 20 swarmctl streams create orders --replicas 3 || die "The topic was not created within 20 s."
+until_true 20 swarmctl streams create orders --replication-factor 3 || die "The topic was not created within 20 s."
 printf '%s$ echo before | swarmctl streams produce orders%s\n' "$dim" "$plain"
 echo before | swarmctl streams produce orders
 show swarmctl streams ls

@@ -38,8 +38,8 @@ internal static class DrainCommand
         foreach (TiedTask tied in drain.TiedTasks)
         {
             s.Around.Warn(OneLine.Of(
-                $"{tied.Name} is tied to volume {string.Join(", ", tied.Volumes)} on {name}: it stops without a replacement, and starts "
-                + $"again after 'swarmctl node activate {name}'"));
+                $"{tied.Name} is pinned to volume {string.Join(", ", tied.Volumes)} on {name}: it stops without a replacement, and "
+                + $"starts again after 'swarmctl node activate {name}'"));
         }
         if (s.Json)
         {

@@ -18,7 +18,7 @@ internal static class VolumeCommands
     private static readonly Option<string> ReleasedNode = CommonFlags.Text(
         "--node", "Node whose copy to release, if services use the volume on several nodes", "node");
     private static readonly Option<string> To = CommonFlags.Text(
-        "--to", "Tie the volume to this node, using the data that it already has; nothing is copied", "node");
+        "--to", "Pin the volume to this node, using the data that it already has; nothing is copied", "node");
     private static readonly Option<string> RemovedNode = CommonFlags.Text("--node", "Delete only the copy on this node", "node");
     private static readonly Option<bool> Force = new("--force", "-f")
     {

@@ -11,7 +11,8 @@ internal static class Lookup
         "cluster", input,
         async () => (await s.Control.GetClusterAsync(new() { ClusterId = input }, cancellationToken: ct)).Cluster,
         async () => (await s.Control.ListClustersAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Clusters,
-        async () => (await s.Control.ListClustersAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Clusters);
+        async () => (await s.Control.ListClustersAsync(
+            new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Clusters);
 
     public static Task<Node> NodeAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "node", input,
@@ -23,25 +24,29 @@ internal static class Lookup
         "service", input,
         async () => (await s.Control.GetServiceAsync(new() { ServiceId = input }, cancellationToken: ct)).Service,
         async () => (await s.Control.ListServicesAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Services,
-        async () => (await s.Control.ListServicesAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Services);
+        async () => (await s.Control.ListServicesAsync(
+            new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Services);
 
     public static Task<Network> NetworkAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "network", input,
         async () => (await s.Control.GetNetworkAsync(new() { NetworkId = input }, cancellationToken: ct)).Network,
         async () => (await s.Control.ListNetworksAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Networks,
-        async () => (await s.Control.ListNetworksAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Networks);
+        async () => (await s.Control.ListNetworksAsync(
+            new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Networks);
 
     public static Task<Secret> SecretAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "secret", input,
         async () => (await s.Control.GetSecretAsync(new() { SecretId = input }, cancellationToken: ct)).Secret,
         async () => (await s.Control.ListSecretsAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Secrets,
-        async () => (await s.Control.ListSecretsAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Secrets);
+        async () => (await s.Control.ListSecretsAsync(
+            new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Secrets);
 
     public static Task<Config> ConfigAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "config", input,
         async () => (await s.Control.GetConfigAsync(new() { ConfigId = input }, cancellationToken: ct)).Config,
         async () => (await s.Control.ListConfigsAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Configs,
-        async () => (await s.Control.ListConfigsAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Configs);
+        async () => (await s.Control.ListConfigsAsync(
+            new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Configs);
 
     public static Task<SwarmTask> TaskAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "task", input,

@@ -23,7 +23,7 @@ internal sealed class ManagerHandler(HttpMessageHandler inner, Action<string> st
             response.Dispose();
             throw new HttpRequestException($"the server at this socket is not a manager: it responded with HTTP status {(int)status}");
         }
-        if (response.Headers.NonValidated.TryGetValues(Skep.Api.Calls.CallRule.StaleHeader, out HeaderStringValues reason))
+        if (response.Headers.NonValidated.TryGetValues(Skep.Api.Calls.ResponseHeader.Stale, out HeaderStringValues reason))
         {
             stale(reason.ToString());
         }

@@ -50,8 +50,9 @@ public sealed class Upgrades_of_a_cluster
 
         Assert.Equal(255, said.Exit);
         Assert.Equal(
-            "Error: node-1 rolled back to its previous binaries: its swarmd ended without saying why\n0 of 2 nodes were upgraded; both builds "
-            + "work together. To continue, fix this and run the same command again. To roll back, run it with the previous package.\n",
+            "Error: node-1 rolled back to its previous binaries: its swarmd ended without saying why\n0 of 2 nodes were upgraded; "
+            + "both builds work together. To continue, fix this and run the same command again. "
+            + "To roll back, run it with the previous package.\n",
             said.Errors);
         await c.ReadyAsync(2);
     }

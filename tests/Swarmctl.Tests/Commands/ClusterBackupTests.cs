@@ -68,7 +68,8 @@ public sealed class ClusterBackupTests : IAsyncLifetime
     {
         await System.IO.File.WriteAllTextAsync(File, "older");
         (await _manager.RunAsync(
-            "cluster", "backup", File, "--with-unlock-key")).Fails($"{File} already exists; specify another file, or overwrite it with --force");
+            "cluster", "backup", File, "--with-unlock-key"))
+            .Fails($"{File} already exists; specify another file, or overwrite it with --force");
         Assert.Null(_manager.Managers.Asked);
 
         (await _manager.RunAsync("cluster", "backup", File, "--with-unlock-key", "--force")).Succeeds();

@@ -96,7 +96,8 @@ public sealed class Topics_whose_leader_changes
 
         (int exitCode, string output, string error) = await RunAsync(broker, "consume", "orders", "--follow", "--count", "1");
         Assert.Equal((0, "a\n"), (exitCode, output));
-        Assert.StartsWith("Warning: some records may be delayed: orders, partition 0: the partition has no leader", error, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Warning: some records may be delayed: orders, partition 0: the partition has no leader", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -46,7 +46,7 @@ public sealed class Sequences_that_are_raised
         byte[] question = _group.Asides[0];
         _group.Asides.Clear();
 
-        // What another member of this build answers.
+        // The response of another member of this build.
         _group.Member.ReceiveAside(Second, question);
         byte[] answer = Assert.Single(_group.Asides);
         _group.Member.ReceiveAside(Second, answer);

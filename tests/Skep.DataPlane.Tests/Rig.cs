@@ -72,7 +72,7 @@ internal sealed class Rig : IDisposable
     public static BalancerConfig Config(params ServiceConfig[] services) =>
         new() { Interfaces = Interfaces, Services = services, TableSize = 1009 };
 
-    /// <summary>Every neighbor says its address; questions and answers are taken off the ports.</summary>
+    /// <summary>Every neighbor says its address; requests and replies are taken off the ports.</summary>
     public void LearnAll()
     {
         foreach (Neighbor neighbor in Tables.Current.KnownNeighbors)

@@ -68,7 +68,8 @@ internal static class OperatorResponses
         IEnumerable<string> names = settings.Keys.Union(frameworks.Select(static role => role.Key))
             .Union(state.Nodes.SelectMany(static n => n.Reserved.Reserved, static (_, r) => r.Key.Role).Where(state.Reader.Sees));
         return names.Order(StringComparer.Ordinal).Select(name => new RoleView(
-            settings.GetValueOrDefault(name) ?? Manager.Shares.StoredShares.Default(name), state.Ledger.UsedBy(name), [.. frameworks[name]]));
+            settings.GetValueOrDefault(name) ?? Manager.Shares.StoredShares.Default(name),
+            state.Ledger.UsedBy(name), [.. frameworks[name]]));
     }
 
     public static IEnumerable<(string Name, double Value)> MetricsOf(MasterSnapshot state)

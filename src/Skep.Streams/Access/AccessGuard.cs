@@ -35,14 +35,14 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
             _decisions = decisions = new Decisions(now, time.GetTimestamp());
         }
 
-        var asked = new Asked(caller, operation, resource, name);
-        if (decisions.Known.TryGetValue(asked, out bool isAllowed))
+        var request = new Request(caller, operation, resource, name);
+        if (decisions.Known.TryGetValue(request, out bool isAllowed))
         {
             return isAllowed;
         }
 
         isAllowed = now.Of(caller).Allow(operation, resource, name);
-        if (decisions.Known.TryAdd(asked, isAllowed) && decisions.Add(isAllowed))
+        if (decisions.Known.TryAdd(request, isAllowed) && decisions.Add(isAllowed))
         {
             LogRefused(logger, Name(caller), caller.Host, operation, resource, name);
         }
@@ -54,7 +54,7 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
     /// Whether a client is authorized for an operation on a topic. As in Kafka, Create on the cluster allows creating any topic.
     /// </summary>
     public bool MayForTopic(Caller caller, StreamsOperation operation, string topic) =>
-        (operation == StreamsOperation.Create && state().Of(caller).Allow(operation, StreamsResource.Cluster, Right.ClusterName))
+        (operation == StreamsOperation.Create && state().Of(caller).Allow(operation, StreamsResource.Cluster, Acl.ClusterName))
         || May(caller, operation, StreamsResource.Topic, topic);
 
     /// <summary>Whether a client may change users and ACLs. This always needs a permission, even if ACLs are not enforced.</summary>
@@ -65,10 +65,10 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
 
     private bool HasForCluster(Caller caller, StreamsOperation operation)
     {
-        bool may = caller.User.Length > 0 && state().Of(caller).Has(operation, StreamsResource.Cluster, Right.ClusterName);
+        bool may = caller.User.Length > 0 && state().Of(caller).Has(operation, StreamsResource.Cluster, Acl.ClusterName);
         if (!may)
         {
-            LogRefused(logger, Name(caller), caller.Host, operation, StreamsResource.Cluster, Right.ClusterName);
+            LogRefused(logger, Name(caller), caller.Host, operation, StreamsResource.Cluster, Acl.ClusterName);
         }
 
         return may;
@@ -81,7 +81,7 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
     private static partial void LogRefused(
         ILogger logger, string user, string host, StreamsOperation operation, StreamsResource resource, string name);
 
-    private readonly record struct Asked(Caller Caller, StreamsOperation Operation, StreamsResource Resource, string Name);
+    private readonly record struct Request(Caller Caller, StreamsOperation Operation, StreamsResource Resource, string Name);
 
     // Decisions for one version of the ACLs, cached for a minute. Clients retry constantly, and each denial is logged once.
     private sealed class Decisions(AccessState of, long begun)
@@ -91,7 +91,7 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
 
         public AccessState Of => of;
 
-        public ConcurrentDictionary<Asked, bool> Known { get; } = [];
+        public ConcurrentDictionary<Request, bool> Known { get; } = [];
 
         public bool IsFull(TimeProvider time) =>
             Volatile.Read(ref _count) > MaxRemembered || (Volatile.Read(ref _refused) > 0 && time.GetElapsedTime(begun) > LogPause);

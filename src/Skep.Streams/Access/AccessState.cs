@@ -11,11 +11,11 @@ internal sealed record AccessState
     public ImmutableSortedDictionary<string, User> Users { get; init; } =
         ImmutableSortedDictionary.Create<string, User>(StringComparer.Ordinal);
 
-    public ImmutableHashSet<Right> Rights { get; init; } = [];
+    public ImmutableHashSet<Acl> Acls { get; init; } = [];
 
     /// <summary>Whether ACLs are enforced. Otherwise every client may do everything.</summary>
     public bool IsClosed { get; init; }
 
     /// <summary>The permissions of a client.</summary>
-    public CallerRights Of(Caller caller) => new(IsClosed, [.. Rights.Where(r => r.IsOf(caller))]);
+    public CallerPermissions Of(Caller caller) => new(IsClosed, [.. Acls.Where(r => r.IsOf(caller))]);
 }

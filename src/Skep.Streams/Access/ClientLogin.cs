@@ -47,7 +47,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
 
     /// <summary>Handles a message of the chosen mechanism.</summary>
     /// <returns>The result, and the message for the client.</returns>
-    public async Task<(LoginResult Result, string Answer)> TakeAsync(ReadOnlyMemory<byte> message, CancellationToken ct)
+    public async Task<(LoginResult Result, string Message)> TakeAsync(ReadOnlyMemory<byte> message, CancellationToken ct)
     {
         if (_mechanism is null)
         {
@@ -55,7 +55,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         }
 
         string text = Encoding.UTF8.GetString(message.Span);
-        (LoginResult Result, string Answer) taken;
+        (LoginResult Result, string Message) taken;
         string user = "";
         try
         {
@@ -75,14 +75,14 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         else if (taken.Result != LoginResult.Continue)
         {
             _mechanism = null;
-            await authenticator.FailAsync(user, host, taken.Answer, isGuess: taken.Answer == Wrong, ct);
+            await authenticator.FailAsync(user, host, taken.Message, isGuess: taken.Message == Wrong, ct);
         }
 
         return taken;
     }
 
     // The authorization id (usually empty), the user and the password, separated by NUL.
-    private async Task<((LoginResult Result, string Answer) Taken, string User)> TakePlainAsync(string text, CancellationToken ct)
+    private async Task<((LoginResult Result, string Message) Taken, string User)> TakePlainAsync(string text, CancellationToken ct)
     {
         if (text.Split('\0') is not [var behalf, var user, var password])
         {
@@ -100,7 +100,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         }
 
         bool? isRight = password.Length <= UserNames.MaxPasswordLength
-            ? await authenticator.Passwords.IsRightAsync(user, password, ct) : false;
+            ? await authenticator.Passwords.VerifyAsync(user, password, ct) : false;
         return (isRight switch
         {
             null => (LoginResult.Later, "too many logins are in progress"),
@@ -109,7 +109,7 @@ internal sealed class ClientLogin(Authenticator authenticator, string host, bool
         }, user);
     }
 
-    private async Task<((LoginResult Result, string Answer) Taken, string User)> TakeScramAsync(string text)
+    private async Task<((LoginResult Result, string Message) Taken, string User)> TakeScramAsync(string text)
     {
         int mechanism = Scram.Mechanisms.First(m => m.Value.Name == _mechanism).Key;
         bool isFirst = _exchange is null;

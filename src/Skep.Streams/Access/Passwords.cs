@@ -16,7 +16,7 @@ internal sealed class Passwords(Func<AccessState> state) : IDisposable
     private const int MaxWaiting = 1000;
 
     private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32);
-    private readonly ConcurrentDictionary<string, (PasswordProof Proof, byte[] Hash)> _right = [];
+    private readonly ConcurrentDictionary<string, (PasswordProof Proof, byte[] Hash)> _verified = [];
     private readonly SemaphoreSlim _one = new(1);
     private int _waiting;
 
@@ -41,14 +41,14 @@ internal sealed class Passwords(Func<AccessState> state) : IDisposable
     }
 
     /// <summary>Whether a password is the user's; null if too many checks are queued.</summary>
-    public async Task<bool?> IsRightAsync(string user, string password, CancellationToken ct)
+    public async Task<bool?> VerifyAsync(string user, string password, CancellationToken ct)
     {
         PasswordProof proof = state().Users.TryGetValue(user, out User? known) && known.Proofs is [var first, ..] ? first
             : ProofOf(user, mechanism: 1);
         byte[] hash = HMACSHA256.HashData(_secret, Encoding.UTF8.GetBytes(password));
-        if (_right.TryGetValue(user, out (PasswordProof Proof, byte[] Hash) right) && right.Proof.Equals(proof))
+        if (_verified.TryGetValue(user, out (PasswordProof Proof, byte[] Hash) verified) && verified.Proof.Equals(proof))
         {
-            return CryptographicOperations.FixedTimeEquals(right.Hash, hash);
+            return CryptographicOperations.FixedTimeEquals(verified.Hash, hash);
         }
 
         if (Interlocked.Increment(ref _waiting) > MaxWaiting)
@@ -62,12 +62,12 @@ internal sealed class Passwords(Func<AccessState> state) : IDisposable
             await _one.WaitAsync(ct);
             try
             {
-                if (!await Task.Run(() => Scram.IsRight(proof, password), ct))
+                if (!await Task.Run(() => Scram.Matches(proof, password), ct))
                 {
                     return false;
                 }
 
-                _right[user] = (proof, hash);
+                _verified[user] = (proof, hash);
                 return true;
             }
             finally

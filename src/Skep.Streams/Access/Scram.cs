@@ -46,7 +46,7 @@ internal static class Scram
     }
 
     /// <summary>Whether a password matches a stored credential. Takes a few milliseconds.</summary>
-    public static bool IsRight(PasswordProof proof, string password)
+    public static bool Matches(PasswordProof proof, string password)
     {
         byte[] salt = proof.Salt.ToByteArray();
         PasswordProof given = Prove(

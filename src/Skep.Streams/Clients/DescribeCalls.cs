@@ -28,7 +28,7 @@ internal sealed class DescribeCalls(LocalBroker broker)
 
     public void Handle(PendingResponse response, DescribeLogDirsRequest request)
     {
-        if (!broker.Guard.May(response.Connection.Caller, StreamsOperation.Describe, StreamsResource.Cluster, Right.ClusterName))
+        if (!broker.Guard.May(response.Connection.Caller, StreamsOperation.Describe, StreamsResource.Cluster, Acl.ClusterName))
         {
             response.Complete(new DescribeLogDirsResponse { ErrorCode = KafkaError.ClusterAuthorizationFailed, Results = [] });
             return;
@@ -75,7 +75,7 @@ internal sealed class DescribeCalls(LocalBroker broker)
                 (KafkaError.TopicAuthorizationFailed, []),
             TopicResource when now.Find(name) is { } topic => (0, ConfigTexts.Of(topic, now.Defaults, keys, request)),
             TopicResource => (KafkaError.UnknownTopicOrPartition, []),
-            BrokerResource when !broker.Guard.May(caller, StreamsOperation.DescribeConfigs, StreamsResource.Cluster, Right.ClusterName) =>
+            BrokerResource when !broker.Guard.May(caller, StreamsOperation.DescribeConfigs, StreamsResource.Cluster, Acl.ClusterName) =>
                 (KafkaError.ClusterAuthorizationFailed, []),
             BrokerResource when name.Length == 0 => (0, ConfigTexts.OfDefaultBroker(now, keys, request)),
             BrokerResource => (0, ConfigTexts.OfBroker(now, keys, request)),

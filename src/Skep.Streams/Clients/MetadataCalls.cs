@@ -49,7 +49,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
             return;
         }
 
-        CallerRights rights = now.Access.Of(caller);
+        CallerPermissions permissions = now.Access.Of(caller);
         MetadataTopic Find(MetadataTopicName requested)
         {
             string? name = NameOf(requested);
@@ -60,7 +60,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
                 : name is null ? KafkaError.UnknownTopicId
                 : TopicName.RefusalForClients(now, name) is { Error: KafkaError.InvalidTopic } ? KafkaError.InvalidTopic
                 : KafkaError.UnknownTopicOrPartition;
-            return error == 0 ? Describe(now, topic!, request, rights) : new MetadataTopic
+            return error == 0 ? Describe(now, topic!, request, permissions) : new MetadataTopic
             {
                 Name = name ?? (version < FirstVersionWithoutNames ? "" : null),
                 TopicId = requested.TopicId,
@@ -69,8 +69,9 @@ internal sealed class MetadataCalls(LocalBroker broker)
         }
 
         IEnumerable<MetadataTopic> topics = wantsAll
-            ? now.Names.Values.Select(id => now.Topics[id]).Where(
-                t => rights.Allow(StreamsOperation.Describe, StreamsResource.Topic, t.Name)).Select(t => Describe(now, t, request, rights))
+            ? now.Names.Values.Select(id => now.Topics[id])
+                .Where(t => permissions.Allow(StreamsOperation.Describe, StreamsResource.Topic, t.Name))
+                .Select(t => Describe(now, t, request, permissions))
             : request.Topics!.Select(Find);
         using var outgoing = Outgoing.Defer();
         pending.Complete(new MetadataResponse
@@ -140,9 +141,9 @@ internal sealed class MetadataCalls(LocalBroker broker)
         int left = Math.Clamp(request.ResponsePartitionLimit, 1, MaxPartitions);
         var response = new DescribeTopicPartitionsResponse { Topics = [] };
         Caller caller = pending.Connection.Caller;
-        CallerRights rights = now.Access.Of(caller);
+        CallerPermissions permissions = now.Access.Of(caller);
         IEnumerable<string> names = request.Topics.Length > 0 ? request.Topics.Select(static t => t.Name)
-            : now.Names.Keys.Where(n => rights.Allow(StreamsOperation.Describe, StreamsResource.Topic, n));
+            : now.Names.Keys.Where(n => permissions.Allow(StreamsOperation.Describe, StreamsResource.Topic, n));
         foreach (string name in names.Order(StringComparer.Ordinal))
         {
             int order = string.CompareOrdinal(name, request.Cursor?.TopicName);
@@ -201,12 +202,12 @@ internal sealed class MetadataCalls(LocalBroker broker)
 
     private static int[] Offline(StreamsMetadata now, PartitionState state) => [.. state.Replicas.Where(r => !now.IsAlive(r))];
 
-    private static MetadataTopic Describe(StreamsMetadata now, Topic topic, MetadataRequest request, CallerRights rights) => new()
+    private static MetadataTopic Describe(StreamsMetadata now, Topic topic, MetadataRequest request, CallerPermissions permissions) => new()
     {
         Name = topic.Name,
         TopicId = topic.Id,
         AuthorizedOperations = !request.IncludeTopicAuthorizedOperations ? int.MinValue
-            : TopicOperations.Where(o => rights.Allow(o, StreamsResource.Topic, topic.Name)).Sum(static o => 1 << (int)o),
+            : TopicOperations.Where(o => permissions.Allow(o, StreamsResource.Topic, topic.Name)).Sum(static o => 1 << (int)o),
         Partitions = [.. topic.Partitions.Select((p, i) => new MetadataPartition
         {
             Index = i,

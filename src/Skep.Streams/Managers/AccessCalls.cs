@@ -82,11 +82,11 @@ internal sealed class AccessCalls(
                 ? $"the principal '{requested.Principal}': expected {UserPrefix}NAME"
                 : requested.PatternType is not (Literal or Prefixed) || requested.PermissionType is not (Deny or Allow)
                 ? "expected a literal or prefixed name, and a permission that allows or denies"
-                : requested.Principal[UserPrefix.Length..] is var user and not Right.All ? UserNames.Validate(user)
+                : requested.Principal[UserPrefix.Length..] is var user and not Acl.All ? UserNames.Validate(user)
                 : null;
             Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
                 : refusal is not null ? new Outcome(KafkaError.InvalidRequest, refusal)
-                : await AddAsync(ToRight(requested));
+                : await AddAsync(ToAcl(requested));
             created.Add(new AclCreated { ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
         }
 
@@ -99,7 +99,7 @@ internal sealed class AccessCalls(
         var deleted = new List<AclsDeleted>();
         foreach (AclFilter filter in request.Filters)
         {
-            Right[] matching = may ? [.. Matching(filter)] : [];
+            Acl[] matching = may ? [.. Matching(filter)] : [];
             Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
                 : matching.Length == 0 ? default
                 : await ChangeAsync(new ChangeStreamsRightsRequest { Remove = { matching.Select(static r => r.ToMessage()) } });
@@ -219,18 +219,18 @@ internal sealed class AccessCalls(
         return await propose(new StreamsCommand { PutUser = put }, default);
     }
 
-    private IEnumerable<Right> Matching(AclFilter filter) => metadata().Access.Rights.Where(r => Fits(r, filter));
+    private IEnumerable<Acl> Matching(AclFilter filter) => metadata().Access.Acls.Where(r => Fits(r, filter));
 
     // As in Kafka, an ACL may come before its user. Released managers refuse that.
-    private Task<Outcome> AddAsync(Right right)
+    private Task<Outcome> AddAsync(Acl acl)
     {
-        var change = new ChangeStreamsRightsRequest { Add = { right.ToMessage() } };
+        var change = new ChangeStreamsRightsRequest { Add = { acl.ToMessage() } };
         return metadata().Level >= StreamsLevel.Second ? propose(new StreamsCommand { Acls = change }, default) : ChangeAsync(change);
     }
 
     private Task<Outcome> ChangeAsync(ChangeStreamsRightsRequest change) => propose(new StreamsCommand { Rights = change }, default);
 
-    private static Right ToRight(AclCreation requested) => new(
+    private static Acl ToAcl(AclCreation requested) => new(
         (StreamsResource)requested.ResourceType,
         requested.ResourceName,
         requested.PatternType == Prefixed,
@@ -240,18 +240,18 @@ internal sealed class AccessCalls(
         requested.PermissionType == Deny);
 
     // A filter's fields must be equal. "Match" finds all ACLs that apply to a name.
-    private static bool Fits(Right right, AclFilter filter) =>
-        (filter.ResourceType == Any || (StreamsResource)filter.ResourceType == right.Resource)
-        && (filter.Principal is null || filter.Principal == UserPrefix + right.User)
-        && (filter.Host is null || filter.Host == right.Host)
-        && (filter.Operation == Any || (StreamsOperation)filter.Operation == right.Operation)
-        && (filter.PermissionType == Any || filter.PermissionType == (right.IsDenial ? Deny : Allow))
+    private static bool Fits(Acl acl, AclFilter filter) =>
+        (filter.ResourceType == Any || (StreamsResource)filter.ResourceType == acl.Resource)
+        && (filter.Principal is null || filter.Principal == UserPrefix + acl.User)
+        && (filter.Host is null || filter.Host == acl.Host)
+        && (filter.Operation == Any || (StreamsOperation)filter.Operation == acl.Operation)
+        && (filter.PermissionType == Any || filter.PermissionType == (acl.IsDenial ? Deny : Allow))
         && filter.PatternType switch
         {
-            Literal => !right.IsPrefix && (filter.ResourceName is null || filter.ResourceName == right.Name),
-            Prefixed => right.IsPrefix && (filter.ResourceName is null || filter.ResourceName == right.Name),
-            Match => filter.ResourceName is not { } name || right.Name == name || (!right.IsPrefix && right.Name == Right.All)
-                || (right.IsPrefix && name.StartsWith(right.Name, StringComparison.Ordinal)),
-            _ => filter.ResourceName is null || filter.ResourceName == right.Name,
+            Literal => !acl.IsPrefix && (filter.ResourceName is null || filter.ResourceName == acl.Name),
+            Prefixed => acl.IsPrefix && (filter.ResourceName is null || filter.ResourceName == acl.Name),
+            Match => filter.ResourceName is not { } name || acl.Name == name || (!acl.IsPrefix && acl.Name == Acl.All)
+                || (acl.IsPrefix && name.StartsWith(acl.Name, StringComparison.Ordinal)),
+            _ => filter.ResourceName is null || filter.ResourceName == acl.Name,
         };
 }

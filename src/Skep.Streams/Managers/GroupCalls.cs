@@ -54,10 +54,10 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
             case ApiKeys.ListGroups:
                 // Groups that a client may not describe are omitted, not denied.
                 ListGroupsResponse all = groups.List(Call.Read<ListGroupsRequest>(call));
-                CallerRights rights = metadata().Access.Of(caller);
-                bool seesAll = rights.Allow(StreamsOperation.Describe, StreamsResource.Cluster, Right.ClusterName);
+                CallerPermissions permissions = metadata().Access.Of(caller);
+                bool seesAll = permissions.Allow(StreamsOperation.Describe, StreamsResource.Cluster, Acl.ClusterName);
                 all.Groups = [.. all.Groups.Where(
-                    g => seesAll || rights.Allow(StreamsOperation.Describe, StreamsResource.Group, g.GroupId))];
+                    g => seesAll || permissions.Allow(StreamsOperation.Describe, StreamsResource.Group, g.GroupId))];
                 reply = all;
                 break;
             case ApiKeys.DeleteGroups:

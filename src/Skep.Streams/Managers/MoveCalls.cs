@@ -25,7 +25,7 @@ internal sealed class MoveCalls(
     {
         const short No = KafkaError.ClusterAuthorizationFailed;
         bool May(StreamsOperation operation) =>
-            guard.May(Call.CallerOf(call), operation, StreamsResource.Cluster, Right.ClusterName);
+            guard.May(Call.CallerOf(call), operation, StreamsResource.Cluster, Acl.ClusterName);
         IKafkaStructure? response = call.ApiKey switch
         {
             ApiKeys.ElectLeaders when !May(StreamsOperation.Alter) =>

@@ -14,7 +14,7 @@ public sealed class StreamsRightsService(StreamsService streams) : StreamsRights
         return Task.FromResult(new ListStreamsRightsResponse
         {
             IsClosed = now.IsClosed,
-            Rights = { now.Rights.Select(static r => r.ToMessage()) },
+            Rights = { now.Acls.Select(static r => r.ToMessage()) },
         });
     }
 

@@ -28,7 +28,7 @@ internal sealed class TopicCalls(
                 ? $"{caller.User} lacks the {operation} permission on the topic {topic}: grant it with swarmctl streams allow"
                 : $"the client has not logged in, and lacks the {operation} permission on the topic {topic}");
         Outcome? AlterRefusal(sbyte type, string name) => type != BrokerResource ? Refusal(StreamsOperation.AlterConfigs, name)
-            : guard.May(caller, StreamsOperation.AlterConfigs, StreamsResource.Cluster, Right.ClusterName) ? null
+            : guard.May(caller, StreamsOperation.AlterConfigs, StreamsResource.Cluster, Acl.ClusterName) ? null
             : new Outcome(
                 KafkaError.ClusterAuthorizationFailed,
                 "this needs permission to change the cluster's settings: grant it with swarmctl streams allow USER administer '*'");

@@ -22,8 +22,8 @@ internal static class AccessRecords
         StreamsRecord.RecordOneofCase.RemovedUser => state with { Users = state.Users.Remove(record.RemovedUser) },
         StreamsRecord.RecordOneofCase.Right => state with
         {
-            Rights = record.Right.IsRemoved ? state.Rights.Remove(Right.From(record.Right.Right))
-                : state.Rights.Add(Right.From(record.Right.Right)),
+            Acls = record.Right.IsRemoved ? state.Acls.Remove(Acl.From(record.Right.Right))
+                : state.Acls.Add(Acl.From(record.Right.Right)),
         },
         StreamsRecord.RecordOneofCase.IsClosed => state with { IsClosed = record.IsClosed },
         _ => state,
@@ -33,7 +33,7 @@ internal static class AccessRecords
     public static IEnumerable<StreamsRecord> Of(AccessState state) =>
     [
         .. state.Users.Values.Select(static u => new StreamsRecord { User = u.ToMessage() }),
-        .. state.Rights.Select(static r => new StreamsRecord { Right = new StreamsRightChange { Right = r.ToMessage() } }),
+        .. state.Acls.Select(static r => new StreamsRecord { Right = new StreamsRightChange { Right = r.ToMessage() } }),
         .. state.IsClosed ? [new StreamsRecord { IsClosed = true }] : (StreamsRecord[])[],
     ];
 
@@ -76,9 +76,9 @@ internal static class AccessRecords
         }
 
         changes.Records.Add(new StreamsRecord { RemovedUser = user });
-        foreach (Right right in now.Rights.Where(r => r.User == user))
+        foreach (Acl acl in now.Acls.Where(r => r.User == user))
         {
-            changes.Records.Add(RecordOf(right, isRemoved: true));
+            changes.Records.Add(RecordOf(acl, isRemoved: true));
         }
 
         return default;
@@ -88,26 +88,26 @@ internal static class AccessRecords
     public static Outcome Change(
         AccessState now, ChangeStreamsRightsRequest change, StreamsRecords changes, bool allowsUnknownUsers = false)
     {
-        Right[] added = [.. change.Add.Select(Right.From)];
-        Right[] removed = [.. change.Remove.Select(Right.From).Where(now.Rights.Contains).Distinct()];
+        Acl[] added = [.. change.Add.Select(Acl.From)];
+        Acl[] removed = [.. change.Remove.Select(Acl.From).Where(now.Acls.Contains).Distinct()];
         if (added.Select(static r => r.Refusal).FirstOrDefault(static r => r is not null) is { } refusal)
         {
             return new Outcome(KafkaError.InvalidRequest, refusal);
         }
 
-        if (!allowsUnknownUsers && added.FirstOrDefault(r => r.User != Right.All && !now.Users.ContainsKey(r.User)) is { } lost)
+        if (!allowsUnknownUsers && added.FirstOrDefault(r => r.User != Acl.All && !now.Users.ContainsKey(r.User)) is { } lost)
         {
             return new Outcome(KafkaError.InvalidRequest, $"there is no user '{lost.User}': create one with swarmctl user add {lost.User}");
         }
 
-        if (change is { HasClose: true, Close: true } && now.Rights.Count + added.Length - removed.Length == 0)
+        if (change is { HasClose: true, Close: true } && now.Acls.Count + added.Length - removed.Length == 0)
         {
             return new Outcome(
                 KafkaError.InvalidRequest,
                 "there are no ACLs yet, so all clients would be denied: add some with swarmctl streams allow");
         }
 
-        if (now.Rights.Count + added.Length - removed.Length > MaxPermissions)
+        if (now.Acls.Count + added.Length - removed.Length > MaxPermissions)
         {
             return new Outcome(
                 KafkaError.InvalidRequest,
@@ -115,7 +115,7 @@ internal static class AccessRecords
         }
 
         changes.Records.AddRange(removed.Select(static r => RecordOf(r, isRemoved: true)));
-        changes.Records.AddRange(added.Where(r => !now.Rights.Contains(r)).Select(static r => RecordOf(r, isRemoved: false)));
+        changes.Records.AddRange(added.Where(r => !now.Acls.Contains(r)).Select(static r => RecordOf(r, isRemoved: false)));
         if (change.HasClose && change.Close != now.IsClosed)
         {
             changes.Records.Add(new StreamsRecord { IsClosed = change.Close });
@@ -124,8 +124,8 @@ internal static class AccessRecords
         return new Outcome(0, Number: removed.Length);
     }
 
-    private static StreamsRecord RecordOf(Right right, bool isRemoved) => new()
+    private static StreamsRecord RecordOf(Acl acl, bool isRemoved) => new()
     {
-        Right = new StreamsRightChange { Right = right.ToMessage(), IsRemoved = isRemoved },
+        Right = new StreamsRightChange { Right = acl.ToMessage(), IsRemoved = isRemoved },
     };
 }

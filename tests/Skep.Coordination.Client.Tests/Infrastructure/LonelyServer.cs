@@ -6,7 +6,7 @@ using Skep.Jute;
 namespace Skep.Coordination.Client.Tests.Infrastructure;
 
 /// <summary>
-/// A server that has lost its majority, as far as its clients see: it takes read-only sessions and answers nothing but pings.
+/// A server that has lost its majority, as far as its clients see: it accepts read-only sessions and responds only to pings.
 /// </summary>
 internal sealed class LonelyServer : IAsyncDisposable
 {

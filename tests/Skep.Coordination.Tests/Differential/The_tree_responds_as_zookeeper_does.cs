@@ -300,7 +300,7 @@ public sealed class The_tree_responds_as_zookeeper_does : IDisposable
         }
     }
 
-    // A plain create answers with the path alone.
+    // A plain create returns only the path.
     private static string Shown(MultiResult r) => $"{r.Type} {r.Err} {r.Path} {(r.Type == OpCode.Create ? default : Timeless(r.Stat))}";
 
     private static Stat Timeless(Stat stat) => stat with { Ctime = 0, Mtime = 0 };

@@ -4,7 +4,7 @@ using Skep.DataPlane.Packets;
 
 namespace Skep.DataPlane.Tests.Balancing;
 
-/// <summary>This machine speaks with its backends, too: by health checks. What they answer is its kernel's.</summary>
+/// <summary>This machine speaks with its backends, too: by health checks. Their replies go to its kernel.</summary>
 public sealed class Own_conversations
 {
     private static readonly IpAddr Own = IpAddr.Parse("10.0.0.1");

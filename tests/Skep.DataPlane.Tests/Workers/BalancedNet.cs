@@ -233,7 +233,7 @@ internal sealed class BalancedNet : IDisposable
             {
                 WorkerPeers.Connect(workers, pools[0].BufferBytes, TimeProvider.System);
             }
-            // The links answer at once; a first packet must not be the one that waits for them.
+            // The links reply immediately; a first packet must not be the one that waits for them.
             DateTime until = DateTime.UtcNow + Timeout;
             while (tables.Current.KnownNeighbors.Any(n => n.Mac.Value == 0) && DateTime.UtcNow < until)
             {

@@ -112,7 +112,7 @@ internal sealed class HandDrivenMember : IEntrySource
         Receive(
             new Message { Type = MessageType.AppendResponse, From = from, To = Core.Id, Term = Core.Term, Index = index, SentMs = NowMs });
 
-    /// <summary>A follower answers the latest heartbeat sent to it.</summary>
+    /// <summary>A follower acknowledges the latest heartbeat sent to it.</summary>
     public void AnswerHeartbeat(ulong from)
     {
         Message heartbeat = Sent.Last(m => m.Type == MessageType.Heartbeat && m.To == from);

@@ -129,7 +129,7 @@ public sealed class LeaderStreamEndedTests
     [Fact]
     public void A_promise_holds_in_a_term_that_was_heard_of_otherwise_too()
     {
-        // Its request for votes in term 2 was answered by one who is there already; then the leader of term 1 was heard again.
+        // Its request for votes in term 2 got a response from a member already in that term; then the leader of term 1 was heard again.
         HandDrivenMember member = Follower(1, voters: 3);
         member.Receive(new Message { Type = MessageType.PreVoteResponse, From = 3, To = 1, Term = 2, Reject = true });
         Assert.Equal(2UL, member.Core.Term);

@@ -3,7 +3,7 @@ using Skep.Raft.Log;
 
 namespace Skep.Raft.Tests.Consensus;
 
-/// <summary>Former voters that were given up and come back speak to the one that continued without them.</summary>
+/// <summary>Former voters that were removed and come back speak to the one that continued without them.</summary>
 public sealed class OnlyVoterTests
 {
     [Theory]

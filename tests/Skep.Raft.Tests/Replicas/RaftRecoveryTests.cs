@@ -32,7 +32,7 @@ public sealed class RaftRecoveryTests
         Assert.True(members[1].Has("before"));
         ulong term = members[1].Group.Status.Term;
 
-        // The two that were given up are a majority of the old group, and dial the third of it.
+        // The two that were removed are a majority of the old group, and dial the third of it.
         await members.StartAsync(2);
         await members.StartAsync(3);
         await members.ProposeAsync("theirs", without: 1);

@@ -2,7 +2,7 @@ using Skep.Jute;
 
 namespace Skep.Simulation;
 
-/// <summary>What a client asked for on a connection and was not answered yet.</summary>
+/// <summary>A client's pending request on a connection.</summary>
 internal sealed class Request
 {
     public required int Xid { get; init; }

@@ -136,7 +136,7 @@ internal sealed class Watches(Truth truth)
 
         public long SinceZxid { get; set; }
 
-        /// <summary>Whether it was asked for on a new connection and that is not answered yet.</summary>
+        /// <summary>Whether it was requested on a new connection, without a response yet.</summary>
         public bool IsRenewing { get; set; }
     }
 }

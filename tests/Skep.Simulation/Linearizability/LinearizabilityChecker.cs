@@ -2,7 +2,7 @@ namespace Skep.Simulation;
 
 /// <summary>
 /// Whether a register's history can be put into one order in which every operation takes place between its call and its
-/// answer. Wing and Gong's search, with Lowe's memory of what was tried: the set of operations done and the value then.
+/// response. Wing and Gong's search, with Lowe's memory of what was tried: the set of operations done and the value then.
 /// </summary>
 internal static class LinearizabilityChecker
 {
@@ -36,7 +36,7 @@ internal static class LinearizabilityChecker
                 return true;
             }
 
-            // What is first among the rest was called before any of the rest was answered.
+            // What is first among the rest was called before any of the rest returned.
             long firstEnd = long.MaxValue;
             for (int i = 0; i < operations.Length && operations[i].Began < firstEnd; i++)
             {

@@ -120,8 +120,8 @@ internal sealed class SimulatedNode(World world, ulong id, INodeDisk disk, doubl
     public void Get(int key, Action<int?> done) => ReadIndex(admitted => done(admitted ? ((RegisterState)State)[key] : null));
 
     /// <summary>
-    /// done(true) when all is applied that was committed by now, done(false) where no leader answers, or nothing when its
-    /// answer is lost.
+    /// done(true) when all is applied that was committed by now, done(false) if no leader responds, or nothing if its
+    /// response is lost.
     /// </summary>
     public void ReadIndex(Action<bool> done)
     {

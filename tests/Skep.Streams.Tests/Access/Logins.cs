@@ -59,8 +59,8 @@ public sealed class Logins
     [Fact]
     public void A_password_is_right_by_what_is_kept_of_it_with_each_mechanism() => Assert.All(Scram.Prove(Password), static proof =>
     {
-        Assert.True(Scram.IsRight(proof, Password));
-        Assert.False(Scram.IsRight(proof, "Pencil"));
+        Assert.True(Scram.Matches(proof, Password));
+        Assert.False(Scram.Matches(proof, "Pencil"));
     });
 
     [Fact]

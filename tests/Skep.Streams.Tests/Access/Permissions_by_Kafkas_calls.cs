@@ -13,7 +13,7 @@ public sealed class Permissions_by_Kafkas_calls
 
     private readonly ManagersForClients _managers = new();
 
-    public Permissions_by_Kafkas_calls() => _managers.LogInWith("admin", StreamsOperation.All, StreamsResource.Cluster, Right.ClusterName);
+    public Permissions_by_Kafkas_calls() => _managers.LogInWith("admin", StreamsOperation.All, StreamsResource.Cluster, Acl.ClusterName);
 
     [Fact]
     public async Task An_ACL_may_come_before_its_user()
@@ -41,17 +41,17 @@ public sealed class Permissions_by_Kafkas_calls
     [Fact]
     public async Task Create_on_the_cluster_allows_creating_any_topic()
     {
-        _managers.LogInWith("alice", StreamsOperation.Describe, StreamsResource.Cluster, Right.ClusterName);
+        _managers.LogInWith("alice", StreamsOperation.Describe, StreamsResource.Cluster, Acl.ClusterName);
         Assert.Equal(KafkaError.TopicAuthorizationFailed, (await _managers.CreateAsync("a")).ErrorCode);
 
-        _managers.LogInWith("alice", StreamsOperation.Create, StreamsResource.Cluster, Right.ClusterName);
+        _managers.LogInWith("alice", StreamsOperation.Create, StreamsResource.Cluster, Acl.ClusterName);
         Assert.Equal(0, (await _managers.CreateAsync("a")).ErrorCode);
     }
 
     [Fact]
     public async Task Describe_on_the_cluster_allows_listing_users_and_not_changing_them()
     {
-        _managers.LogInWith("alice", StreamsOperation.Describe, StreamsResource.Cluster, Right.ClusterName);
+        _managers.LogInWith("alice", StreamsOperation.Describe, StreamsResource.Cluster, Acl.ClusterName);
 
         Assert.Equal(
             0, (await _managers.AskAsync<DescribeUserScramCredentialsResponse>(0, new DescribeUserScramCredentialsRequest())).ErrorCode);
@@ -111,7 +111,7 @@ public sealed class Permissions_by_Kafkas_calls
             ResourceName = "a",
             PatternType = Literal,
             Principal = principal,
-            Host = Right.All,
+            Host = Acl.All,
             Operation = (sbyte)StreamsOperation.Read,
             PermissionType = Allow,
         };

@@ -166,10 +166,10 @@ public sealed class Defaults_of_the_cluster
     [Fact]
     public async Task Need_a_permission_for_the_cluster()
     {
-        _managers.LogInWith("alice", StreamsOperation.All, StreamsResource.Topic, Right.All);
+        _managers.LogInWith("alice", StreamsOperation.All, StreamsResource.Topic, Acl.All);
         Assert.Equal(KafkaError.ClusterAuthorizationFailed, (await AlterAsync("num.partitions", "6")).ErrorCode);
 
-        _managers.LogInWith("alice", StreamsOperation.AlterConfigs, StreamsResource.Cluster, Right.ClusterName);
+        _managers.LogInWith("alice", StreamsOperation.AlterConfigs, StreamsResource.Cluster, Acl.ClusterName);
         Assert.Equal(0, (await AlterAsync("num.partitions", "6")).ErrorCode);
     }
 

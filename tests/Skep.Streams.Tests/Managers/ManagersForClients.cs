@@ -65,7 +65,7 @@ internal sealed class ManagersForClients
     /// <summary>Gives a user a permission, closes access, and sends the next requests as that user.</summary>
     public void LogInWith(string user, StreamsOperation operation, StreamsResource resource, string name)
     {
-        var right = new Right(resource, name, IsPrefix: false, user, Right.All, operation, IsDenial: false);
+        var right = new Acl(resource, name, IsPrefix: false, user, Acl.All, operation, IsDenial: false);
         var change = new ChangeStreamsRightsRequest { Add = { right.ToMessage() }, Close = true };
         Assert.Equal(0, Rules.Do(new StreamsCommand { Acls = change }).Error);
         User = user;

@@ -39,7 +39,7 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
 
     public void Start() => Runs = true;
 
-    /// <summary>Serves nobody before the managers have answered another start.</summary>
+    /// <summary>Serves nobody before the managers have confirmed another start.</summary>
     public void StartAgain() => (Epoch, State, Leader, _follower) = (0, null, null, null);
 
     public void Crash()
@@ -64,7 +64,7 @@ internal sealed class Broker(int id, ReplicationSettings settings, Mistake mista
         _synced = _log.Count;
     }
 
-    /// <summary>The managers have answered the start; the epoch goes to the disk before anything is served.</summary>
+    /// <summary>The managers have confirmed the start; the epoch goes to the disk before anything is served.</summary>
     /// <param name="version">The partition's version at the start. An older state may have made this broker the leader.</param>
     public void Register(long epoch, int version)
     {

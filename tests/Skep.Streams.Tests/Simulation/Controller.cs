@@ -21,7 +21,7 @@ internal sealed class Controller(int brokers, int replicas, Mistake mistake)
         return _epoch;
     }
 
-    /// <summary>A broker answers in time.</summary>
+    /// <summary>A broker responds in time.</summary>
     /// <returns>Whether the epoch is its latest.</returns>
     public bool Hear(int broker, long epoch)
     {
@@ -45,7 +45,7 @@ internal sealed class Controller(int brokers, int replicas, Mistake mistake)
         return true;
     }
 
-    /// <summary>A broker has not answered for long.</summary>
+    /// <summary>A broker has not responded for long.</summary>
     public void Miss(int broker)
     {
         if (_brokers[broker] is { IsAlive: true } record && State is not null)

@@ -17,7 +17,7 @@ public enum Mistake
     /// <summary>A leader takes every follower's log for a part of its own.</summary>
     DivergingLogsKept,
 
-    /// <summary>A follower acts on answers to what it asked long ago.</summary>
+    /// <summary>A follower acts on responses to old requests.</summary>
     LateAnswersTaken,
 
     /// <summary>The managers change the in-sync replicas whatever version the leader knows.</summary>
@@ -29,7 +29,7 @@ public enum Mistake
     /// <summary>Any replica may lead, as with Kafka's unclean elections.</summary>
     AnyReplicaLeads,
 
-    /// <summary>A replica that has asked to come in does not count before the managers have answered.</summary>
+    /// <summary>A replica that has asked to come in does not count before the managers have responded.</summary>
     NewMembersNotCounted,
 
     /// <summary>Writes are acknowledged while too few replicas are in sync.</summary>

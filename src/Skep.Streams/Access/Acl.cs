@@ -12,7 +12,7 @@ namespace Skep.Streams.Access;
 /// <param name="Host">The address that the client must have; "*" for any.</param>
 /// <param name="Operation">The operation that it allows.</param>
 /// <param name="IsDenial">Whether it denies the operation instead. Deny overrides allow.</param>
-internal sealed record Right(
+internal sealed record Acl(
     StreamsResource Resource, string Name, bool IsPrefix, string User, string Host, StreamsOperation Operation, bool IsDenial)
 {
     /// <summary>The wildcard for names, users and hosts.</summary>
@@ -23,14 +23,14 @@ internal sealed record Right(
 
     private const int MaxNameLength = 249;
 
-    public static Right From(StreamsRight right) => new(
-        (StreamsResource)right.Resource,
-        right.Name,
-        right.IsPrefix,
-        right.User,
-        right.Host.Length == 0 ? All : IPAddress.TryParse(right.Host, out IPAddress? address) ? address.ToString() : right.Host,
-        (StreamsOperation)right.Operation,
-        right.IsDenial);
+    public static Acl From(StreamsRight acl) => new(
+        (StreamsResource)acl.Resource,
+        acl.Name,
+        acl.IsPrefix,
+        acl.User,
+        acl.Host.Length == 0 ? All : IPAddress.TryParse(acl.Host, out IPAddress? address) ? address.ToString() : acl.Host,
+        (StreamsOperation)acl.Operation,
+        acl.IsDenial);
 
     public StreamsRight ToMessage() => new()
     {

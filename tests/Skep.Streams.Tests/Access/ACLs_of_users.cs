@@ -7,14 +7,14 @@ using Skep.V1;
 namespace Skep.Streams.Tests.Access;
 
 /// <summary>What the managers agree on about users and their ACLs, and what follows from it.</summary>
-public sealed class Rights_of_users
+public sealed class ACLs_of_users
 {
     private readonly ManagersAtWork _managers = new();
 
     private AccessState Now => _managers.State.Access;
 
     [Fact]
-    public void Where_streams_are_open_everybody_may_do_everything_and_where_they_are_closed_nobody_without_a_right()
+    public void Without_enforced_ACLs_everything_is_allowed_and_with_them_nothing_without_a_permission()
     {
         Assert.True(May("anybody", StreamsOperation.Write, "orders"));
         Close();
@@ -27,7 +27,7 @@ public sealed class Rights_of_users
     [InlineData("orders", true, "orders-2", true)]
     [InlineData("orders", true, "order", false)]
     [InlineData("*", false, "anything", true)]
-    public void A_right_is_for_a_name_or_for_all_that_begin_with_it(string name, bool isPrefix, string topic, bool may)
+    public void An_ACL_matches_a_name_or_a_prefix(string name, bool isPrefix, string topic, bool may)
     {
         Close();
         Give("alice", StreamsOperation.Read, name, isPrefix);
@@ -46,7 +46,7 @@ public sealed class Rights_of_users
     }
 
     [Fact]
-    public void Access_cannot_be_closed_before_anybody_has_a_right()
+    public void ACLs_cannot_be_enforced_before_any_exist()
     {
         Outcome outcome = _managers.Do(new StreamsCommand { Rights = new ChangeStreamsRightsRequest { Close = true } });
         Assert.Contains("there are no ACLs yet", outcome.Message, StringComparison.Ordinal);
@@ -57,38 +57,38 @@ public sealed class Rights_of_users
     [InlineData("alcie", "orders", "*", "there is no user 'alcie'")]
     [InlineData("*", "*-orders", "*", "use * alone")]
     [InlineData("*", "orders", "somewhere", "expected an address")]
-    public void A_right_that_would_never_hold_is_refused(string user, string topic, string host, string why)
+    public void An_ACL_that_would_never_match_is_rejected(string user, string topic, string host, string why)
     {
-        var right = new Right(StreamsResource.Topic, topic, false, user, host, StreamsOperation.Read, IsDenial: false);
+        var acl = new Acl(StreamsResource.Topic, topic, false, user, host, StreamsOperation.Read, IsDenial: false);
         Outcome outcome = _managers.Do(
-            new StreamsCommand { Rights = new ChangeStreamsRightsRequest { Add = { right.ToMessage() } } });
+            new StreamsCommand { Rights = new ChangeStreamsRightsRequest { Add = { acl.ToMessage() } } });
         Assert.Contains(why, outcome.Message, StringComparison.Ordinal);
-        Assert.Empty(Now.Rights);
+        Assert.Empty(Now.Acls);
     }
 
     [Fact]
-    public void A_denial_counts_more_than_any_right()
+    public void Deny_overrides_allow()
     {
         Close();
         Give("alice", StreamsOperation.All, "*");
-        Change(add: new Right(StreamsResource.Topic, "salaries", false, "*", "*", StreamsOperation.Read, IsDenial: true));
+        Change(add: new Acl(StreamsResource.Topic, "salaries", false, "*", "*", StreamsOperation.Read, IsDenial: true));
         Assert.True(May("alice", StreamsOperation.Read, "orders"));
         Assert.False(May("alice", StreamsOperation.Read, "salaries"));
         Assert.True(May("alice", StreamsOperation.Write, "salaries"));
     }
 
     [Fact]
-    public void A_right_may_be_bound_to_an_address()
+    public void An_ACL_may_be_bound_to_an_address()
     {
         Close();
         Put("alice");
-        Change(add: new Right(StreamsResource.Topic, "orders", false, "alice", "10.0.0.7", StreamsOperation.Read, IsDenial: false));
+        Change(add: new Acl(StreamsResource.Topic, "orders", false, "alice", "10.0.0.7", StreamsOperation.Read, IsDenial: false));
         Assert.True(Now.Of(new Caller("alice", "10.0.0.7")).Allow(StreamsOperation.Read, StreamsResource.Topic, "orders"));
         Assert.False(Now.Of(new Caller("alice", "10.0.0.8")).Allow(StreamsOperation.Read, StreamsResource.Topic, "orders"));
     }
 
     [Fact]
-    public void A_user_who_comes_back_under_the_same_name_has_none_of_the_former_rights()
+    public void A_recreated_user_has_none_of_the_former_ACLs()
     {
         Close();
         Put("alice");
@@ -96,7 +96,7 @@ public sealed class Rights_of_users
         Assert.Equal(0, _managers.Do(new StreamsCommand { RemoveUser = "alice" }).Error);
         Put("alice");
         Assert.False(May("alice", StreamsOperation.Read, "orders"));
-        Assert.DoesNotContain(Now.Rights, static r => r.User == "alice");
+        Assert.DoesNotContain(Now.Acls, static r => r.User == "alice");
     }
 
     [Theory]
@@ -118,7 +118,7 @@ public sealed class Rights_of_users
     }
 
     [Fact]
-    public void A_snapshot_has_all_users_and_rights()
+    public void A_snapshot_has_all_users_and_ACLs()
     {
         Close();
         Put("alice");
@@ -126,7 +126,7 @@ public sealed class Rights_of_users
         StreamsMetadata restored = StreamsMetadata.Empty.With(
             new StreamsRecords { IsWhole = true, Records = { _managers.State.ToRecords() } });
         Assert.Equal(Now.Users["alice"].Proofs, restored.Access.Users["alice"].Proofs);
-        Assert.Equal(Now.Rights, restored.Access.Rights);
+        Assert.Equal(Now.Acls, restored.Access.Acls);
         Assert.True(restored.Access.IsClosed);
     }
 
@@ -145,10 +145,10 @@ public sealed class Rights_of_users
     private void Give(string user, StreamsOperation operation, string topic, bool isPrefix = false)
     {
         Put(user);
-        Change(add: new Right(StreamsResource.Topic, topic, isPrefix, user, "*", operation, IsDenial: false));
+        Change(add: new Acl(StreamsResource.Topic, topic, isPrefix, user, "*", operation, IsDenial: false));
     }
 
-    private void Change(Right add) => Assert.Equal(
+    private void Change(Acl add) => Assert.Equal(
         0, _managers.Do(new StreamsCommand { Rights = new ChangeStreamsRightsRequest { Add = { add.ToMessage() } } }).Error);
 
     private bool May(string user, StreamsOperation operation, string topic) =>

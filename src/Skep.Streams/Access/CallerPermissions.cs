@@ -3,7 +3,7 @@ namespace Skep.Streams.Access;
 /// <summary>The permissions of one client.</summary>
 /// <param name="isClosed">Whether ACLs are enforced.</param>
 /// <param name="ACLs">The ACLs that match the client.</param>
-internal sealed class CallerRights(bool isClosed, Right[] rights)
+internal sealed class CallerPermissions(bool isClosed, Acl[] acls)
 {
     /// <summary>Whether the client is authorized for an operation.</summary>
     public bool Allow(StreamsOperation operation, StreamsResource resource, string name) => !isClosed || Has(operation, resource, name);
@@ -12,19 +12,19 @@ internal sealed class CallerRights(bool isClosed, Right[] rights)
     public bool Has(StreamsOperation operation, StreamsResource resource, string name)
     {
         bool isAllowed = false;
-        foreach (Right right in rights)
+        foreach (Acl acl in acls)
         {
-            if (!right.IsFor(resource, name))
+            if (!acl.IsFor(resource, name))
             {
                 continue;
             }
 
-            if (right.IsDenial && right.Denies(operation))
+            if (acl.IsDenial && acl.Denies(operation))
             {
                 return false;
             }
 
-            isAllowed |= !right.IsDenial && right.Allows(operation);
+            isAllowed |= !acl.IsDenial && acl.Allows(operation);
         }
 
         return isAllowed;

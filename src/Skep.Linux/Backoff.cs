@@ -1,19 +1,17 @@
 namespace Skep.Linux;
 
-/// <summary>How long to wait before something that failed is tried again: twice as long after each failure, up to a bound.</summary>
+/// <summary>Exponential backoff: the delay doubles after each failure, up to a maximum.</summary>
 public static class Backoff
 {
-    /// <summary>The wait after a number of failures in a row.</summary>
-    /// <param name="failures">How many; 1 for the first.</param>
-    /// <param name="first">The wait after the first one.</param>
-    /// <param name="longest">The bound.</param>
+    /// <summary>The delay after a number of consecutive failures.</summary>
+    /// <param name="failures">1 for the first failure.</param>
     public static TimeSpan After(int failures, TimeSpan first, TimeSpan longest)
     {
-        // As numbers: a TimeSpan of 30 doublings may be more than it can hold.
+        // Computed as a double: 30 doublings can overflow a TimeSpan.
         double ticks = first.Ticks * Math.Pow(2, Math.Max(0, failures - 1));
         return ticks < longest.Ticks ? TimeSpan.FromTicks((long)ticks) : longest;
     }
 
-    /// <summary>The wait that follows a wait.</summary>
+    /// <summary>The delay after the previous one.</summary>
     public static TimeSpan Next(TimeSpan wait, TimeSpan longest) => After(2, wait, longest);
 }

@@ -5,10 +5,10 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Skep.Linux;
 
-/// <summary>CRC-32C (Castagnoli, as in iSCSI, RFC 3720), on the processor's own instruction where it has one.</summary>
+/// <summary>CRC-32C (Castagnoli, as in iSCSI, RFC 3720), hardware-accelerated if possible.</summary>
 public static class Crc32C
 {
-    /// <summary>The checksum of the bytes, or of two pieces one behind the other.</summary>
+    /// <summary>The checksum of the bytes, or of two concatenated spans.</summary>
     public static uint Compute(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second = default) =>
         ~Append(Append(uint.MaxValue, first), second);
 

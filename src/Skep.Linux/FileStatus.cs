@@ -3,9 +3,9 @@ using System.Runtime.InteropServices;
 
 namespace Skep.Linux;
 
-/// <summary>What the kernel knows of a file.</summary>
-/// <param name="Type">Whether it is a plain file, a folder, a socket or something else.</param>
-/// <param name="Mode">Who may do what with it.</param>
+/// <summary>A file's metadata.</summary>
+/// <param name="Type">Regular file, directory, socket or other.</param>
+/// <param name="Mode">Its permission bits.</param>
 /// <param name="User">Its owner.</param>
 public readonly record struct FileStatus(FileType Type, UnixFileMode Mode, uint User, uint Group)
 {
@@ -14,7 +14,7 @@ public readonly record struct FileStatus(FileType Type, UnixFileMode Mode, uint 
     private const uint TypeModeAndOwners = 0x1 | 0x2 | 0x8 | 0x10;
     private const int TypeMask = 0xf000;
 
-    /// <summary>Looks at a file. Null where there is none or it cannot be looked at; the last P/Invoke error says which.</summary>
+    /// <summary>Reads a file's metadata. Returns null on failure; the last P/Invoke error has the reason.</summary>
     public static FileStatus? Of(string path, bool followsLinks = true)
     {
         // struct statx (linux/stat.h) has its owner at byte 20, the group at 24 and the mode at 28, on every architecture.
@@ -33,7 +33,7 @@ public readonly record struct FileStatus(FileType Type, UnixFileMode Mode, uint 
     }
 }
 
-/// <summary>The kinds of files that are told apart, as inode(7) numbers them; there are others.</summary>
+/// <summary>Some of the file types of inode(7).</summary>
 public enum FileType
 {
     Regular = 0x8000,

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Skep.Linux;
 
 /// <summary>
-/// Linux' system calls, as the C library has them. They are for what .NET does not offer, or not with the same guarantees:
-/// FileStream.Flush(true) is fsync, folders cannot be synced at all, and RandomAccess hides which error it was.
+/// Linux system calls through libc, for what .NET lacks or offers with weaker guarantees: FileStream.Flush(true) is fsync, directories
+/// cannot be synced, and RandomAccess hides the errno.
 /// </summary>
 public static unsafe partial class Libc
 {
@@ -28,7 +28,7 @@ public static unsafe partial class Libc
     public const int OpenWriteDirectCloseOnExec = 0x80000 | 0x4000 | 1;
     public const int OpenWriteDirectSyncCloseOnExec = OpenWriteDirectCloseOnExec | 0x1000;
 
-    /// <summary>Of a folder: makes a file in it that has no name and goes with its last user.</summary>
+    /// <summary>O_TMPFILE: creates an unnamed file in a directory, which is deleted when it is closed.</summary>
     public const int OpenNamelessCloseOnExec = 0x410000 | 0x80000 | 2;
 
     public const int ModeOwnerOnly = 0x180;
@@ -78,7 +78,7 @@ public static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "unlink", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Unlink(string path);
 
-    /// <summary>Whether the user that the process acts for may do this with a file, which is not changed by the question.</summary>
+    /// <summary>Checks the effective user's access to a file, without modifying it.</summary>
     public static int Access(string path, int mode) => AccessAt(CurrentDirectory, path, mode, AsEffectiveUser);
 
     [LibraryImport("libc", EntryPoint = "faccessat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
@@ -87,7 +87,7 @@ public static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int StatX(int directory, string path, int flags, uint mask, ref byte status);
 
-    /// <summary>Changes the owner and the group of a file; an id of all ones leaves one as it is.</summary>
+    /// <summary>Changes the owner and the group of a file; an ID of uint.MaxValue leaves it unchanged.</summary>
     [LibraryImport("libc", EntryPoint = "chown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int ChangeOwner(string path, uint user, uint group);
 
@@ -121,7 +121,7 @@ public static unsafe partial class Libc
 
     // Processes.
 
-    /// <summary>Replaces this program by another one in the same process; returns only on failure.</summary>
+    /// <summary>Replaces the process image; returns only on failure.</summary>
     [LibraryImport("libc", EntryPoint = "execv", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Execute(string path, nint* arguments);
 
@@ -142,18 +142,18 @@ public static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "sched_setaffinity", SetLastError = true)]
     public static partial int SetAffinity(int thread, nuint maskBytes, void* mask);
 
-    /// <summary>Makes a call that the C library has no function for.</summary>
-    // Variadic in C, yet the registers are the same on the machines that Linux runs .NET on.
+    /// <summary>Invokes a system call that has no libc wrapper.</summary>
+    // Variadic in C, but the calling convention is the same on all supported architectures.
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
     public static partial nint SysCall(nint number, nint first, void* second, nint third);
 
-    /// <summary>Turns a failed call into an error that says what was being done.</summary>
+    /// <summary>Creates an exception for the last failed call, naming the operation.</summary>
     public static IOException Failed(string what) => Failed(what, Marshal.GetLastPInvokeError());
 
-    /// <summary>The same, of an error number kept from before.</summary>
+    /// <summary>The same, for a saved errno.</summary>
     public static IOException Failed(string what, int error) => new($"{what}: {Marshal.GetPInvokeErrorMessage(error)} (errno {error})");
 
-    /// <summary>Turns a call on a file that just failed into an error that names both.</summary>
+    /// <summary>Creates an exception for the last failed call, naming the call and the file.</summary>
     public static DiskException Error(string call, string path)
     {
         int errno = Marshal.GetLastPInvokeError();
@@ -161,7 +161,7 @@ public static unsafe partial class Libc
     }
 }
 
-/// <summary>What poll(2) is to wait for, and what it found.</summary>
+/// <summary>struct pollfd: the requested and the returned events.</summary>
 [StructLayout(LayoutKind.Sequential)]
 public struct PollFd
 {

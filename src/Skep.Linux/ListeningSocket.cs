@@ -3,13 +3,13 @@ using System.Net.Sockets;
 
 namespace Skep.Linux;
 
-/// <summary>Sockets that take connections in.</summary>
+/// <summary>Opens listening TCP sockets.</summary>
 public static class ListeningSocket
 {
     private const int Backlog = 1_024;
 
-    /// <summary>Listens at an address; at any of IPv6 also for IPv4.</summary>
-    /// <exception cref="SocketException">It cannot be listened on.</exception>
+    /// <summary>Listens on an address. The IPv6 wildcard also accepts IPv4.</summary>
+    /// <exception cref="SocketException">The address cannot be bound.</exception>
     public static Socket Open(IPEndPoint address)
     {
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);

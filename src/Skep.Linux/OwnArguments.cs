@@ -9,7 +9,7 @@ public static unsafe class OwnArguments
     // arg_start and arg_end are the fields 48 and 49 of /proc/self/stat. The third field is the first one after the name.
     private const int StartField = 48 - 3;
 
-    /// <summary>Overwrites the values of flags there with asterisks. The arguments that .NET gave to the program are copies.</summary>
+    /// <summary>Masks the values of flags with asterisks. The program's own arguments are copies and stay intact.</summary>
     public static void HideValues(string[] arguments, params string[] flags)
     {
         for (int i = 0; i < arguments.Length; i++)

@@ -2,12 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace Skep.Linux;
 
-/// <summary>This process, which can go on with another build of its program: with the same number, parent, flags and output.</summary>
+/// <summary>Replaces this process with another build, keeping its PID, parent, flags and output.</summary>
 public static unsafe class OwnProcess
 {
-    /// <summary>Starts a program in this process.</summary>
-    /// <returns>Why that failed; it returns only then.</returns>
-    public static string GoOnAs(string program, string[] flags)
+    /// <summary>Executes a program in this process.</summary>
+    /// <returns>The error message; the call returns only on failure.</returns>
+    public static string Exec(string program, string[] flags)
     {
         string[] arguments = [program, .. flags];
         nint* list = (nint*)NativeMemory.AllocZeroed((nuint)arguments.Length + 1, (nuint)sizeof(nint));
@@ -17,6 +17,6 @@ public static unsafe class OwnProcess
         }
 
         _ = Libc.Execute(program, list);
-        return $"{program} cannot be started again: {Marshal.GetLastPInvokeErrorMessage()}";
+        return $"cannot restart {program}: {Marshal.GetLastPInvokeErrorMessage()}";
     }
 }

@@ -4,21 +4,20 @@ using System.Runtime.CompilerServices;
 namespace Skep.Linux;
 
 /// <summary>
-/// Sockets whose bytes are handled on the thread that notices them. The runtime hands what comes over to its thread pool, which wakes
-/// two threads for it: for a message between members that is more than the handling costs.
+/// Sockets whose completions run inline on the event thread. By default the runtime dispatches them to the thread pool, which wakes two
+/// threads and costs more than handling a Raft message.
 /// </summary>
 /// <remarks>
-/// The runtime has this for all sockets of a process (DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS), or for one by a setter that is not
-/// public: where a runtime has it no more, the socket is as any other.
+/// The runtime offers this per process (DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS), or per socket through a non-public setter. Without
+/// that setter, the socket behaves normally.
 /// </remarks>
 public static class PromptSocket
 {
     /// <summary>
-    /// Makes a socket one of these. Whoever reads from it must not block, nor take long, on the thread on which it goes on: it
-    /// serves other sockets too.
+    /// Enables inline completions. The reader must not block or run long, because the event thread also serves other sockets.
     /// </summary>
-    /// <param name="isPrompt">false to make it as any other again.</param>
-    /// <returns>false where the runtime cannot.</returns>
+    /// <param name="isPrompt">false to disable them.</param>
+    /// <returns>false if the runtime does not support it.</returns>
     public static bool TryMake(Socket socket, bool isPrompt = true)
     {
         try

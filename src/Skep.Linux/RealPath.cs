@@ -1,9 +1,9 @@
 namespace Skep.Linux;
 
-/// <summary>Where a path really leads, since any folder on the way may be a link.</summary>
+/// <summary>Resolves symbolic links in a path.</summary>
 public static class RealPath
 {
-    /// <summary>The folder's path without links; as it was given where it cannot be opened.</summary>
+    /// <summary>The directory's canonical path, or the given path if it cannot be opened.</summary>
     public static string Of(string directory)
     {
         int fd = Libc.Open(directory, Libc.OpenReadOnlyCloseOnExec);

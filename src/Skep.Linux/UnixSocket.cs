@@ -2,14 +2,14 @@ using System.Net.Sockets;
 
 namespace Skep.Linux;
 
-/// <summary>Connections to other processes of the machine, by a socket that is a file.</summary>
+/// <summary>Connects to Unix domain sockets.</summary>
 public static class UnixSocket
 {
-    /// <summary>The longest path that a socket can have, in bytes: what sockaddr_un holds, less the closing zero.</summary>
+    /// <summary>The longest path that a socket can have, in bytes: the size of sun_path without the terminating zero.</summary>
     public const int MaxPathBytes = 107;
 
-    /// <summary>Connects to who listens at a path.</summary>
-    /// <exception cref="SocketException">Nobody listens there, or this user may not connect.</exception>
+    /// <summary>Connects to the socket at a path.</summary>
+    /// <exception cref="SocketException">Nothing listens there, or permission is denied.</exception>
     /// <exception cref="ArgumentException">The path is longer than <see cref="MaxPathBytes"/>.</exception>
     public static async Task<Socket> ConnectAsync(string path, CancellationToken ct)
     {

@@ -2,7 +2,7 @@ namespace Skep.Linux;
 
 /// <summary>
 /// Writes files so that after a crash either the old or the new content is there: it writes a temporary file, syncs it, renames it, and
-/// syncs the folder.
+/// syncs the directory.
 /// </summary>
 public static class WholeFile
 {
@@ -51,11 +51,11 @@ public static class WholeFile
         SyncDirectory(directory);
     }
 
-    /// <summary>Creates the folder with mode 0700 if it does not exist; an existing one keeps its mode.</summary>
+    /// <summary>Creates the directory with mode 0700 if it does not exist; an existing one keeps its mode.</summary>
     public static void MakeOwnerOnlyDirectory(string path) => Directory.CreateDirectory(path, OwnerOnlyDirectory);
 
-    /// <summary>Makes renames and removals in the folder survive a power failure.</summary>
-    /// <exception cref="DiskException">The folder could not be opened or synced.</exception>
+    /// <summary>Makes renames and removals in the directory survive a power failure.</summary>
+    /// <exception cref="DiskException">The directory could not be opened or synced.</exception>
     public static void SyncDirectory(string directory)
     {
         int fd = Libc.Open(directory, Libc.OpenReadOnlyCloseOnExec);

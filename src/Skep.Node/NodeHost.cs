@@ -22,14 +22,16 @@ using Skep.Node.Upgrades;
 
 namespace Skep.Node;
 
-/// <summary>One machine's life in the cluster: it founds or joins, manages if its certificate says so, and works.</summary>
+/// <summary>
+/// Runs one node: bootstraps or joins a cluster, then runs the agent, the services, and the manager if the certificate has that role.
+/// </summary>
 public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, TimeProvider time)
 {
     private readonly ILogger _logger = logs.CreateLogger<NodeHost>();
 
-    /// <summary>Runs until it is cancelled, or until the node's programs are exchanged.</summary>
-    /// <returns>Whether the daemon is to start again, with the programs that are in its folder by then.</returns>
-    /// <exception cref="NodeStartException">It cannot run, for a reason that its user can mend.</exception>
+    /// <summary>Runs until it is canceled, or its binaries are replaced.</summary>
+    /// <returns>Whether the daemon must restart with the new binaries.</returns>
+    /// <exception cref="NodeStartException">It cannot run, for a reason that the user can fix.</exception>
     public async Task<bool> RunAsync(CancellationToken ct)
     {
         try
@@ -58,7 +60,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         var upgrade = new UpgradeDirectory(options.StateDirectory);
         await UpgradeWatch.WaitForReturnAsync(upgrade, time, ct);
 
-        // After a restart of the machine in the middle of an upgrade, nobody watches.
+        // After a reboot during an upgrade, no watchdog is running.
         UpgradeWatch.Start(options.StateDirectory, Path.Combine(AppContext.BaseDirectory, "swarmd"));
         try
         {
@@ -68,12 +70,12 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
                 unlockKey = await restore.RunAsync(ct);
             }
             var keys = new NodeKeyFile(state, time, unlockKey);
-            // Who forces a new cluster is there, and is told at once what is missing.
+            // --force-new-cluster is interactive, so report a missing key immediately instead of waiting.
             if (unlockKey is null && !options.ForceNewCluster && keys.IsLocked)
             {
                 LogLocked(_logger, options.ControlSocket);
                 upgrade.IsLocked = true;
-                ReadyNotice.Send("waits for its unlock key: swarmctl cluster unlock");
+                ReadyNotice.Send("waiting for the unlock key: swarmctl cluster unlock");
                 keys = await LockedNode.WaitAsync(
                     options.ControlSocket, options.ControlGroup, key => new NodeKeyFile(state, time, key), logs, time, ct);
                 upgrade.IsLocked = false;
@@ -130,10 +132,10 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         Task first = await Task.WhenAny(stopped.Task, agent.Restart, agent.Failure, manager.Failure, services.Failure);
         if (first.IsFaulted)
         {
-            // Fail stop: what the disk did not take must not be answered for.
-            string what = first == agent.Failure ? "agent" : first == manager.Failure ? "manager" : "node's service";
+            // Fail-stop: a write that did not reach the disk must never be acknowledged.
+            string what = first == agent.Failure ? "the agent" : first == manager.Failure ? "the manager" : "a service";
             throw new NodeStartException(
-                $"this {what} cannot go on and the node stops: {first.Exception!.InnerException!.Message}", first.Exception);
+                $"{what} failed, so the node is stopping: {first.Exception!.InnerException!.Message}", first.Exception);
         }
         LogStopping(_logger);
         return first == agent.Restart;
@@ -151,10 +153,10 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         }
         if (options.JoinAddress is null)
         {
-            NodeIdentity founder = ClusterBootstrap.Found(state, keys, time);
+            NodeIdentity created = ClusterBootstrap.Found(state, keys, time);
             keys.WriteDataKeys(DataKeys.Generate());
-            LogFounded(_logger, founder.ClusterId);
-            return founder;
+            LogBootstrapped(_logger, created.ClusterId);
+            return created;
         }
         JoinToken? token = options.JoinToken is not null && JoinToken.TryParse(options.JoinToken, out JoinToken? parsed) ? parsed : null;
         LogJoining(_logger, options.JoinAddress);
@@ -174,17 +176,17 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
     }
 
     /// <summary>
-    /// Whether the flags ask to join another cluster than the state directory's. That is said, not refused: a unit file keeps
-    /// its token for as long as the machine lives, also past a rotation of the cluster's root.
+    /// Whether the join token is for a different cluster than the state directory. That is only a warning: a unit file keeps its token for
+    /// the life of the machine, even after a root CA rotation.
     /// </summary>
     internal static bool IsForAnother(RootCa root, NodeOptions options) =>
         JoinToken.TryParse(options.JoinToken, out JoinToken? token) && !token.RootDigest.AsSpan().SequenceEqual(root.Digest);
 
     /// <summary>
-    /// Refuses wrong options before anything is made: a cluster founded by a start with a wrong flag would be gone on with by the next,
-    /// right one.
+    /// Rejects invalid options before anything is created. Otherwise the next start would continue with a cluster that was bootstrapped
+    /// with the wrong flags.
     /// </summary>
-    /// <exception cref="NodeStartException">An option is wrong, or does not go with another.</exception>
+    /// <exception cref="NodeStartException">An option is invalid, or conflicts with another.</exception>
     public static void Check(NodeOptions options)
     {
         _ = ListenAddress.Parse(options.RemoteApi, "--listen-remote-api");
@@ -198,11 +200,11 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         if (options is { JoinToken: not null, JoinAddress: null })
         {
             throw new NodeStartException(
-                "--join-token needs --join-addr: name the manager to join, for instance --join-addr 192.0.2.1:4242");
+                "--join-token needs --join-addr: specify the manager to join, for example --join-addr 192.0.2.1:4242");
         }
         if (options.JoinToken is { } token && !JoinToken.TryParse(token, out _))
         {
-            throw new NodeStartException($"{JoinToken.InvalidMessage}; --join-token takes one that swarmctl cluster inspect default shows");
+            throw new NodeStartException($"{JoinToken.InvalidMessage}; --join-token expects a token from swarmctl cluster inspect default");
         }
     }
 
@@ -223,7 +225,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new NodeStartException(
-                $"--state-dir {options.StateDirectory}: it cannot be made: {e.Message}; choose a directory that you may write", e);
+                $"--state-dir {options.StateDirectory}: cannot create the directory: {e.Message}; choose a writable location", e);
         }
     }
 
@@ -242,23 +244,23 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
     [LoggerMessage(EventId = 2001, Level = LogLevel.Information, Message = "Node {NodeId} of cluster {ClusterId} starts as {Role}")]
     private static partial void LogStarted(ILogger logger, string nodeId, string clusterId, NodeRole role);
 
-    [LoggerMessage(EventId = 2002, Level = LogLevel.Information, Message = "Founded cluster {ClusterId}")]
-    private static partial void LogFounded(ILogger logger, string clusterId);
+    [LoggerMessage(EventId = 2002, Level = LogLevel.Information, Message = "Bootstrapped cluster {ClusterId}")]
+    private static partial void LogBootstrapped(ILogger logger, string clusterId);
 
-    [LoggerMessage(EventId = 2003, Level = LogLevel.Information, Message = "Joining the cluster of {Address}")]
+    [LoggerMessage(EventId = 2003, Level = LogLevel.Information, Message = "Joining the cluster at {Address}")]
     private static partial void LogJoining(ILogger logger, string address);
 
     [LoggerMessage(
         EventId = 2005,
         Level = LogLevel.Warning,
-        Message = "{StateDirectory} belongs to cluster {ClusterId}, and --join-token is of another root: --join-addr and --join-token "
-            + "are not looked at. To join another cluster, give a --state-dir that is empty")]
+        Message = "{StateDirectory} belongs to cluster {ClusterId}, but --join-token is for a different root CA. Ignoring --join-addr and "
+            + "--join-token. To join another cluster, use an empty --state-dir")]
     private static partial void LogOtherCluster(ILogger logger, string stateDirectory, string clusterId);
 
     [LoggerMessage(
         EventId = 2006,
         Level = LogLevel.Warning,
-        Message = "This manager is locked and waits for its unlock key: give it with swarmctl --socket {ControlSocket} cluster unlock, "
+        Message = "This manager is locked and is waiting for its unlock key: run swarmctl --socket {ControlSocket} cluster unlock, "
             + "or start with --unlock-key")]
     private static partial void LogLocked(ILogger logger, string controlSocket);
 
@@ -268,10 +270,10 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
     [LoggerMessage(
         EventId = 2008,
         Level = LogLevel.Information,
-        Message = "--default-addr-pool and --default-addr-pool-mask-length count when a cluster is founded; this one keeps the pools it "
-            + "has (swarmctl cluster inspect default --format json shows them)")]
+        Message = "Ignoring --default-addr-pool and --default-addr-pool-mask-length, which apply only to a new cluster. "
+            + "To show the current pools: swarmctl cluster inspect default --format json")]
     private static partial void LogPoolsKept(ILogger logger);
 
-    [LoggerMessage(EventId = 2004, Level = LogLevel.Information, Message = "Stopping; tasks go on and are found again")]
+    [LoggerMessage(EventId = 2004, Level = LogLevel.Information, Message = "Stopping; tasks keep running and are reattached on restart")]
     private static partial void LogStopping(ILogger logger);
 }

@@ -3,17 +3,17 @@ using System.Text;
 
 namespace Skep.Node;
 
-/// <summary>Tells whoever started the daemon that it serves, in the way of systemd's <c>sd_notify</c>.</summary>
+/// <summary>Notifies the service manager that the daemon is ready, like systemd's <c>sd_notify</c>.</summary>
 public static class ReadyNotice
 {
     /// <summary>The environment variable with the path of the socket that waits for the notice.</summary>
     public const string SocketVariable = "NOTIFY_SOCKET";
 
-    /// <summary>The line that says that the daemon is ready.</summary>
+    /// <summary>The line that signals readiness.</summary>
     public const string Ready = "READY=1";
 
-    /// <summary>Sends the notice if somebody waits for it.</summary>
-    /// <param name="status">What the daemon does, for people.</param>
+    /// <summary>Sends the notification if a socket is configured.</summary>
+    /// <param name="status">The status text for users.</param>
     public static void Send(string status)
     {
         if (Environment.GetEnvironmentVariable(SocketVariable) is not { Length: > 1 } path)
@@ -24,13 +24,13 @@ public static class ReadyNotice
         try
         {
             using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
-            // A leading @ stands for the zero of a socket that is no file.
+            // A leading @ denotes an abstract socket.
             socket.Connect(new UnixDomainSocketEndPoint(path[0] == '@' ? '\0' + path[1..] : path));
             socket.Send(Encoding.UTF8.GetBytes($"{Ready}\nSTATUS={status}\n"));
         }
         catch (SocketException)
         {
-            // Nobody waits any longer.
+            // The listener is gone.
         }
     }
 }

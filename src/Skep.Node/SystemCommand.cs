@@ -2,13 +2,13 @@ using System.Diagnostics;
 
 namespace Skep.Node;
 
-/// <summary>Runs programs of the system, such as <c>systemctl</c>.</summary>
+/// <summary>Runs system commands, such as <c>systemctl</c>.</summary>
 public static class SystemCommand
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>Runs a program and returns its exit code and all that it wrote.</summary>
-    /// <exception cref="NodeStartException">The program is missing, or does not end.</exception>
+    /// <summary>Runs a command and returns its exit code and output.</summary>
+    /// <exception cref="NodeStartException">The command is missing, or times out.</exception>
     public static async Task<(int ExitCode, string Output)> TryAsync(string program, string[] arguments, CancellationToken ct)
     {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
@@ -26,13 +26,13 @@ public static class SystemCommand
         {
             process.Kill();
             throw new NodeStartException(
-                $"`{program} {string.Join(' ', arguments)}` has not ended within {Timeout.TotalMinutes:0} minutes; run it by "
-                + "hand to see why");
+                $"`{program} {string.Join(' ', arguments)}` did not finish within {Timeout.TotalMinutes:0} minutes; run it "
+                + "manually to see why");
         }
     }
 
     /// <summary>Runs a program that must succeed.</summary>
-    /// <exception cref="NodeStartException">It has failed; the message says what it wrote.</exception>
+    /// <exception cref="NodeStartException">It failed; the message contains its output.</exception>
     public static async Task RunAsync(string program, string[] arguments, CancellationToken ct)
     {
         (int exitCode, string output) = await TryAsync(program, arguments, ct);
@@ -50,7 +50,7 @@ public static class SystemCommand
         }
         catch (System.ComponentModel.Win32Exception e)
         {
-            throw new NodeStartException($"{start.FileName} cannot be run: {e.Message}", e);
+            throw new NodeStartException($"cannot run {start.FileName}: {e.Message}", e);
         }
     }
 }

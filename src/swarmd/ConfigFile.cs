@@ -9,18 +9,16 @@ using Tomlyn.Syntax;
 
 namespace Swarmd;
 
-/// <summary>
-/// Flags from a file in TOML. Its keys are the names of the flags without dashes; a flag that may be given several times takes a list.
-/// </summary>
+/// <summary>Reads flags from a TOML file. The keys are flag names without the leading dashes; a repeatable flag takes a list.</summary>
 internal static class ConfigFile
 {
     /// <summary>The largest file that is read.</summary>
     public const int MaxSizeBytes = 1024 * 1024;
 
-    private const string Example = "write a flag's name and its value, with text in quotes, as in hostname = \"node-1\"";
+    private const string Example = "expected flag = value, with strings in quotes, for example hostname = \"node-1\"";
 
-    /// <summary>Adds the flags of the file that <c>--config</c> names to the arguments, except those that the arguments have.</summary>
-    /// <exception cref="NodeStartException">The file cannot be read, or says what no flag takes.</exception>
+    /// <summary>Adds the flags from the <c>--config</c> file to the arguments. Command-line flags take precedence.</summary>
+    /// <exception cref="NodeStartException">The file cannot be read, or is invalid.</exception>
     public static ParseResult Parse(RootCommand root, string[] args)
     {
         var settings = new ParserConfiguration { ResponseFileTokenReplacer = null };
@@ -38,11 +36,11 @@ internal static class ConfigFile
     {
         if (Directory.Exists(path))
         {
-            throw new NodeStartException($"--config {path}: it is a folder; name a file");
+            throw new NodeStartException($"--config {path}: is a directory; specify a file");
         }
         try
         {
-            // The length is not asked for: a pipe has none.
+            // Do not query the length: a pipe has none.
             using FileStream file = File.OpenRead(path);
             byte[] content = new byte[MaxSizeBytes + 1];
             int size = file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
@@ -56,11 +54,11 @@ internal static class ConfigFile
         }
         catch (DecoderFallbackException)
         {
-            throw new NodeStartException($"--config {path}: the file is no text in UTF-8; save it as such");
+            throw new NodeStartException($"--config {path}: the file is not valid UTF-8; save it with that encoding");
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or ArgumentException)
         {
-            throw new NodeStartException($"--config {path}: there is no such file");
+            throw new NodeStartException($"--config {path}: no such file");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -74,14 +72,14 @@ internal static class ConfigFile
         DocumentSyntax file = SyntaxParser.Parse(text, path, validate: false);
         if (file.HasErrors)
         {
-            throw new NodeStartException($"{path}:{file.Diagnostics[0].Span.Start.Line + 1}: this cannot be understood; {Example}");
+            throw new NodeStartException($"{path}:{file.Diagnostics[0].Span.Start.Line + 1}: invalid TOML; {Example}");
         }
         if (file.Tables.FirstOrDefault() is { } section)
         {
-            throw new NodeStartException($"{path}:{LineOf(section)}: there are no sections here; {Example}");
+            throw new NodeStartException($"{path}:{LineOf(section)}: sections are not supported; {Example}");
         }
         Dictionary<string, Option> options = OptionsOf(given);
-        var seen = new Dictionary<string, int>();
+        var seen = new Dictionary<Option, int>();
         var flags = new List<string>();
         foreach (KeyValueSyntax pair in file.KeyValues)
         {
@@ -90,17 +88,17 @@ internal static class ConfigFile
             if (!options.TryGetValue(key, out Option? option))
             {
                 string nearest = options.Keys.MinBy(known => EditDistance.Of(key, known))!;
-                throw new NodeStartException($"{path}:{line}: there is no flag \"{key}\"; the nearest is \"{nearest}\"");
+                throw new NodeStartException($"{path}:{line}: unknown flag \"{key}\"; did you mean \"{nearest}\"?");
             }
-            if (!seen.TryAdd(key, line))
+            if (!seen.TryAdd(option, line))
             {
-                throw new NodeStartException($"{path}:{line}: \"{key}\" is given in line {seen[key]} already; leave one of them out");
+                throw new NodeStartException($"{path}:{line}: \"{key}\" is already set in line {seen[option]}; remove one of them");
             }
             List<string> values = ValuesOf(pair.Value!, option)
-                ?? throw new NodeStartException($"{path}:{line}: \"{key}\" takes {Expected(option)}");
+                ?? throw new NodeStartException($"{path}:{line}: \"{key}\" expects {Expected(option)}");
             if (given.GetResult(option) is null or { Implicit: true })
             {
-                // With "=", a value that begins with a dash is no flag; an empty one is taken only without it.
+                // With "=", a value that starts with a dash is not parsed as a flag. An empty value only works without it.
                 flags.AddRange(values.SelectMany(value => value.Length > 0 ? [$"{option.Name}={value}"] : new[] { option.Name, "" }));
             }
         }
@@ -114,16 +112,21 @@ internal static class ConfigFile
         return command.Options.Concat(given.RootCommandResult.Command.Options.Where(static o => o.Recursive))
             .Distinct()
             .Where(static o => o is not HelpOption && o != DaemonFlags.Config && o != DaemonFlags.ShowVersion)
-            .ToDictionary(static o => o.Name.TrimStart('-'));
+            .SelectMany(KeysOf, static (option, key) => (key, option))
+            .ToDictionary();
     }
 
-    /// <summary>The name that a line gives a value.</summary>
+    /// <summary>The keys that set a flag: its name and its long aliases.</summary>
+    public static IEnumerable<string> KeysOf(Option flag) =>
+        flag.Aliases.Prepend(flag.Name).Where(static name => name is ['-', '-', ..]).Select(static name => name[2..]);
+
+    /// <summary>The key of a line.</summary>
     public static string KeyOf(KeyValueSyntax pair) => KeyOf(pair.Key!);
 
     private static string KeyOf(KeySyntax key) => string.Join('.', key.DotKeys.Select(static dotted => dotted.Key).Prepend(key.Key).Select(
         static part => part is StringValueSyntax quoted ? quoted.Value : part!.ToString().Trim()));
 
-    /// <summary>The flag's values as text, one for each time it is given; null where it does not take what the file says.</summary>
+    /// <summary>The flag's values as strings, one per occurrence; null if the value has the wrong type.</summary>
     public static List<string>? ValuesOf(ValueSyntax value, Option option)
     {
         if (value is ArraySyntax list)
@@ -138,16 +141,16 @@ internal static class ConfigFile
     {
         (BooleanValueSyntax flag, true) => flag.Value ? "true" : "false",
         (StringValueSyntax text, false) => text.Value,
-        // A port is a whole address to some flags.
+        // Some address flags accept a port alone.
         (IntegerValueSyntax number, false) => number.Value.ToString(CultureInfo.InvariantCulture),
         _ => null,
     };
 
     private static string Expected(Option option) =>
         option.ValueType == typeof(bool) ? "true or false, without quotes"
-        : TakesSeveral(option) ? "text in quotes, or a list of such: [\"…\", \"…\"]"
+        : TakesSeveral(option) ? "a quoted string or a list of them: [\"…\", \"…\"]"
         : option.HelpName == "uint" ? "one whole number"
-        : "one text in quotes";
+        : "one quoted string";
 
     private static bool TakesSeveral(Option option) => option.Arity.MaximumNumberOfValues > 1;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using System.Reflection;
 using Microsoft.Extensions.Logging;
 using Skep.Linux;
@@ -10,7 +11,7 @@ using static Swarmd.DaemonFlags;
 
 namespace Swarmd;
 
-/// <summary>The daemon's command line: flags in, a node run until it is told to stop.</summary>
+/// <summary>The daemon's command line: parses the flags and runs a node until it is stopped.</summary>
 internal static class DaemonCommand
 {
     /// <summary>What swarmd returns when it could not start or had to stop.</summary>
@@ -20,7 +21,7 @@ internal static class DaemonCommand
         typeof(DaemonCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0]
         ?? "";
 
-    public static async Task<int> RunAsync(string[] args)
+    public static async Task<int> RunAsync(string[] args, TextWriter output)
     {
         RootCommand root = Make();
         ParseResult parsed;
@@ -32,9 +33,15 @@ internal static class DaemonCommand
         {
             return Fail(e.Message);
         }
+        Command command = parsed.CommandResult.Command;
+        if (parsed.Action is HelpAction)
+        {
+            await output.WriteAsync(HelpText.Of(command, "swarmd", Console.IsOutputRedirected ? int.MaxValue : Console.WindowWidth));
+            return 0;
+        }
         if (parsed.Errors.Count > 0)
         {
-            return Fail(parsed.Errors[0].Message + "\nRun 'swarmd --help' for usage.");
+            return Fail($"{parsed.Errors[0].Message}\nRun '{HelpText.PathOf(command, "swarmd")} --help' for usage.");
         }
         return await parsed.InvokeAsync(new InvocationConfiguration
         {
@@ -46,18 +53,23 @@ internal static class DaemonCommand
     /// <summary>The command with its flags and subcommands.</summary>
     internal static RootCommand Make()
     {
-        var root = new RootCommand("Run a swarm control process");
-        root.Options.Remove(root.Options.OfType<VersionOption>().Single());
-        foreach (Option option in All)
+        RootCommand root = new RootCommand(
+            "Run a node of a Skep cluster. Without --join-addr, it bootstraps a new cluster or continues the one in its state directory")
         {
-            root.Options.Add(option);
-        }
+            ShowVersion, LogLevelName, Config,
+        }.WithNodeFlags().Examples(
+            "# Start the first manager, with the web console on 127.0.0.1:8080",
+            "swarmd --console 8080",
+            "# Join a cluster; swarmctl cluster inspect default shows the tokens",
+            "swarmd --join-addr 192.0.2.1:4242 --join-token SWMTKN-1-...",
+            "# Run without root, and serve Kafka and ZooKeeper clients on the loopback",
+            "swarmd -d ./state --listen-control-api ./swarm.sock --streams 9092 --coordination 2181");
+        root.Options.Remove(root.Options.OfType<VersionOption>().Single());
         root.SetAction(RunAsync);
         root.Subcommands.Add(DataPlaneCommand.Make(RunAsync));
         root.Subcommands.Add(InstallCommand.Make(ReportAsync));
         root.Subcommands.Add(UninstallCommand.Make(ReportAsync));
-        root.Subcommands.Add(PreflightCommand.Make(
-            static parsed => Unsupported(parsed) is { } unsupported ? throw new NodeStartException(unsupported) : Options(parsed)));
+        root.Subcommands.Add(PreflightCommand.Make(SupportedOptions));
         root.Subcommands.Add(CompletionCommand.Make("swarmd"));
         root.Subcommands.Add(ManualCommand.Make(new Manual("swarmd", 8, Version), Make));
         return root;
@@ -70,19 +82,17 @@ internal static class DaemonCommand
             Console.WriteLine($"swarmd skep {Version}");
             return 0;
         }
-        if (Unsupported(parsed) is { } unsupported)
-        {
-            return Fail(unsupported);
-        }
         bool again = false;
         int exitCode = await RunAsync(
-            parsed, async (logs, stop) => again = await new NodeHost(Options(parsed), logs, TimeProvider.System).RunAsync(stop), ct);
+            parsed,
+            async (logs, stop) => again = await new NodeHost(SupportedOptions(parsed), logs, TimeProvider.System).RunAsync(stop),
+            ct);
         return again
-            ? Fail(OwnProcess.GoOnAs(Path.Combine(AppContext.BaseDirectory, "swarmd"), Environment.GetCommandLineArgs()[1..]))
+            ? Fail(OwnProcess.Exec(Path.Combine(AppContext.BaseDirectory, "swarmd"), Environment.GetCommandLineArgs()[1..]))
             : exitCode;
     }
 
-    // For commands that do something and end.
+    // For one-shot commands.
     private static async Task<int> ReportAsync(Func<CancellationToken, Task> run, CancellationToken ct)
     {
         try
@@ -106,9 +116,9 @@ internal static class DaemonCommand
         using ILoggerFactory logs = LoggerFactory.Create(logging => logging
             .SetMinimumLevel(level)
             .AddFilter("Microsoft", level > LogLevel.Warning ? level : LogLevel.Warning)
-            // A listener that cannot be had is told in one line, by the error the command ends with.
+            // A failure to bind is already reported by the command's final error.
             .AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None)
-            // It tells of every call that is handed on; what goes wrong there the caller is told.
+            // YARP logs every forwarded call, and the caller already receives the errors.
             .AddFilter("Yarp", LogLevel.None)
             .AddFilter("Grpc", level > LogLevel.Error ? level : LogLevel.Error)
             .AddSimpleConsole(console =>
@@ -166,12 +176,11 @@ internal static class DaemonCommand
 
     private static string? FullPath(string? path) => path is null ? null : Path.GetFullPath(path);
 
-    private static string? Unsupported(ParseResult parsed) =>
-        parsed.GetResult(ExternalCa) is not null
-            ? "--external-ca: this version signs certificates only with the cluster's own root CA; leave the flag out"
-        : parsed.GetResult(ListenDebug) is not null
-        ? "--listen-debug: swarmd has no Go runtime to debug; use dotnet-trace and dotnet-counters on the process"
-        : null;
+    private static NodeOptions SupportedOptions(ParseResult parsed)
+    {
+        RejectUnsupported(parsed);
+        return Options(parsed);
+    }
 
     private static LogLevel? Level(string name) => name.ToLowerInvariant() switch
     {

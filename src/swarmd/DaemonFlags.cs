@@ -1,62 +1,77 @@
 using System.CommandLine;
 using System.Globalization;
+using Skep.CommandLine;
+using Skep.Node;
 using Skep.Node.Services;
 using static Skep.Node.Flag;
 
 namespace Swarmd;
 
-/// <summary>The daemon's flags: first SwarmKit's, then Skep's own, then those of the services, which declare them themselves.</summary>
+/// <summary>The daemon's flags, except for those of the services, which declare their own.</summary>
 internal static class DaemonFlags
 {
     /// <summary>Where swarmctl looks for the control socket.</summary>
-    public const string UsualControlSocket = "/var/run/swarmd.sock";
+    public const string DefaultControlSocket = "/var/run/swarmd.sock";
 
+    public static readonly Option<string> StateDir = FilePath("--state-dir", "State directory", "/var/lib/swarmd", "-d");
+    public static readonly Option<string> Hostname = Text("--hostname", "Override reported agent hostname");
+    public static readonly Option<string> ListenControlApi = FilePath(
+        "--listen-control-api", "Listen socket for control API", DefaultControlSocket);
+    public static readonly Option<string> ControlApiGroup = Text(
+        "--control-api-group", "System group that may also use the control socket. Its members have full control of the cluster");
+    public static readonly Option<string> ListenRemoteApi = Text("--listen-remote-api", "Listen address for remote API", "0.0.0.0:4242");
     public static readonly Option<string> AdvertiseRemoteApi = Text("--advertise-remote-api", "Advertise address for remote API");
-    public static readonly Option<bool> Autolock = new("--autolock")
+    public static readonly Option<string[]> IgnoreCheck = new("--ignore-check")
     {
-        Description = "Require an unlock key in order to start a manager once it's been stopped",
+        Description = "Skip a preflight check, by the name that swarmd preflight shows (repeatable)",
+        HelpName = "string",
     };
+
+    public static readonly Option<string> JoinAddr = Text("--join-addr", "Join cluster with a node at this address");
+    public static readonly Option<string> JoinToken = Text("--join-token", "Specifies the secret token required to join the cluster");
+    public static readonly Option<bool> Autolock = Switch(
+        "--autolock", "Require an unlock key in order to start a manager once it's been stopped");
+    public static readonly Option<string> UnlockKey = Text("--unlock-key", "Unlock this manager using this key");
     public static readonly Option<string[]> DefaultAddrPool = new("--default-addr-pool")
     {
-        Description = "IPv4 network, such as 10.20.0.0/16, from which a new cluster's networks take their subnets; can be given several "
-            + "times (default 10.0.0.0/8)",
+        Description = "IPv4 pool for the subnets of a new cluster's networks, such as 10.20.0.0/16; repeatable (default 10.0.0.0/8)",
         HelpName = "ipNet",
     };
     public static readonly Option<int?> DefaultAddrPoolMaskLength = Count(
-        "--default-addr-pool-mask-length", "Prefix length of those subnets (default 24)");
-    public static readonly Option<uint> ElectionTick = Ticks(
-        "--election-tick",
-        "Defines the amount of ticks (in seconds) needed without a Leader to trigger a new election; accepted for compatibility and not "
-        + "used: a follower of Skep starts an election after half a second to a second without a leader",
-        10);
+        "--default-addr-pool-mask-length", "Prefix length of the subnets allocated from the pools (default 24)");
+
     public static readonly Option<string> EngineAddr = Text(
         "--engine-addr", "Address of engine instance of agent.", "unix:///var/run/docker.sock");
-    public static readonly Option<string> ExternalCa = Text("--external-ca", "Specifications of one or more certificate signing endpoints");
-    public static readonly Option<bool> ForceNewCluster = new("--force-new-cluster")
-    {
-        Description =
-            "Force the creation of a new cluster from data directory: this manager becomes the only one, and the other managers are "
-            + "removed from the cluster",
-    };
+    public static readonly Option<bool> AllowRootTasks = Switch("--allow-root-tasks", "Allow process tasks to run as root on this node");
     public static readonly Option<string> GenericNodeResources = Text(
         "--generic-node-resources", "user defined resources (e.g. fpga=2,gpu=UUID1,gpu=UUID2,gpu=UUID3)");
-    public static readonly Option<uint> HeartbeatTick = Ticks(
-        "--heartbeat-tick",
-        "Defines the heartbeat interval (in seconds) for raft member health-check; accepted for compatibility and not used: a leader of "
-        + "Skep sends several heartbeats a second",
-        1);
-    public static readonly Option<string> Hostname = Text("--hostname", "Override reported agent hostname");
-    public static readonly Option<string> JoinAddr = Text("--join-addr", "Join cluster with a node at this address");
-    public static readonly Option<string> JoinToken = Text("--join-token", "Specifies the secret token required to join the cluster");
-    public static readonly Option<string> ListenControlApi = FilePath(
-        "--listen-control-api", "Listen socket for control API", UsualControlSocket);
-    public static readonly Option<string> ListenDebug = Text("--listen-debug", "Bind the Go debug server on the provided address");
+    public static readonly Option<string> DataPlaneSocket = FilePath(
+        "--dataplane-socket", "Socket of this machine's data plane, whose status the node reports", DataPlaneCommand.DefaultSocket);
+
     public static readonly Option<string> ListenMetrics = Text("--listen-metrics", "Listen address for metrics");
     public static readonly Option<string> OtlpEndpoint = Text(
-        "--otlp-endpoint", "URL of an OpenTelemetry collector to send metrics to, by OTLP over HTTP, such as http://127.0.0.1:4318");
-    public static readonly Option<string> DataPlaneSocket = FilePath(
-        "--dataplane-socket", "Socket of this machine's data plane, whose state the node reports", DataPlaneCommand.UsualSocket);
-    public static readonly Option<string> ListenRemoteApi = Text("--listen-remote-api", "Listen address for remote API", "0.0.0.0:4242");
+        "--otlp-endpoint", "Send metrics to this OpenTelemetry collector by OTLP over HTTP, such as http://127.0.0.1:4318");
+
+    public static readonly Option<bool> ForceNewCluster = Switch(
+        "--force-new-cluster",
+        "Force the creation of a new cluster from data directory: this manager becomes the only one, and the others are removed");
+    public static readonly Option<string> Restore = Text(
+        "--restore", "Bootstrap a single-manager cluster from a file written by swarmctl cluster backup. Needs an empty state directory");
+    public static readonly Option<string> RestorePassphraseFile = Text(
+        "--restore-passphrase-file", "File with the backup's passphrase. For a backup encrypted with the unlock key, use --unlock-key");
+    public static readonly Option<bool> RestoreAsNew = Switch(
+        "--restore-as-new", "Restore as a new cluster, with a new ID, root CA and join tokens, and no nodes");
+
+    public static readonly Option<uint> ElectionTick = Ticks(
+        "--election-tick", "Ignored: a follower starts an election after 0.5 to 1 s without a leader", 10);
+    public static readonly Option<uint> HeartbeatTick = Ticks(
+        "--heartbeat-tick", "Ignored: the leader sends several heartbeats per second", 1);
+
+    // SwarmKit's flags that Skep does not support. They are parsed only to give a clear error.
+    public static readonly Option<string> ExternalCa = new("--external-ca") { Hidden = true };
+    public static readonly Option<string> ListenDebug = new("--listen-debug") { Hidden = true };
+
+    public static readonly Option<bool> ShowVersion = Switch("--version", "Display the version and exit", "-v");
     public static readonly Option<string> LogLevelName = new("--log-level", "-l")
     {
         Description = "Log level (options \"debug\", \"info\", \"warn\", \"error\", \"fatal\", \"panic\")",
@@ -64,55 +79,43 @@ internal static class DaemonFlags
         DefaultValueFactory = _ => "info",
         Recursive = true,
     };
-    public static readonly Option<string> StateDir = FilePath("--state-dir", "State directory", "/var/lib/swarmd", "-d");
-    public static readonly Option<string> UnlockKey = Text("--unlock-key", "Unlock this manager using this key");
-    public static readonly Option<bool> ShowVersion = new("--version", "-v") { Description = "Display the version and exit" };
     public static readonly Option<string> Config = new("--config")
     {
-        Description = "File in TOML that holds flags, as in hostname = \"node-1\"; those on the command line count before it",
+        Description = "TOML file with flags, such as hostname = \"node-1\"; command-line flags override it",
         HelpName = "string",
         Recursive = true,
     };
-    public static readonly Option<string> Restore = Text(
-        "--restore",
-        "Create a cluster with only this manager from a backup that swarmctl cluster backup wrote; the state directory must be empty");
-    public static readonly Option<string> RestorePassphraseFile = Text(
-        "--restore-passphrase-file",
-        "File with the passphrase that the backup is encrypted with; if it is encrypted with the unlock key, give --unlock-key instead");
-    public static readonly Option<bool> RestoreAsNew = new("--restore-as-new")
-    {
-        Description = "Restore as a new cluster, with a new id, a new root CA, new join tokens and no nodes",
-    };
-    public static readonly Option<string> ControlApiGroup = Text(
-        "--control-api-group", "Group of this machine whose members may use the control API, too; they command the cluster");
-    public static readonly Option<bool> AllowRootTasks = new("--allow-root-tasks")
-    {
-        Description = "Let process tasks run as root on this node",
-    };
-    public static readonly Option<string[]> IgnoreCheck = new("--ignore-check")
-    {
-        Description = "A check of the machine to leave out, by the name that swarmd preflight shows; can be given several times",
-        HelpName = "string",
-    };
 
-    public static IEnumerable<Option> All =>
+    /// <summary>The flags that a configuration file can set.</summary>
+    public static IEnumerable<Option> All => [.. Groups.SelectMany(static group => group.Flags), LogLevelName];
+
+    private static IEnumerable<(string Title, IReadOnlyList<Option> Flags)> Groups =>
     [
-        AdvertiseRemoteApi,
-        Autolock,
-        DefaultAddrPool,
-        DefaultAddrPoolMaskLength,
-        ElectionTick,
-        EngineAddr,
-        ExternalCa,
-        ForceNewCluster,
-        GenericNodeResources,
-        HeartbeatTick,
-        Hostname,
-        JoinAddr, JoinToken, ListenControlApi, ListenDebug, ListenMetrics, ListenRemoteApi, LogLevelName, StateDir, UnlockKey, ShowVersion,
-        Config, ControlApiGroup, AllowRootTasks, IgnoreCheck, Restore, RestorePassphraseFile, RestoreAsNew,
-        OtlpEndpoint, DataPlaneSocket,
-        .. NodeServices.FlagGroups.SelectMany(static group => group.Flags),
+        ("Node", [StateDir, Hostname, ListenControlApi, ControlApiGroup, ListenRemoteApi, AdvertiseRemoteApi, IgnoreCheck]),
+        ("Cluster", [JoinAddr, JoinToken, Autolock, UnlockKey, DefaultAddrPool, DefaultAddrPoolMaskLength]),
+        ("Runtime", [EngineAddr, AllowRootTasks, GenericNodeResources, DataPlaneSocket]),
+        .. NodeServices.FlagGroups,
+        ("Metrics", [ListenMetrics, OtlpEndpoint]),
+        ("Recovery", [ForceNewCluster, Restore, RestorePassphraseFile, RestoreAsNew]),
+        ("SwarmKit Compatibility", [ElectionTick, HeartbeatTick, ExternalCa, ListenDebug]),
     ];
+
+    /// <summary>Adds the flags that configure a node, under their headings.</summary>
+    public static T WithNodeFlags<T>(this T command)
+        where T : Command => Groups.Aggregate(command, static (c, group) => c.FlagGroup($"{group.Title} Flags", group.Flags));
+
+    /// <exception cref="NodeStartException">One of SwarmKit's flags is set that Skep does not support.</exception>
+    public static void RejectUnsupported(ParseResult parsed)
+    {
+        if (parsed.GetResult(ExternalCa) is not null)
+        {
+            throw new NodeStartException("--external-ca is not supported: the cluster's root CA signs all certificates; remove the flag");
+        }
+        if (parsed.GetResult(ListenDebug) is not null)
+        {
+            throw new NodeStartException("--listen-debug is not supported: swarmd has no Go runtime; use dotnet-trace and dotnet-counters");
+        }
+    }
 
     private static Option<uint> Ticks(string name, string description, uint value) => new(name)
     {

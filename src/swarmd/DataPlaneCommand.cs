@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using Skep.CommandLine;
 using Skep.DataPlane.Balancing.Flows;
 using Skep.DataPlane.Engine;
 using Skep.Node;
@@ -8,52 +9,52 @@ using Skep.Node.DataPlane;
 
 namespace Swarmd;
 
-/// <summary><c>swarmd dataplane</c>: flags in, a data plane run until it is told to stop.</summary>
+/// <summary><c>swarmd dataplane</c>: runs a data plane until it is stopped.</summary>
 internal static class DataPlaneCommand
 {
-    public const string UsualSocket = "/var/run/swarmd-dataplane.sock";
-    private const string UsualStateDirectory = "/var/lib/swarmd-dataplane";
+    public const string DefaultSocket = "/var/run/swarmd-dataplane.sock";
+    private const string DefaultStateDirectory = "/var/lib/swarmd-dataplane";
 
-    private static readonly Option<string> Socket = Flag.Text("--socket", "Listen socket of the data plane", UsualSocket);
+    private static readonly Option<string> Socket = Flag.Text("--socket", "Listen socket of the data plane", DefaultSocket);
     private static readonly Option<string> StateDir = Flag.Text(
         "--state-dir",
-        $"Folder to keep the applied table in for the next start (default {UsualStateDirectory}, or with another --socket "
-        + "that name and .state)");
+        $"Directory in which the applied table is saved (default {DefaultStateDirectory}, or SOCKET.state with another --socket)");
     private static readonly Option<string[]> Port = new("--port")
     {
         Description =
-            "A port, as driver:device with options: afpacket:eth1,address=192.0.2.1/24,gateway=192.0.2.254,tap=skep0; repeat "
-            + "the flag for each port",
+            "Network port as driver:device with options, such as afpacket:eth1,address=192.0.2.1/24,gateway=192.0.2.254,tap=skep0 "
+            + "(repeatable)",
         HelpName = "string",
     };
     private static readonly Option<string> Table = Flag.Text(
         "--table",
-        "File with the table to start with, as JSON, in the form that swarmctl dataplane apply reads; a table applied later takes "
-        + "precedence over it until the file changes");
+        "JSON file with the initial table, in the format of swarmctl dataplane apply. A table applied later takes "
+        + "precedence until the file changes");
     private static readonly Option<string> Wait = Flag.Text(
-        "--wait", "What a worker does while no packets arrive: sleep, yield or busy", "sleep");
+        "--wait", "How an idle worker waits for packets: sleep, yield or busy", "sleep", "--idle-strategy");
     private static readonly Option<int?> Workers = Flag.Count(
-        "--workers", "Number of workers, each with a thread and with a queue at every port (default 1)");
+        "--workers", "Number of worker threads, each with one queue per port (default 1)");
     private static readonly Option<string> Cores = Flag.Text(
-        "--cores", "CPU cores to pin the workers to, one for each worker, such as 0,1");
+        "--cores", "CPU cores to pin the workers to, one per worker, such as 0,1");
     private static readonly Option<int?> Flows = Flag.Count(
-        "--flows", "Maximum number of flows that a worker remembers, 64 bytes each; plan for twice as many as you expect (default 262144)");
+        "--flows", "Maximum number of tracked flows per worker, 64 bytes each; use twice the expected number (default 262144)");
     private static readonly Option<int?> Buffers = Flag.Count(
         "--buffers",
-        "Number of packet buffers of a worker for all its ports, 2 KiB each; the ports' rings always hold some of them (default 8192)");
+        "Number of packet buffers per worker, shared by its ports, 2 KiB each; the ports' rings always hold some of them (default 8192)");
     private static readonly Option<string> User = Flag.Text(
         "--user", "User to switch to once the ports are open, by name or as uid:gid; root to stay root", "nobody");
     private static readonly Option<string> ListenMetrics = Flag.Text(
-        "--listen-metrics", "Listen address for metrics, on the loopback");
+        "--listen-metrics", "Loopback address on which to serve Prometheus metrics");
 
-    private const int UsualBuffers = 8_192;
+    private const int DefaultBuffers = 8_192;
 
     public static Command Make(Func<ParseResult, Func<ILoggerFactory, CancellationToken, Task>, CancellationToken, Task<int>> run)
     {
-        var command = new Command("dataplane", "Run the data plane, an L4 load balancer with network ports of its own")
+        var command = new Command("dataplane", "Run the data plane, an L4 load balancer on dedicated network ports")
         {
             Socket, StateDir, Port, Table, Workers, Cores, Wait, Flows, Buffers, User, ListenMetrics,
         };
+        command.Examples("sudo swarmd dataplane --port afpacket:eth1,address=192.0.2.1/24,tap=skep0 --table table.json");
         command.SetAction(
             (parsed, ct) => run(parsed, (logs, stop) => new DataPlaneHost(Options(parsed), logs, TimeProvider.System).RunAsync(stop), ct));
         return command;
@@ -65,7 +66,7 @@ internal static class DataPlaneCommand
         if (ports.Length == 0)
         {
             throw new NodeStartException(
-                "a data plane needs a port: give one with --port, for instance --port afpacket:eth1,address=192.0.2.1/24,tap=skep0");
+                "a data plane needs a port: specify one with --port, for example --port afpacket:eth1,address=192.0.2.1/24,tap=skep0");
         }
         string socket = Path.GetFullPath(parsed.GetValue(Socket)!);
         try
@@ -74,7 +75,7 @@ internal static class DataPlaneCommand
             {
                 Socket = socket,
                 StateDirectory = Path.GetFullPath(
-                    parsed.GetValue(StateDir) ?? (socket == UsualSocket ? UsualStateDirectory : socket + ".state")),
+                    parsed.GetValue(StateDir) ?? (socket == DefaultSocket ? DefaultStateDirectory : socket + ".state")),
                 Engine = new DataPlaneOptions
                 {
                     Ports = [.. ports.Select(PortSpec.Parse)],
@@ -89,7 +90,7 @@ internal static class DataPlaneCommand
                     },
                     Workers = parsed.GetValue(Workers) ?? 1,
                     Cores = parsed.GetValue(Cores) is { } cores ? [.. cores.Split(',').Select(c => Core(c, cores))] : [],
-                    Buffers = parsed.GetValue(Buffers) is { } buffers ? CheckedBuffers(buffers) : UsualBuffers,
+                    Buffers = parsed.GetValue(Buffers) is { } buffers ? CheckedBuffers(buffers) : DefaultBuffers,
                     Flows = parsed.GetValue(Flows) is { } flows ? new FlowLimits { Capacity = CheckedFlows(flows) } : new FlowLimits(),
                 },
                 TableFile = parsed.GetValue(Table),
@@ -105,7 +106,7 @@ internal static class DataPlaneCommand
 
     private static int Core(string text, string all) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int core)
         ? core
-        : throw new NodeStartException($"invalid argument \"{all}\" for --cores: expected numbers of cores, as in 0,1");
+        : throw new NodeStartException($"invalid argument \"{all}\" for --cores: expected core numbers, for example 0,1");
 
     private static int CheckedBuffers(int buffers) => buffers is >= 1_024 and <= 1 << 22
         ? buffers

@@ -2,17 +2,18 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Skep.CommandLine;
 using Skep.Node;
 using Skep.Node.Preflight;
 
 namespace Swarmd;
 
-/// <summary><c>swarmd preflight</c>: says whether the daemon can run on this machine with the flags that are given.</summary>
+/// <summary><c>swarmd preflight</c>: checks whether the daemon can run on this machine with the given flags.</summary>
 internal static class PreflightCommand
 {
     private const int ErrorsExitCode = 1;
 
-    private static readonly Option<string> Format = Flag.Text("--format", "How the results are written: text or json", "text");
+    private static readonly Option<string> Format = Flag.Text("--format", "Output format: text or json", "text");
 
     /// <param name="read">Reads the daemon's flags.</param>
     public static Command Make(Func<ParseResult, NodeOptions> read)
@@ -23,10 +24,8 @@ internal static class PreflightCommand
         {
             Format,
         };
-        foreach (Option flag in DaemonFlags.All.Where(static flag => !flag.Recursive && flag != DaemonFlags.ShowVersion))
-        {
-            command.Options.Add(flag);
-        }
+        command.WithNodeFlags().Examples(
+            "swarmd preflight", "swarmd preflight --join-addr 192.0.2.1:4242 --join-token SWMTKN-1-... --format json");
         command.SetAction(async (parsed, ct) =>
         {
             try
@@ -55,7 +54,7 @@ internal static class PreflightCommand
     internal static string ToJson(IReadOnlyList<CheckResult> results)
     {
         using var text = new MemoryStream();
-        // People read it, too: quotes and ellipses stay as they are.
+        // Users also read it, so quotes and ellipses are not escaped.
         var how = new JsonWriterOptions { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
         using (var json = new Utf8JsonWriter(text, how))
         {

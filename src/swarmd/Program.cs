@@ -6,4 +6,4 @@ using Swarmd;
 OwnArguments.HideValues(args, "--join-token", "--unlock-key");
 return args is [UpgradeWatch.Command, .. var watched]
     ? await UpgradeWatch.RunAsync(watched)
-    : await DaemonCommand.RunAsync(args);
+    : await DaemonCommand.RunAsync(args, Console.Out);

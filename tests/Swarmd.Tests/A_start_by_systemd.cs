@@ -24,7 +24,7 @@ public sealed class A_start_by_systemd
         NodeStartException error = await Assert.ThrowsAsync<NodeStartException>(() => StartAsync(unit));
 
         Assert.StartsWith(
-            "swarmd does not start, and its service stays disabled. It said last:\nthis attempt\n",
+            "swarmd failed to start, and its service stays disabled. Its last log lines:\nthis attempt\n",
             error.Message,
             StringComparison.Ordinal);
         Assert.Equal(("inactive", false), (unit.State, unit.IsEnabled));

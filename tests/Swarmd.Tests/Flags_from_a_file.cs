@@ -57,19 +57,19 @@ public sealed class Flags_from_a_file : IDisposable
         Assert.Equal(expected, Parse($"hostname = '{value}'").GetValue(DaemonFlags.Hostname));
 
     [Theory]
-    [InlineData("\nstate_dir = \"/a\"", ":2: there is no flag \"state_dir\"; the nearest is \"state-dir\"")]
-    [InlineData("config = \"other\"", "there is no flag \"config\"")]
-    [InlineData("hostname = \"a\"\nhostname = \"b\"", ":2: \"hostname\" is given in line 1 already")]
-    [InlineData("autolock = \"true\"", ":1: \"autolock\" takes true or false, without quotes")]
-    [InlineData("hostname = true", ":1: \"hostname\" takes one text in quotes")]
-    [InlineData("hostname = [\"a\", \"b\"]", "takes one text in quotes")]
-    [InlineData("default-addr-pool = [\"10.20.0.0/16\", true]", "takes text in quotes, or a list of such")]
-    [InlineData("election-tick = 1.5", ":1: \"election-tick\" takes one whole number")]
+    [InlineData("\nstate_dir = \"/a\"", ":2: unknown flag \"state_dir\"; did you mean \"state-dir\"?")]
+    [InlineData("config = \"other\"", "unknown flag \"config\"")]
+    [InlineData("hostname = \"a\"\nhostname = \"b\"", ":2: \"hostname\" is already set in line 1")]
+    [InlineData("autolock = \"true\"", ":1: \"autolock\" expects true or false, without quotes")]
+    [InlineData("hostname = true", ":1: \"hostname\" expects one quoted string")]
+    [InlineData("hostname = [\"a\", \"b\"]", "expects one quoted string")]
+    [InlineData("default-addr-pool = [\"10.20.0.0/16\", true]", "expects a quoted string or a list of them")]
+    [InlineData("election-tick = 1.5", ":1: \"election-tick\" expects one whole number")]
     [InlineData("election-tick = -1", "invalid argument \"-1\" for --election-tick: expected a whole number of seconds")]
-    [InlineData("[node]\nhostname = \"a\"", ":1: there are no sections here")]
-    [InlineData("node.hostname = \"a\"", "there is no flag \"node.hostname\"; the nearest is \"hostname\"")]
-    [InlineData("autolock = true\njoin-token = SWMTKN-1-secret", ":2: this cannot be understood; write a flag's name and its value")]
-    public void Are_refused_with_the_line_and_the_way_to_mend_it(string text, string expected)
+    [InlineData("[node]\nhostname = \"a\"", ":1: sections are not supported")]
+    [InlineData("node.hostname = \"a\"", "unknown flag \"node.hostname\"; did you mean \"hostname\"?")]
+    [InlineData("autolock = true\njoin-token = SWMTKN-1-secret", ":2: invalid TOML; expected flag = value")]
+    public void Are_refused_with_the_line_and_the_fix(string text, string expected)
     {
         string message = Assert.Throws<NodeStartException>(() => Parse(text)).Message;
 
@@ -79,14 +79,23 @@ public sealed class Flags_from_a_file : IDisposable
     }
 
     [Fact]
+    public void May_use_an_alias_instead_of_the_name()
+    {
+        Assert.True(Parse("streams-require-auth = true").GetValue<bool>("--streams-login"));
+        Assert.Contains(
+            "is already set in line 1",
+            Assert.Throws<NodeStartException>(() => Parse("streams-login = true\nstreams-require-auth = false")).Message);
+    }
+
+    [Fact]
     public void Need_a_file_that_can_be_read()
     {
-        Assert.Contains("there is no such file", Refusal(File), StringComparison.Ordinal);
-        Assert.Contains("there is no such file", Refusal(""), StringComparison.Ordinal);
-        Assert.Contains("it is a folder", Refusal(_directory.FullName), StringComparison.Ordinal);
+        Assert.Contains("no such file", Refusal(File), StringComparison.Ordinal);
+        Assert.Contains("no such file", Refusal(""), StringComparison.Ordinal);
+        Assert.Contains("is a directory", Refusal(_directory.FullName), StringComparison.Ordinal);
 
         System.IO.File.WriteAllBytes(File, [0xff, 0xfe, (byte)'a', 0]);
-        Assert.Contains("no text in UTF-8", Refusal(File), StringComparison.Ordinal);
+        Assert.Contains("not valid UTF-8", Refusal(File), StringComparison.Ordinal);
 
         System.IO.File.WriteAllBytes(File, new byte[ConfigFile.MaxSizeBytes + 1]);
         Assert.Contains("larger than 1048576 bytes", Refusal(File), StringComparison.Ordinal);

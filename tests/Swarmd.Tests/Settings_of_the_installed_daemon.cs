@@ -15,13 +15,20 @@ public sealed class Settings_of_the_installed_daemon
 
         Assert.Equal(
             """
+            hostname = "node \"1\""
             autolock = true
             default-addr-pool = ["10.20.0.0/16", "10.30.0.0/16"]
-            hostname = "node \"1\""
             coordination = "2181"
             """,
             string.Join('\n', text.Split('\n').Where(line => line.Length > 0 && line[0] != '#')));
     }
+
+    [Theory]
+    [InlineData("streams-require-auth = false", "--streams-login", "streams-login = true")]
+    [InlineData("streams-login = false", "--streams-require-auth", "streams-login = true")]
+    [InlineData("streams-login = true", "--unset=streams-require-auth", "")]
+    public void Treat_a_flag_and_its_alias_as_one(string before, string flag, string after) =>
+        Assert.Equal(after + "\n", Merge(before, flag));
 
     [Fact]
     public void Keep_what_their_user_wrote_beside_a_change()
@@ -74,8 +81,8 @@ public sealed class Settings_of_the_installed_daemon
     }
 
     [Theory]
-    [InlineData("there is no such flag; the nearest is coordination", "--unset", "cordination")]
-    [InlineData("--streams is both given and unset", "--unset", "streams", "--streams", "9092")]
+    [InlineData("unknown flag; did you mean coordination?", "--unset", "cordination")]
+    [InlineData("--streams is both set and unset", "--unset", "streams", "--streams", "9092")]
     public void Refuse_to_unset_what_cannot_be_meant(string error, params string[] flags) =>
         Assert.Contains(error, Assert.Throws<NodeStartException>(() => Merge(null, flags)).Message, StringComparison.Ordinal);
 

@@ -3,17 +3,15 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Skep.Linux;
 
-/// <summary>
-/// A file past the kernel's page cache (O_DIRECT, open(2)): whole blocks only, from memory that lies at multiples of them.
-/// </summary>
+/// <summary>A file opened for direct I/O (O_DIRECT, open(2)): only whole blocks, from block-aligned memory.</summary>
 internal static unsafe class DirectFile
 {
     public const int BlockSizeBytes = 4096;
 
-    /// <summary>Opens a file that is open already once more.</summary>
-    /// <param name="file">The file, by its number, since it may have been renamed.</param>
-    /// <param name="isSynced">Whether what is written is on disk when the call returns (O_DSYNC).</param>
-    /// <returns>null where the file system has no such way.</returns>
+    /// <summary>Reopens an open file.</summary>
+    /// <param name="file">The file descriptor; the path may have changed.</param>
+    /// <param name="isSynced">Whether a write is durable when the call returns (O_DSYNC).</param>
+    /// <returns>null if the file system does not support direct I/O.</returns>
     public static SafeFileHandle? TryOpen(SafeFileHandle file, bool isSynced)
     {
         int fd = Libc.Open(
@@ -24,7 +22,7 @@ internal static unsafe class DirectFile
     }
 
     /// <summary>Writes whole blocks.</summary>
-    /// <returns>false where the file system refuses them after all.</returns>
+    /// <returns>false if the file system rejects the write.</returns>
     /// <exception cref="DiskException">The disk failed.</exception>
     public static bool TryWrite(SafeFileHandle file, string path, long offset, byte* data, int sizeBytes)
     {

@@ -4,9 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Skep.Linux;
 
 /// <summary>
-/// Writes behind what a file holds with one call for write and sync, where a write and fdatasync(2) also make a page of it,
-/// mark it, find it again and wait twice. The disk takes whole blocks, so the last one is kept here and written again with what
-/// follows.
+/// Appends and syncs in one system call. A write followed by fdatasync(2) would also allocate, dirty and look up a page, and wait twice.
+/// Direct I/O needs whole blocks, so the last partial block is buffered and rewritten with the next append.
 /// </summary>
 internal sealed unsafe class DirectWriter : IDisposable
 {
@@ -17,17 +16,17 @@ internal sealed unsafe class DirectWriter : IDisposable
     private readonly string _path;
     private readonly byte* _buffer = (byte*)NativeMemory.AlignedAlloc(BufferSizeBytes, DirectFile.BlockSizeBytes);
 
-    /// <summary>Where the data ends whose last block the buffer begins with; -1 where it begins with nothing.</summary>
+    /// <summary>The end offset of the data whose last block is at the start of the buffer; -1 if there is none.</summary>
     private long _end = -1;
 
     private DirectWriter(SafeFileHandle file, SafeFileHandle direct, string path) => (_file, _direct, _path) = (file, direct, path);
 
-    /// <returns>null where the file system has no such way.</returns>
+    /// <returns>null if the file system does not support direct I/O.</returns>
     public static DirectWriter? TryOpen(SafeFileHandle file, string path) =>
         DirectFile.TryOpen(file, isSynced: true) is { } direct ? new DirectWriter(file, direct, path) : null;
 
-    /// <summary>Writes data behind which the file has zeros only; it is on disk on return.</summary>
-    /// <returns>false where it is too much for this way, or the file system refuses it: it is to be written otherwise.</returns>
+    /// <summary>Appends data durably. The rest of the file must be zeros.</summary>
+    /// <returns>false if the data is too large or the file system rejects it; the caller must then use a buffered write.</returns>
     /// <exception cref="DiskException">The disk failed.</exception>
     public bool TryWrite(long offset, ReadOnlySpan<byte> data)
     {
@@ -43,7 +42,7 @@ internal sealed unsafe class DirectWriter : IDisposable
         var buffer = new Span<byte>(_buffer, size);
         if (!isKept && before > 0 && RandomAccess.Read(_file, buffer[..before], offset - before) != before)
         {
-            // Written again with anything else in their place, earlier records would be gone.
+            // Rewriting the block without its earlier content would destroy earlier records.
             return false;
         }
 

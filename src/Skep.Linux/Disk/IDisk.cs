@@ -1,26 +1,24 @@
 namespace Skep.Linux;
 
 /// <summary>
-/// One folder on a disk, as the log needs it. The product has one implementation, on Linux' own calls; the tests
-/// have another that loses, tears and reorders what was not synced.
+/// The directory of a log. Production uses Linux system calls; the tests have an implementation that loses, tears and reorders unsynced
+/// writes.
 /// </summary>
 public interface IDisk
 {
-    /// <summary>The folder's path, for messages.</summary>
+    /// <summary>The directory's path, for messages.</summary>
     string Directory { get; }
 
     IReadOnlyList<string> List();
 
-    /// <summary>Makes a file; <paramref name="sizeBytes"/> of zeros are reserved, written and synced.</summary>
-    /// <param name="name">The file's.</param>
-    /// <param name="sizeBytes">How many.</param>
-    /// <param name="rest">Called now and then meanwhile, for who is in no hurry to let others write.</param>
-    /// <exception cref="DiskException">No room: then no file is left behind.</exception>
+    /// <summary>Creates a file, preallocated with <paramref name="sizeBytes"/> of synced zeros.</summary>
+    /// <param name="rest">Called periodically, so that a background caller can yield to other writers.</param>
+    /// <exception cref="DiskException">The disk is full; no file is left behind.</exception>
     IDiskFile Create(string name, long sizeBytes, Action? rest = null);
 
     IDiskFile Open(string name);
 
-    /// <summary>Gives a file another name, in one step; durable after <see cref="SyncDirectory"/>.</summary>
+    /// <summary>Renames a file atomically; durable after <see cref="SyncDirectory"/>.</summary>
     void Rename(string from, string to);
 
     void Delete(string name);
@@ -39,9 +37,9 @@ public interface IDiskFile : IDisposable
     void Write(long offset, ReadOnlySpan<byte> data);
 
     /// <summary>
-    /// Writes data behind which the file has zeros only, and brings it to the disk at once where that costs less than a sync.
+    /// Appends data, and makes it durable immediately if that is cheaper than a sync. The rest of the file must be zeros.
     /// </summary>
-    /// <returns>Whether it is there; else <see cref="Sync"/> is still to be called.</returns>
+    /// <returns>Whether it is durable; if not, <see cref="Sync"/> must still be called.</returns>
     bool Append(long offset, ReadOnlySpan<byte> data);
 
     /// <summary>fdatasync: returns when all written bytes are on disk.</summary>

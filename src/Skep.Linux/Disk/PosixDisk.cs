@@ -1,6 +1,6 @@
 namespace Skep.Linux;
 
-/// <summary>A folder of mode 0700 with files of mode 0600.</summary>
+/// <summary>A directory of mode 0700 with files of mode 0600.</summary>
 public sealed class PosixDisk : IDisk
 {
     private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;

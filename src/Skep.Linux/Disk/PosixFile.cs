@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Skep.Linux;
 
-/// <summary>A file, used by its handle only; the stream is how .NET opens one with a mode.</summary>
+/// <summary>A file that is accessed only through its handle. .NET needs a stream to set the mode on creation.</summary>
 internal sealed class PosixFile(FileStream stream, string path) : IDiskFile
 {
     private readonly SafeFileHandle _handle = stream.SafeFileHandle;
@@ -76,7 +76,7 @@ internal sealed class PosixFile(FileStream stream, string path) : IDiskFile
 
     public void Truncate(long lengthBytes)
     {
-        // Nothing is appended to what is cut: it is only read from then on.
+        // A truncated file is only read afterward, never appended to.
         _direct?.Dispose();
         _direct = null;
         if (Libc.Truncate(_handle, lengthBytes) != 0)
@@ -86,11 +86,9 @@ internal sealed class PosixFile(FileStream stream, string path) : IDiskFile
     }
 
     /// <summary>
-    /// Reserves space and fills it with zeros. The zeros are written, not left to the file system's unwritten
-    /// extents: a sync then has data to bring to disk and no metadata.
+    /// Preallocates space by writing zeros. Unlike with unwritten extents, a later sync then writes only data, no metadata.
     /// </summary>
-    /// <param name="sizeBytes">How much.</param>
-    /// <param name="rest">Called between small pieces: the sync of a commit waits behind one of them, not behind all.</param>
+    /// <param name="rest">Called between small chunks, so that a commit's sync waits for at most one of them.</param>
     public unsafe void Fill(long sizeBytes, Action? rest)
     {
         const int PieceSizeBytes = 128 * 1024;

@@ -13,7 +13,7 @@ public sealed class SpareFile(IDisk disk, string name, int sizeBytes) : IDisposa
     private readonly ManualResetEventSlim _isNeeded = new(false, spinCount: 0);
     private Task<IDiskFile?>? _preparing;
 
-    /// <summary>Begins to prepare a file if there is none.</summary>
+    /// <summary>Starts to prepare a file if there is none.</summary>
     public void Prepare()
     {
         lock (_gate)
@@ -57,7 +57,7 @@ public sealed class SpareFile(IDisk disk, string name, int sizeBytes) : IDisposa
         }
         catch (IOException)
         {
-            // The caller then makes the file itself, and reports the error.
+            // The caller then creates the file itself, and reports the error.
             return null;
         }
     }

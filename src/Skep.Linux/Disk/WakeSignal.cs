@@ -3,9 +3,8 @@ using System.Runtime.InteropServices;
 namespace Skep.Linux;
 
 /// <summary>
-/// Wakes the one thread that sleeps until there is something for it to do. With a monitor the sleeper, woken while the lock is still
-/// held, would run into it and have to be woken once more: on a busy processor that costs as much as the write it was woken for.
-/// An eventfd (eventfd(2)) has no lock.
+/// Wakes a single sleeping worker thread. With a monitor, the woken thread would block on the lock that is still held and need a second
+/// wake-up, which on a busy CPU costs as much as the write itself. An eventfd(2) has no lock.
 /// </summary>
 public sealed class WakeSignal : IDisposable
 {
@@ -23,10 +22,10 @@ public sealed class WakeSignal : IDisposable
         }
     }
 
-    /// <summary>Wakes the sleeper, if it sleeps. To be called after what there is to do can be seen.</summary>
+    /// <summary>Wakes the thread if it sleeps. Call it after publishing the work.</summary>
     public void Signal()
     {
-        // The sleeper says that it sleeps and looks once more; this looks for it after what it brought: one of the two sees the other.
+        // The sleeper sets its flag and then checks for work; this publishes work and then checks the flag. So one sees the other.
         Interlocked.MemoryBarrier();
         if (Volatile.Read(ref _sleeps) != 0 && Interlocked.Exchange(ref _sleeps, 0) != 0)
         {
@@ -34,7 +33,7 @@ public sealed class WakeSignal : IDisposable
         }
     }
 
-    /// <summary>Sleeps until somebody signals, unless there is something to do already. One thread only.</summary>
+    /// <summary>Sleeps until signaled, unless there is already work. For one thread only.</summary>
     public void WaitUnless(Func<bool> isAwaited)
     {
         Interlocked.Exchange(ref _sleeps, 1);

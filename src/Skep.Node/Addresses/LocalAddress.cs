@@ -6,12 +6,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace Skep.Node.Addresses;
 
-/// <summary>Addresses of this manager that others can use, where none is advertised.</summary>
+/// <summary>Chooses the address to advertise if no flag specifies one.</summary>
 internal static class LocalAddress
 {
     private static readonly InterfaceAddress None = new("", IPAddress.Loopback);
 
-    /// <summary>Where other nodes are told that they reach this one, host:port.</summary>
+    /// <summary>The advertised host:port of this node.</summary>
     public static string Advertised(NodeOptions options) =>
         options.AdvertisedRemoteApi ?? Advertise(ListenAddress.Parse(options.RemoteApi, "--listen-remote-api"));
 
@@ -22,10 +22,12 @@ internal static class LocalAddress
         return advertised[..advertised.LastIndexOf(':')];
     }
 
-    /// <summary>What the cluster is told: the listener's own address, else the machine's first address that is not its loopback.</summary>
+    /// <summary>The listener's address, or for a wildcard the machine's first non-loopback address.</summary>
     public static string Advertise(IPEndPoint listener) => Follow(listener)();
 
-    /// <summary>Tells at each call what the cluster is to be told then; the first call tells the same as <see cref="Advertise"/>.</summary>
+    /// <summary>
+    /// Returns a function for the address to advertise at the time of each call. Its first result equals <see cref="Advertise"/>.
+    /// </summary>
     public static Func<string> Follow(IPEndPoint listener)
     {
         if (!ListenAddress.IsWildcard(listener.Address))
@@ -41,13 +43,13 @@ internal static class LocalAddress
     }
 
     /// <summary>
-    /// The former address for as long as the machine has it, then the next one of the same interface. An address of another interface never
-    /// takes its place: a bridge of containers has one too, also while a lease has ended and the next has not begun.
+    /// Keeps the previous address while the machine has it, then takes the next one on the same interface. It never switches interfaces:
+    /// between two DHCP leases, that would pick a container bridge.
     /// </summary>
-    public static InterfaceAddress Choose(InterfaceAddress? former, IReadOnlyList<InterfaceAddress> machine) =>
-        former is null || former == None ? machine is [var first, ..] ? first : None
-        : machine.FirstOrDefault(a => a.Address.Equals(former.Address))
-            ?? machine.FirstOrDefault(a => a.Interface == former.Interface) ?? former;
+    public static InterfaceAddress Choose(InterfaceAddress? previous, IReadOnlyList<InterfaceAddress> machine) =>
+        previous is null || previous == None ? machine is [var first, ..] ? first : None
+        : machine.FirstOrDefault(a => a.Address.Equals(previous.Address))
+            ?? machine.FirstOrDefault(a => a.Interface == previous.Interface) ?? previous;
 
     /// <summary>The local address of the caller's connection, never 0.0.0.0; the fallback for callers on the control socket.</summary>
     public static string Of(ServerCallContext context, string fallback)

@@ -5,21 +5,20 @@ using Microsoft.Extensions.Logging;
 namespace Skep.Node.Addresses;
 
 /// <summary>
-/// Where other nodes are told that they reach this manager, host:port. Where that is an address of the machine that nobody has named, it is
-/// exchanged when the machine has it no more, as after a new DHCP lease.
+/// This manager's advertised host:port. If it was detected automatically, it changes when the machine loses the address, for example after
+/// a new DHCP lease.
 /// </summary>
 internal sealed partial class OwnAddress : IDisposable
 {
-    private readonly Func<string> _look;
+    private readonly Func<string> _detect;
     private readonly ILogger<OwnAddress> _logger;
     private readonly Lock _gate = new();
     private volatile string _current;
     private CancellationTokenSource _moved = new();
-    private Action<string> _tell = static _ => { };
+    private Action<string> _onChanged = static _ => { };
 
-    /// <param name="look">Says which it is to be, at the start and whenever the machine's addresses have changed.</param>
-    /// <param name="logger">Told of changes.</param>
-    public OwnAddress(Func<string> look, ILogger<OwnAddress> logger) => (_current, _look, _logger) = (look(), look, logger);
+    /// <param name="detect">Returns the address to advertise, at the start and whenever the machine's addresses change.</param>
+    public OwnAddress(Func<string> detect, ILogger<OwnAddress> logger) => (_current, _detect, _logger) = (detect(), detect, logger);
 
     public string Current => _current;
 
@@ -35,31 +34,31 @@ internal sealed partial class OwnAddress : IDisposable
         }
     }
 
-    /// <summary>Follows the machine's addresses until this is disposed of.</summary>
-    /// <param name="changed">Told of each other address.</param>
+    /// <summary>Tracks the machine's addresses until disposed.</summary>
+    /// <param name="changed">Called with each new address.</param>
     public void Follow(Action<string> changed)
     {
-        _tell = changed;
+        _onChanged = changed;
         NetworkChange.NetworkAddressChanged += OnChanged;
     }
 
-    /// <summary>Looks whether the address is still the machine's.</summary>
-    public void LookAgain()
+    /// <summary>Checks whether the machine still has the address.</summary>
+    public void Refresh()
     {
-        CancellationTokenSource former;
+        CancellationTokenSource previous;
         lock (_gate)
         {
-            string next = _look();
+            string next = _detect();
             if (next == _current)
             {
                 return;
             }
             LogMoved(_logger, _current, next);
             _current = next;
-            (former, _moved) = (_moved, new());
+            (previous, _moved) = (_moved, new());
         }
-        former.Cancel();
-        _tell(_current);
+        previous.Cancel();
+        _onChanged(_current);
     }
 
     public void Dispose() => NetworkChange.NetworkAddressChanged -= OnChanged;
@@ -68,17 +67,17 @@ internal sealed partial class OwnAddress : IDisposable
     {
         try
         {
-            LookAgain();
+            Refresh();
         }
         catch (NetworkInformationException)
         {
-            // The machine's addresses cannot be read at this moment: the next change tells.
+            // The addresses cannot be read right now; the next change event retries.
         }
     }
 
     [LoggerMessage(
         EventId = 2261,
         Level = LogLevel.Information,
-        Message = "This machine has the address of {Former} no more: other nodes are told to reach this manager at {Address}")]
-    private static partial void LogMoved(ILogger logger, string former, string address);
+        Message = "This machine no longer has the address {Previous}; advertising this manager at {Address}")]
+    private static partial void LogMoved(ILogger logger, string previous, string address);
 }

@@ -22,7 +22,7 @@ using Skep.V1;
 
 namespace Skep.Node.Agents;
 
-/// <summary>The worker's side of this node: agent, executors and the renewal of its certificate.</summary>
+/// <summary>The worker side of this node: agent, executors and certificate renewal.</summary>
 internal sealed partial class AgentHost : IAsyncDisposable
 {
     private readonly StateDirectory _state;
@@ -54,7 +54,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         var random = new Random();
         var remotes = new Remotes(
             FirstManagers(managerFromHere()), random, Save, options.JoinAddress is { } hint ? new KnownManager("", hint) : null);
-        // What this manager advertises may lie behind a translation that it cannot reach itself through.
+        // The advertised address may be behind NAT and unreachable from this machine.
         string AddressOf(KnownManager manager) =>
             manager.NodeId == source.Current.NodeId && managerFromHere() is { } here ? here : manager.Address;
         (_remotes, _addressOf, _managerFromHere) = (remotes, AddressOf, managerFromHere);
@@ -104,10 +104,10 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _disks.AddMetrics(_meter);
     }
 
-    /// <summary>Completes when the daemon is to start again with other programs.</summary>
+    /// <summary>Completes when the daemon must restart with new binaries.</summary>
     public Task Restart => _upgrade.Restart;
 
-    /// <summary>Fails when the agent cannot go on, such as over a damaged file of tasks.</summary>
+    /// <summary>Faults if the agent cannot continue, for example because its task file is corrupt.</summary>
     public Task Failure { get; private set; } = Task.CompletedTask;
 
     /// <summary>Creates a connector to the managers, with its own record of which ones failed.</summary>
@@ -125,7 +125,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         };
     }
 
-    /// <summary>Has managers told what is wrong with this machine.</summary>
+    /// <summary>Reports this machine's health to the managers.</summary>
     public void ReportHealth(NodeHealthReport report) => _agent.ReportHealth(report);
 
     public void Start()
@@ -150,11 +150,11 @@ internal sealed partial class AgentHost : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // That is how it stops.
+            // Normal shutdown.
         }
         catch (Exception e)
         {
-            // Whoever waits for Failure has its reason; stopping goes on.
+            // Failure already reports the error; continue stopping.
             LogEnded(_logger, e.Message);
         }
         await _executor.DisposeAsync();
@@ -194,8 +194,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         }
         if (changes.Node is { } node)
         {
-            // Not the role that is wanted: a manager that is demoted leaves the others first, and only then is there another
-            // certificate for it.
+            // The actual role, not the desired one: a demoted manager leaves the Raft group before it gets a worker certificate.
             _renewer.ExpectRole(node.Role);
             _upgrade.Want(node.Spec?.Annotations?.Labels.TryGetValue(PackageLabels.Wanted, out string? request) == true ? request : null);
             if (node.Certificate?.Status?.State == IssuanceStatus.Types.State.Rotate)
@@ -206,7 +205,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         return Task.CompletedTask;
     }
 
-    // What the node says of its certificate is part of its description.
+    // The node's description includes its TLS information.
     private async Task FollowIdentityAsync(CancellationToken ct)
     {
         while (true)
@@ -216,9 +215,9 @@ internal sealed partial class AgentHost : IAsyncDisposable
         }
     }
 
-    [LoggerMessage(EventId = 2111, Level = LogLevel.Error, Message = "The agent ended: {Reason}")]
+    [LoggerMessage(EventId = 2111, Level = LogLevel.Error, Message = "Agent stopped: {Reason}")]
     private static partial void LogEnded(ILogger logger, string reason);
 
-    [LoggerMessage(EventId = 2112, Level = LogLevel.Warning, Message = "The list of managers could not be saved: {Reason}")]
+    [LoggerMessage(EventId = 2112, Level = LogLevel.Warning, Message = "Failed to save the list of managers: {Reason}")]
     private static partial void LogNotSaved(ILogger logger, string reason);
 }

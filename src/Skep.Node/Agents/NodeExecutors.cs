@@ -6,12 +6,12 @@ using Skep.Node.Services;
 
 namespace Skep.Node.Agents;
 
-/// <summary>What this node can run: containers where an engine answers, processes always.</summary>
+/// <summary>This node's executors: containers if an engine responds, and always processes.</summary>
 internal static class NodeExecutors
 {
     private const string UnixScheme = "unix://";
 
-    /// <exception cref="NodeStartException">The engine's address is none that an engine listens on.</exception>
+    /// <exception cref="NodeStartException">The engine address is invalid.</exception>
     public static DockerExecutor Containers(NodeOptions options, ILoggerFactory logs, TimeProvider time) => new(
         new DockerExecutorOptions { Socket = EngineSocket(options.EngineAddress), StateDirectory = options.StateDirectory, Time = time },
         logs.CreateLogger<DockerExecutor>());
@@ -32,10 +32,10 @@ internal static class NodeExecutors
     ]);
 
     /// <summary>The path of the socket in <c>unix://path</c>.</summary>
-    /// <exception cref="NodeStartException">The address is no unix socket's.</exception>
+    /// <exception cref="NodeStartException">The address is not a Unix socket.</exception>
     public static string EngineSocket(string address) =>
         address.StartsWith(UnixScheme, StringComparison.Ordinal) && address.Length > UnixScheme.Length
             ? address[UnixScheme.Length..]
             : throw new NodeStartException(
-                $"--engine-addr {address}: expected the engine's unix socket, for instance unix:///var/run/docker.sock");
+                $"--engine-addr {address}: expected the engine's unix socket, for example unix:///var/run/docker.sock");
 }

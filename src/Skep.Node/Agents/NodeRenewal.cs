@@ -8,12 +8,9 @@ namespace Skep.Node.Agents;
 /// Chooses how this node renews its certificate. A valid one authenticates the request. After it has expired, a manager signs a new one
 /// itself, and a worker uses its join token.
 /// </summary>
-/// <param name="options">The join token and the join address.</param>
-/// <param name="source">The node's identity.</param>
-/// <param name="managers">The known managers.</param>
 /// <param name="addressOf">The address at which this node reaches a manager.</param>
 /// <param name="newClient">Creates a client that tries the addresses that a function returns.</param>
-/// <param name="signOwn">Has this node's manager renew the expired certificate; false if it cannot, or the node runs none.</param>
+/// <param name="signOwn">Renews the expired certificate through this node's manager; false if that fails or there is none.</param>
 internal sealed class NodeRenewal(
     NodeOptions options,
     NodeIdentitySource source,
@@ -29,7 +26,7 @@ internal sealed class NodeRenewal(
     private int _attempts = Random.Shared.Next(short.MaxValue);
 
     /// <summary>Gets a new certificate and uses it.</summary>
-    /// <exception cref="JoinRefusedException">The node gets none; the message says what to do.</exception>
+    /// <exception cref="JoinRefusedException">The renewal failed; the message explains the fix.</exception>
     public async Task<NodeIdentity> RenewAsync(CancellationToken ct)
     {
         DateTimeOffset now = time.GetUtcNow();
@@ -53,7 +50,7 @@ internal sealed class NodeRenewal(
         }
     }
 
-    // In turn, because no session tells which managers are up. After months, --join-addr may be the only address that is still right.
+    // Round robin, because without a session it is unknown which managers are up. After months, --join-addr may be the only valid address.
     private string? NextManager()
     {
         string[] addresses = [.. managers.All.Select(addressOf).Append(options.JoinAddress).OfType<string>().Distinct()];

@@ -11,8 +11,8 @@ public static class NodeTasks
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>Ends all of them and removes what they leave on the machine.</summary>
-    /// <exception cref="NodeStartException">The node's daemon still runs, or a task does not end.</exception>
+    /// <summary>Stops all tasks and removes what they left on the machine.</summary>
+    /// <exception cref="NodeStartException">The node's daemon still runs, or a task does not stop.</exception>
     public static async Task RemoveAllAsync(NodeOptions options, ILoggerFactory logs, TimeProvider time, CancellationToken ct)
     {
         using var held = StateLock.Take(options.StateDirectory);
@@ -38,7 +38,7 @@ public static class NodeTasks
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             throw new NodeStartException(
-                $"the node's tasks have not ended within {Timeout.TotalMinutes:0} minutes. If there are containers among them, start the "
+                $"the node's tasks did not stop within {Timeout.TotalMinutes:0} minutes. If some of them are containers, start the "
                 + "container engine and try again");
         }
     }

@@ -11,21 +11,19 @@ using Skep.V1;
 namespace Skep.Node.DataPlane;
 
 /// <summary>
-/// A data plane as a process of its own, which forwards whatever becomes of the node's daemon: opens the ports, listens, and gives up its
-/// rights before it obeys anybody.
+/// Runs the data plane in its own process, so that it forwards independently of the node's daemon. It opens the ports, listens, and drops
+/// its privileges before it serves requests.
 /// </summary>
-/// <param name="options">What to run.</param>
-/// <param name="logs">Where it says what it does.</param>
 public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerFactory logs, TimeProvider time)
 {
     private readonly ILogger _logger = logs.CreateLogger<DataPlaneHost>();
 
-    /// <summary>Runs until it is told to stop.</summary>
-    /// <exception cref="NodeStartException">It cannot start, or its worker has failed; the message says why.</exception>
+    /// <summary>Runs until canceled.</summary>
+    /// <exception cref="NodeStartException">It cannot start, or its worker has failed.</exception>
     public async Task RunAsync(CancellationToken ct)
     {
         await using DataPlaneEngine engine = Open();
-        using var kept = new KeptTable(options.StateDirectory, _logger);
+        using var kept = new SavedTable(options.StateDirectory, _logger);
         (DataPlaneTable Table, string Digest)? given = options.TableFile is { } file ? Read(file) : null;
         using var service = new DataPlaneService(engine, time, () => kept.Save(() => engine.Table));
         await using DataPlaneServer server = await DataPlaneServer.StartAsync(options.Socket, service, logs);
@@ -35,14 +33,14 @@ public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerF
             : null;
         string user = options.User is { } wanted ? Privileges.GiveUp(wanted) : Environment.UserName;
 
-        // Only now: what it names is connected to.
+        // Only after dropping privileges, because this connects to the backends in the table.
         Begin(engine, kept, given);
         LogListening(_logger, options.Socket, user);
         await Task.WhenAny(engine.Ended, Task.Delay(Timeout.Infinite, ct));
         if (engine.Ended.Exception is { } failure)
         {
             throw new NodeStartException(
-                $"the worker has failed and nothing is forwarded any more: {failure.GetBaseException().Message}", failure);
+                $"the worker failed, and forwarding has stopped: {failure.GetBaseException().Message}", failure);
         }
     }
 
@@ -72,7 +70,7 @@ public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerF
     }
 
     // A file is used at the first start with it, and again when it has changed. Otherwise the table that was applied last is newer.
-    private void Begin(DataPlaneEngine engine, KeptTable kept, (DataPlaneTable Table, string Digest)? given)
+    private void Begin(DataPlaneEngine engine, SavedTable kept, (DataPlaneTable Table, string Digest)? given)
     {
         if (kept.Table is { } before && (given is null || given.Value.Digest == kept.FileDigest)
             && (Resume(engine, before) || given is null))
@@ -101,13 +99,13 @@ public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerF
         }
         catch (BalancerConfigException e)
         {
-            // The ports may have changed. Whoever starts it can apply another table, which needs it to run.
+            // The ports may have changed. Keep running, so that the user can apply another table.
             LogNotResumed(_logger, options.StateDirectory, e.Message);
             return false;
         }
         catch (StaleTableException)
         {
-            // Somebody was quicker by the socket, and knows better.
+            // A table applied through the socket in the meantime takes precedence.
             return true;
         }
     }
@@ -124,17 +122,17 @@ public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerF
         }
         catch (StaleTableException)
         {
-            // Somebody was quicker by the socket, and knows better than the file.
+            // A table applied through the socket in the meantime takes precedence over the file.
         }
     }
 
     [LoggerMessage(
         EventId = 6104,
         Level = LogLevel.Error,
-        Message = "The table kept in {Directory} does not fit these ports and is not used. Without --table nothing is balanced until "
-            + "another is applied: {Reason}")]
+        Message = "Ignoring the table saved in {Directory}, which does not match these ports. Without --table, no traffic is balanced "
+            + "until a table is applied: {Reason}")]
     private static partial void LogNotResumed(ILogger logger, string directory, string reason);
 
-    [LoggerMessage(EventId = 6101, Level = LogLevel.Information, Message = "The data plane listens on {Socket}, as user {User}")]
+    [LoggerMessage(EventId = 6101, Level = LogLevel.Information, Message = "Data plane listening on {Socket} as user {User}")]
     private static partial void LogListening(ILogger logger, string socket, string user);
 }

@@ -6,7 +6,7 @@ using Skep.V1;
 
 namespace Skep.Node.DataPlane;
 
-/// <summary>What a data plane measures of itself; read only when somebody asks.</summary>
+/// <summary>The data plane's metrics, collected on demand.</summary>
 internal static class DataPlaneMetrics
 {
     private const string Name = "skep.dataplane";
@@ -17,13 +17,13 @@ internal static class DataPlaneMetrics
         var meter = new Meter(NodeMetrics.MeterName);
         DataPlaneStats? last = null;
         long readAt = 0;
-        meter.CreateObservableGauge($"{Name}.table_version", () => (long)Stats().Version, description: "Version of the table in force");
-        Count("forwarded_packets", "Packets of clients sent to backends", s => OfWorkers(s, static w => w.Forwarded));
-        Count("returned_packets", "Answers of backends sent to clients", s => OfWorkers(s, static w => w.Returned));
-        Count("kernel_packets", "Packets left to the kernel", s => OfWorkers(s, static w => w.ToKernel));
-        Count("refused_flows", "New flows that were served by their hash alone", s => OfWorkers(s, static w => w.FlowsRefused));
-        Count("handed_over_packets", "Packets given to the worker that knows their flow", s => OfWorkers(s, static w => w.HandedOver));
-        Count("first_seen_clients", "Clients that no service had heard of before", s => [new((long)s.FirstSeen.Count)]);
+        meter.CreateObservableGauge($"{Name}.table_version", () => (long)Stats().Version, description: "Version of the active table");
+        Count("forwarded_packets", "Client packets sent to backends", s => OfWorkers(s, static w => w.Forwarded));
+        Count("returned_packets", "Backend responses sent to clients", s => OfWorkers(s, static w => w.Returned));
+        Count("kernel_packets", "Packets passed to the kernel", s => OfWorkers(s, static w => w.ToKernel));
+        Count("refused_flows", "New flows routed by hash only, without a flow table entry", s => OfWorkers(s, static w => w.FlowsRefused));
+        Count("handed_over_packets", "Packets passed to the worker that owns their flow", s => OfWorkers(s, static w => w.HandedOver));
+        Count("first_seen_clients", "Clients seen for the first time", s => [new((long)s.FirstSeen.Count)]);
         Count("dropped_packets", "Packets dropped, by reason", s => s.Drops.Select(
             static d => new Measurement<long>((long)d.Packets, Tag("reason", d.Reason))));
         Count("port_received_frames", "Frames received, by port", s => s.Ports.Select(
@@ -31,17 +31,17 @@ internal static class DataPlaneMetrics
         Count("port_sent_frames", "Frames sent, by port", s => s.Ports.Select(
             static p => new Measurement<long>((long)p.Sent, Tag("port", p.Name))));
         Count("port_lost_frames", "Frames lost at a port, by port and reason", s => s.Ports.SelectMany(Lost));
-        Count("backend_packets", "Packets of clients, by backend", s => OfBackends(s, static b => b.Packets));
-        Count("backend_bytes", "Bytes of clients, by backend", s => OfBackends(s, static b => b.Bytes));
+        Count("backend_packets", "Client packets, by backend", s => OfBackends(s, static b => b.Packets));
+        Count("backend_bytes", "Client bytes, by backend", s => OfBackends(s, static b => b.Bytes));
         Gauge("flows", "Flows remembered", s => OfWorkers(s, static w => w.Flows));
-        Gauge("backend_flows", "Flows remembered, by backend", s => OfBackends(s, static b => b.Flows));
-        Gauge("backend_up", "Whether a backend gets connections", s => OfBackends(
+        Gauge("backend_flows", "Tracked flows, by backend", s => OfBackends(s, static b => b.Flows));
+        Gauge("backend_up", "Whether a backend receives connections", s => OfBackends(
             s, static b => b.State is BackendStats.Types.State.Up or BackendStats.Types.State.Checking ? 1UL : 0));
         Gauge("service_clients", "Distinct clients, estimated, by service", s => s.Services.Select(
             static v => new Measurement<long>((long)v.Clients, OfService(v))));
         return meter;
 
-        // One reading for all instruments of a scrape, which come one behind the other: they tell of one moment, and cost once.
+        // All instruments of a scrape share one reading, which makes them consistent and cheap.
         DataPlaneStats Stats()
         {
             if (last is null || time.GetElapsedTime(readAt) > OneScrape)

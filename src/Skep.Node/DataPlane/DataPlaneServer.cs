@@ -9,7 +9,7 @@ using Skep.Node.Listeners;
 
 namespace Skep.Node.DataPlane;
 
-/// <summary>The data plane's socket, its owner's alone.</summary>
+/// <summary>The data plane's control socket, accessible only to its owner.</summary>
 internal sealed class DataPlaneServer : IAsyncDisposable
 {
     // A table of ten thousand services and a hundred thousand denied addresses has some megabytes.
@@ -20,7 +20,7 @@ internal sealed class DataPlaneServer : IAsyncDisposable
 
     private DataPlaneServer(WebApplication app) => _app = app;
 
-    /// <exception cref="NodeStartException">The socket's place is not safe or is taken.</exception>
+    /// <exception cref="NodeStartException">The socket's path is unsafe or in use.</exception>
     public static async Task<DataPlaneServer> StartAsync(string socket, DataPlaneService service, ILoggerFactory logs)
     {
         ControlSocketFile.Prepare(socket, "--socket");
@@ -52,7 +52,7 @@ internal sealed class DataPlaneServer : IAsyncDisposable
         return new DataPlaneServer(app);
     }
 
-    /// <summary>Stops listening; calls that are under way have a moment to end.</summary>
+    /// <summary>Stops listening, with a short grace period for calls in flight.</summary>
     public async ValueTask DisposeAsync()
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));

@@ -4,15 +4,15 @@ using System.Runtime.InteropServices;
 
 namespace Skep.Node.DataPlane;
 
-/// <summary>What root may do and a data plane need not once its ports are open.</summary>
+/// <summary>Drops root privileges once the data plane's ports are open.</summary>
 internal static unsafe partial class Privileges
 {
     // struct passwd of the C library: two pointers, then the two ids.
     private const int UserAt = 16, GroupAt = 20;
 
-    /// <summary>Becomes another user, for good and in all threads. Nothing happens where this process is not root's.</summary>
-    /// <param name="user">A name of this machine, or uid:gid.</param>
-    /// <returns>Who it is from here on.</returns>
+    /// <summary>Switches all threads permanently to another user. Does nothing unless the process runs as root.</summary>
+    /// <param name="user">A user name, or uid:gid.</param>
+    /// <returns>The user that the process runs as afterward.</returns>
     /// <exception cref="NodeStartException">There is no such user, or the kernel refuses.</exception>
     public static string GiveUp(string user)
     {
@@ -24,7 +24,7 @@ internal static unsafe partial class Privileges
         if (SetGroups(0, null) != 0 || SetGroup(gid, gid, gid) != 0 || SetUser(uid, uid, uid) != 0)
         {
             throw new NodeStartException(
-                $"--user {user}: the rights of root cannot be given up: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
+                $"--user {user}: cannot drop root privileges: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
         }
         return user;
     }
@@ -40,7 +40,7 @@ internal static unsafe partial class Privileges
         byte* entry = (byte*)GetPasswd(user);
         return entry is not null
             ? (*(uint*)(entry + UserAt), *(uint*)(entry + GroupAt))
-            : throw new NodeStartException($"--user {user}: there is no such user on this machine; name one that is, or uid:gid");
+            : throw new NodeStartException($"--user {user}: no such user on this machine; specify an existing user or uid:gid");
     }
 
     [LibraryImport("libc", EntryPoint = "geteuid")]
@@ -52,7 +52,7 @@ internal static unsafe partial class Privileges
     [LibraryImport("libc", EntryPoint = "setgroups", SetLastError = true)]
     private static partial int SetGroups(nuint count, uint* groups);
 
-    // All three of each, so that none is left to come back by. The C library tells every thread.
+    // Set the real, effective and saved IDs, so that root cannot be regained. libc applies them to all threads.
     [LibraryImport("libc", EntryPoint = "setresgid", SetLastError = true)]
     private static partial int SetGroup(uint real, uint effective, uint saved);
 

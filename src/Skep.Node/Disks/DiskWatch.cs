@@ -10,10 +10,7 @@ namespace Skep.Node.Disks;
 /// Watches the disks of the state directory and of the engine's data root. It reports one that is nearly full, and frees the engine's by
 /// removing unused images.
 /// </summary>
-/// <param name="stateDirectory">The node's state directory.</param>
-/// <param name="engine">The executor of containers.</param>
 /// <param name="report">Receives the findings after each measurement.</param>
-/// <param name="logger">Receives changes.</param>
 internal sealed partial class DiskWatch(
     string stateDirectory, DockerExecutor engine, Action<IReadOnlyList<CheckFinding>> report, ILogger<DiskWatch> logger)
 {
@@ -96,7 +93,7 @@ internal sealed partial class DiskWatch(
     [LoggerMessage(EventId = 2722, Level = LogLevel.Information, Message = "The disk of {Directory} has free space again: {Space} used")]
     private static partial void LogFreed(ILogger logger, string directory, DiskSpace space);
 
-    [LoggerMessage(EventId = 2723, Level = LogLevel.Warning, Message = "Unused images could not be removed: {Reason}")]
+    [LoggerMessage(EventId = 2723, Level = LogLevel.Warning, Message = "Failed to remove unused images: {Reason}")]
     private static partial void LogNotFreed(ILogger logger, string reason);
 
     private sealed record Disk(string Kind, string Directory, DiskSpace Space)

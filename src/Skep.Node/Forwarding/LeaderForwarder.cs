@@ -31,7 +31,7 @@ internal sealed class LeaderForwarder : IDisposable
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(200);
 
     private static readonly ForwarderRequestConfig Config = new()
     {
@@ -187,7 +187,7 @@ internal sealed class LeaderForwarder : IDisposable
     private async Task WaitForAsync(Func<MembersView, bool> wanted, CancellationToken ct)
     {
         using var look = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        look.CancelAfter(LookAgain);
+        look.CancelAfter(Refresh);
         try
         {
             await _store.Members.WaitForAsync(wanted, look.Token);

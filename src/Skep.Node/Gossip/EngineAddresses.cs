@@ -7,12 +7,12 @@ using State = Docker.Swarmkit.V1.NodeStatus.Types.State;
 
 namespace Skep.Node.Gossip;
 
-/// <summary>Where the cluster's Docker Engines are, as the managers see them. One thread changes it, any may read.</summary>
+/// <summary>The addresses of the cluster's Docker Engines, as the managers see them. One writer, any number of readers.</summary>
 internal sealed class EngineAddresses
 {
     private readonly ConcurrentDictionary<string, Engine> _engines = new(StringComparer.Ordinal);
 
-    /// <summary>Those of a store.</summary>
+    /// <summary>Loads them from the store.</summary>
     public static EngineAddresses From(IStoreView view)
     {
         var addresses = new EngineAddresses();
@@ -23,20 +23,20 @@ internal sealed class EngineAddresses
         return addresses;
     }
 
-    /// <summary>Takes note of a change in the store.</summary>
-    /// <returns>Whether an engine came, went or moved.</returns>
+    /// <summary>Applies a change of the store.</summary>
+    /// <returns>Whether an engine joined, left or moved.</returns>
     public bool Note(StoreChange change) =>
         change.Object is Docker.Swarmkit.V1.Node node
             && (change.Kind == StoreChangeKind.Remove ? _engines.TryRemove(node.Id, out _) : Put(node));
 
-    /// <summary>Whether there is any, and none that lives on the machine that has these addresses.</summary>
+    /// <summary>Whether there are engines, and none of them has one of these addresses.</summary>
     public bool AreAllElsewhere(IReadOnlySet<IPAddress> here) =>
         !_engines.IsEmpty && !_engines.Values.Any(e => !e.IsDown && here.Contains(e.Address));
 
     /// <summary>Whether an engine has this address.</summary>
     public bool Contains(IPAddress address) => _engines.Values.Any(e => e.Address.Equals(address));
 
-    /// <summary>Engines that are READY at other addresses than this one, as many as wanted, by chance.</summary>
+    /// <summary>A random sample of READY engines at other addresses.</summary>
     public IPAddress[] OthersThan(IPAddress caller, int count, Random random)
     {
         IPAddress[] others = [.. _engines.Values.Where(e => e.State == State.Ready && !e.Address.Equals(caller))

@@ -7,12 +7,11 @@ using Microsoft.Extensions.Logging;
 namespace Skep.Node.Gossip;
 
 /// <summary>
-/// Takes engines' connections and hands each on, byte for byte, to the same port of another engine. What is said there is encrypted,
-/// and none of the manager's business.
+/// Accepts gossip connections from engines and relays each, unchanged, to the same port of another engine. The traffic is encrypted.
 /// </summary>
 internal sealed partial class GossipConnections : IAsyncDisposable
 {
-    // An engine exchanges its whole state in one go: some 100 KB with 1,000 engines, after which both sides close.
+    // An engine exchanges its full state in one transfer: about 100 KB with 1,000 engines, after which both sides close.
     private const int MaxConnections = 64;
     private const int MaxConnectionsOfOne = 4;
     private const long MaxBytes = 32 * 1024 * 1024;
@@ -31,7 +30,7 @@ internal sealed partial class GossipConnections : IAsyncDisposable
     private readonly Task _accepting;
 
     /// <summary>Listens.</summary>
-    /// <exception cref="SocketException">The address is taken or not this machine's.</exception>
+    /// <exception cref="SocketException">The address cannot be bound.</exception>
     public GossipConnections(EngineAddresses engines, IPEndPoint endPoint, TimeProvider time, ILogger logger)
     {
         (_engines, _time, _logger, _port) = (engines, time, logger, endPoint.Port);
@@ -77,7 +76,7 @@ internal sealed partial class GossipConnections : IAsyncDisposable
             }
             catch (SocketException)
             {
-                // The caller has gone, or this process has no descriptor left; in either case others may come.
+                // The client disconnected, or file descriptors ran out. Keep accepting.
                 await Task.Delay(TimeSpan.FromMilliseconds(100), _time, _stopping.Token).ConfigureAwait(
                     ConfigureAwaitOptions.SuppressThrowing);
                 continue;
@@ -131,7 +130,7 @@ internal sealed partial class GossipConnections : IAsyncDisposable
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
-            // Engines try again by themselves.
+            // Engines retry on their own.
         }
     }
 
@@ -157,7 +156,7 @@ internal sealed partial class GossipConnections : IAsyncDisposable
         return null;
     }
 
-    // One direction. What goes wrong in it ends the other, too.
+    // Relays one direction. An error also ends the other.
     private static async Task CopyAsync(Socket from, Socket to, CancellationTokenSource end)
     {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
@@ -194,12 +193,12 @@ internal sealed partial class GossipConnections : IAsyncDisposable
         }
     }
 
-    [LoggerMessage(EventId = 2254, Level = LogLevel.Debug, Message = "The engine at {Caller} looks for others and is led to {Engine}")]
+    [LoggerMessage(EventId = 2254, Level = LogLevel.Debug, Message = "Relaying gossip from the engine at {Caller} to {Engine}")]
     private static partial void LogHandedOn(ILogger logger, IPAddress caller, IPAddress engine);
 
     [LoggerMessage(
         EventId = 2255,
         Level = LogLevel.Debug,
-        Message = "A connection from {Caller} to the engines' port is refused: no engine of the cluster is there, or it has too many")]
+        Message = "Rejected a gossip connection from {Caller}: not an engine of this cluster, or too many connections")]
     private static partial void LogRefused(ILogger logger, IPAddress caller);
 }

@@ -8,23 +8,23 @@ using Skep.Store;
 namespace Skep.Node.Gossip;
 
 /// <summary>
-/// Lets the cluster's Docker Engines find each other. Engines gossip among themselves about overlay networks, and look for the first
-/// other one at the managers' addresses, where Docker's managers, being engines too, listen. A Skep manager has no part in that: it
-/// hands the connection on to another engine, and from then on the two know each other.
+/// Lets the cluster's Docker Engines discover each other. Engines gossip about overlay networks, and use the managers' addresses as seeds,
+/// because Docker's managers are engines too. A Skep manager does not gossip: it relays the connection to another engine, and the two then
+/// know each other.
 /// </summary>
 /// <remarks>
-/// It listens only while the cluster has engines and none of them lives on this machine: that one needs the port itself, and is found
-/// there without help.
+/// It listens only while the cluster has engines and none runs on this machine. A local engine needs the port itself, and is found
+/// directly.
 /// </remarks>
 internal sealed partial class GossipRelay(
     ClusterStore store, IPEndPoint listener, TimeProvider time, ILogger<GossipRelay> logger) : ManagerLoop(time, logger)
 {
-    /// <summary>Where engines gossip, TCP and UDP; they all have the same port.</summary>
+    /// <summary>The gossip port of all engines, TCP and UDP.</summary>
     public const int Port = 7946;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMinutes(1);
 
-    /// <summary>Tells the addresses of this machine.</summary>
+    /// <summary>Returns this machine's addresses.</summary>
     public Func<IReadOnlySet<IPAddress>> OwnAddresses { get; init; } = AddressesOfThisMachine;
 
     protected override async Task RunAsync(CancellationToken ct)
@@ -62,7 +62,7 @@ internal sealed partial class GossipRelay(
         }
     }
 
-    // Until an engine came, went or moved, or the port may be free by now.
+    // Wait until an engine joins, leaves or moves, or the port may be free.
     private async Task ChangeAsync(EngineAddresses engines, StoreSubscription subscription, bool retry, CancellationToken ct)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -112,20 +112,19 @@ internal sealed partial class GossipRelay(
     [LoggerMessage(
         EventId = 2251,
         Level = LogLevel.Information,
-        Message = "Docker Engines of the cluster find each other by this manager's {Listener}")]
+        Message = "Relaying gossip between Docker Engines on {Listener}")]
     private static partial void LogOpened(ILogger logger, IPEndPoint listener);
 
     [LoggerMessage(
         EventId = 2252,
         Level = LogLevel.Information,
-        Message = "This manager's {Listener} is free again: no Docker Engine of the cluster needs it, or one on this "
-            + "machine has to have it")]
+        Message = "Stopped relaying gossip on {Listener}: no Docker Engine needs the relay, or an engine on this machine needs the port")]
     private static partial void LogClosed(ILogger logger, IPEndPoint listener);
 
     [LoggerMessage(
         EventId = 2253,
         Level = LogLevel.Warning,
-        Message = "This manager cannot help Docker Engines of the cluster to find each other: it cannot listen on {Listener} ({Reason}) "
-            + "and tries again. Another manager's address serves them as well")]
+        Message = "Cannot relay gossip between Docker Engines: failed to listen on {Listener} ({Reason}); retrying. "
+            + "Engines can also use another manager")]
     private static partial void LogTaken(ILogger logger, IPEndPoint listener, string reason);
 }

@@ -1,4 +1,4 @@
 namespace Skep.Node.Http2Authority;
 
-/// <summary>The client's bytes are no HTTP/2 that the control socket accepts; the connection ends.</summary>
+/// <summary>The client sent invalid HTTP/2 on the control socket; the connection is closed.</summary>
 internal sealed class AuthorityException(string message) : Exception(message);

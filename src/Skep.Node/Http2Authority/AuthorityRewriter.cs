@@ -34,8 +34,8 @@ internal sealed class AuthorityRewriter
     private int _blockStream;
     private byte _blockFlags;
 
-    /// <summary>Takes what can be taken of the input and writes what the server shall see.</summary>
-    /// <returns>How many bytes of the input were used; the rest is to come again with more behind it.</returns>
+    /// <summary>Consumes as much input as possible and writes the rewritten bytes.</summary>
+    /// <returns>The number of bytes consumed. Pass the rest again together with more input.</returns>
     /// <exception cref="AuthorityException">The connection must end.</exception>
     public long Rewrite(ReadOnlySequence<byte> input, IBufferWriter<byte> output)
     {
@@ -66,7 +66,7 @@ internal sealed class AuthorityRewriter
             byte type = header[3];
             if (_blockStream != 0 && type != ContinuationFrame)
             {
-                throw new AuthorityException("a frame stands between the parts of a header block");
+                throw new AuthorityException("another frame interrupts a header block");
             }
             if (type is not (HeadersFrame or ContinuationFrame))
             {
@@ -101,7 +101,7 @@ internal sealed class AuthorityRewriter
         {
             if (b != Preface[^_prefaceLeft])
             {
-                throw new AuthorityException("the connection does not begin as HTTP/2 does");
+                throw new AuthorityException("invalid HTTP/2 connection preface");
             }
             output.Write([b]);
             _prefaceLeft--;
@@ -123,7 +123,7 @@ internal sealed class AuthorityRewriter
         {
             if (_blockStream == 0 || stream != _blockStream)
             {
-                throw new AuthorityException("a CONTINUATION frame continues nothing");
+                throw new AuthorityException("a CONTINUATION frame has no preceding HEADERS frame");
             }
         }
         else

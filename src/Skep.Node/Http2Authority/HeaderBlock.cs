@@ -47,7 +47,7 @@ internal static class HeaderBlock
             {
                 if (fieldsBegan)
                 {
-                    throw new AuthorityException("a table size update stands behind a header field");
+                    throw new AuthorityException("a table size update follows a header field");
                 }
                 ReadInteger(block, ref at, 5);
                 to.Write(block[start..at]);
@@ -123,7 +123,7 @@ internal static class HeaderBlock
     {
         if (at >= block.Length)
         {
-            throw new AuthorityException("a header block ends where a string must begin");
+            throw new AuthorityException("a header block ends where a string is expected");
         }
         int length = ReadInteger(block, ref at, 7);
         if (length > block.Length - at)

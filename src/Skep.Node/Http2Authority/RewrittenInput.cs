@@ -53,7 +53,7 @@ internal static class RewrittenInput
         }
         catch (AuthorityException e)
         {
-            // The server sees a connection that broke off, and closes it.
+            // The server sees an aborted connection, and closes it.
             failure = new ConnectionAbortedException(e.Message);
         }
         catch (Exception e) when (e is IOException or ConnectionResetException or ConnectionAbortedException or OperationCanceledException)

@@ -18,8 +18,7 @@ using Skep.Node.Listeners;
 namespace Skep.Node.Locking;
 
 /// <summary>
-/// A manager whose key file is locked and that was given no key: it serves its control socket alone, where it says so and can be
-/// unlocked.
+/// A locked manager without its unlock key. It serves only the control socket, which reports the lock and accepts the key.
 /// </summary>
 internal static class LockedNode
 {
@@ -30,15 +29,11 @@ internal static class LockedNode
     private const int MaxMessageBytes = 4 * 1024;
     private const int MaxConnections = 100;
 
-    /// <summary>Serves until the right key has come.</summary>
-    /// <param name="controlSocket">Path of the socket.</param>
+    /// <summary>Serves until it receives the correct key.</summary>
     /// <param name="group">The group that may use it beside the owner; null for none.</param>
-    /// <param name="open">The key file under a key.</param>
-    /// <param name="logs">Where the server says what goes wrong.</param>
-    /// <param name="time">Paces attempts.</param>
-    /// <param name="ct">Ends the waiting.</param>
-    /// <returns>The key file, open.</returns>
-    /// <exception cref="NodeStartException">The socket cannot be had.</exception>
+    /// <param name="open">Opens the key file with a key.</param>
+    /// <returns>The unlocked key file.</returns>
+    /// <exception cref="NodeStartException">The socket cannot be bound.</exception>
     public static async Task<NodeKeyFile> WaitAsync(
         string controlSocket, string? group, Func<byte[], NodeKeyFile> open, ILoggerFactory logs, TimeProvider time, CancellationToken ct)
     {
@@ -51,7 +46,7 @@ internal static class LockedNode
         }
         finally
         {
-            // The one who gave the key hears that it was right before the socket goes.
+            // Let the caller receive its response before the socket closes.
             using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
             await app.StopAsync(timeout.Token);
         }
@@ -112,7 +107,7 @@ internal static class LockedNode
         ApplicationProtocols = [SslApplicationProtocol.Http2],
     };
 
-    // The node's own is locked. Callers of the control socket take any: the file's permissions are what they trust.
+    // The node's own certificate is locked. Clients of the control socket accept any, because they trust the file's permissions.
     private static X509Certificate2 MakeCertificate(TimeProvider time)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -3,7 +3,7 @@ using Skep.Identity.Tokens;
 
 namespace Skep.Node.Locking;
 
-/// <summary>What became of an attempt.</summary>
+/// <summary>The outcome of an attempt.</summary>
 internal enum UnlockOutcome
 {
     Unlocked,
@@ -12,12 +12,8 @@ internal enum UnlockOutcome
     TooSoon,
 }
 
-/// <summary>
-/// Tries unlock keys on a key file: one at a time, and a second after each wrong one, so that nobody who may open the socket gets
-/// far by guessing.
-/// </summary>
-/// <param name="open">The key file under a key; it may be the wrong one.</param>
-/// <param name="time">Tells when the next attempt may be made.</param>
+/// <summary>Tries unlock keys one at a time, with a delay of one second after each wrong one to limit guessing.</summary>
+/// <param name="open">Opens the key file with a key, which may be wrong.</param>
 internal sealed class UnlockAttempts(Func<byte[], NodeKeyFile> open, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -26,7 +22,7 @@ internal sealed class UnlockAttempts(Func<byte[], NodeKeyFile> open, TimeProvide
     private readonly TaskCompletionSource<NodeKeyFile> _unlocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long? _lastWrong;
 
-    /// <summary>Ends with the open key file at the first right key.</summary>
+    /// <summary>Completes with the unlocked key file.</summary>
     public Task<NodeKeyFile> Unlocked => _unlocked.Task;
 
     public UnlockOutcome Try(string text)

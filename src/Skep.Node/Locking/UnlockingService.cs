@@ -11,11 +11,11 @@ internal sealed class UnlockingService(UnlockAttempts attempts) : Unlocking.Unlo
         UnlockOutcome.Unlocked => Task.FromResult(new UnlockResponse()),
         UnlockOutcome.WrongKey => throw Refusal(
             StatusCode.PermissionDenied,
-            "this key does not unlock this manager, which goes on waiting; one that was off while the key was rotated "
-            + "needs the key of before"),
+            "wrong unlock key; the manager is still locked. If it was offline during a key rotation, "
+            + "use the previous key"),
         UnlockOutcome.NoKey =>
-            throw Refusal(StatusCode.InvalidArgument, "this is no unlock key: one looks like SWMKEY-1- and 43 characters of base64"),
-        _ => throw Refusal(StatusCode.ResourceExhausted, "the last attempt was wrong and less than a second ago; try again in a moment"),
+            throw Refusal(StatusCode.InvalidArgument, "invalid unlock key: expected SWMKEY-1- followed by 43 base64 characters"),
+        _ => throw Refusal(StatusCode.ResourceExhausted, "too many failed attempts; try again in one second"),
     };
 
     private static RpcException Refusal(StatusCode code, string message) => new(new Status(code, message));

@@ -2,14 +2,14 @@ using Skep.Manager.Allocation;
 
 namespace Skep.Node.Managers;
 
-/// <summary>The flags that say from where a new cluster's networks take their subnets.</summary>
+/// <summary>The flags for the address pools of a new cluster's networks.</summary>
 internal static class AddressPoolFlags
 {
     /// <summary>Whether any of them is given.</summary>
     public static bool AreGiven(NodeOptions options) =>
         options.DefaultAddressPools.Count > 0 || options.DefaultAddressPoolMaskLength is not null;
 
-    /// <exception cref="NodeStartException">A value cannot be used.</exception>
+    /// <exception cref="NodeStartException">A value is invalid.</exception>
     public static DefaultPools Read(NodeOptions options)
     {
         try

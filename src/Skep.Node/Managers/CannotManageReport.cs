@@ -5,12 +5,12 @@ using Skep.V1;
 
 namespace Skep.Node.Managers;
 
-/// <summary>Tells the managers what keeps this node from being one, so that it is seen where the cluster is looked at.</summary>
+/// <summary>Reports to the managers why this node cannot become one, so that the cluster's status shows it.</summary>
 internal sealed class CannotManageReport(NodeIdentitySource identity, StateDirectory state)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Tells the first that answers, and nobody where none does in time: it is in this node's log all the same.</summary>
+    /// <summary>Best effort: reports to the first manager that responds in time. The reason is also in this node's log.</summary>
     public async Task SendAsync(string why, CancellationToken ct)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -26,12 +26,12 @@ internal sealed class CannotManageReport(NodeIdentitySource identity, StateDirec
             }
             catch (Exception) when (!ct.IsCancellationRequested)
             {
-                // The next one may be up. Whatever it is, this node goes on as a worker.
+                // Try the next one. This node continues as a worker in any case.
             }
         }
     }
 
-    // In another order each time: one that does not answer may take all the patience there is.
+    // Shuffled, because an unresponsive manager may use up the whole timeout.
     private KnownManager[] Others()
     {
         try

@@ -4,13 +4,10 @@ using Skep.Identity.Keys;
 namespace Skep.Node.Managers;
 
 /// <summary>
-/// Gives the log another data key whenever the key file asks for it. The new key is in the file before the log uses it, and the old
-/// one until the log needs it no more: whatever stops the node in between, the file opens all there is, and the next start goes on.
+/// Rotates the Raft log's data key when the key file requests it. The file has the new key before the log uses it, and the old key until
+/// the log no longer needs it. So after a crash the file opens all data, and the next start continues the rotation.
 /// </summary>
-/// <param name="keys">The key file.</param>
-/// <param name="rotate">Brings the log under a key; returns when nothing on disk needs another.</param>
-/// <param name="time">Waits between attempts.</param>
-/// <param name="logger">Told of changes that are done, and that failed.</param>
+/// <param name="rotate">Re-encrypts the log; returns when nothing on disk needs another key.</param>
 internal sealed partial class DataKeyChange(
     NodeKeyFile keys, Func<ReadOnlyMemory<byte>, CancellationToken, Task> rotate, TimeProvider time, ILogger<DataKeyChange> logger)
 {
@@ -43,12 +40,12 @@ internal sealed partial class DataKeyChange(
     [LoggerMessage(
         EventId = 2241,
         Level = LogLevel.Information,
-        Message = "This manager's log has a new data key, and nothing on disk is left under the old one")]
+        Message = "Rotated the Raft log's data key; no data on disk uses the old key")]
     private static partial void LogChanged(ILogger logger);
 
     [LoggerMessage(
         EventId = 2242,
         Level = LogLevel.Warning,
-        Message = "The log's data key could not be changed: {Reason}. It is tried again in {DelayS} s")]
+        Message = "Failed to rotate the Raft log's data key: {Reason}. Retrying in {DelayS} s")]
     private static partial void LogNotYet(ILogger logger, string reason, double delayS);
 }

@@ -13,9 +13,8 @@ using Skep.Store.Members;
 namespace Skep.Node.Managers;
 
 /// <summary>
-/// Sees to it that this manager is in the group, under the address where it is reached now: a joiner asks to be taken in, one that
-/// moved says so, one that hears no leader asks whether it is still wanted. It asks any manager it knows, which hands the call on to
-/// the leader, until a leader tells it what the group agrees on.
+/// Keeps this manager in the Raft group under its current address. It sends a join request when it is new, when its address changes, and
+/// when it hears no leader. Any manager forwards the request to the leader. It retries until a leader replicates to it.
 /// </summary>
 internal sealed partial class GroupJoining(
     GroupMembers members,
@@ -30,30 +29,30 @@ internal sealed partial class GroupJoining(
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
 
-    // Longer than any election takes where a majority is up.
+    // Longer than any election takes while there is a quorum.
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(5);
 
     public async Task RunAsync(CancellationToken ct)
     {
         while (true)
         {
-            await UntilAmissAsync(ct);
-            await AskUntilInAsync(ct);
+            await UntilJoinIsNeededAsync(ct);
+            await RetryJoinAsync(ct);
         }
     }
 
     /// <summary>
-    /// Which manager to ask, at each turn another: round those that are known, and this one itself, which hands the call on to
-    /// the leader. Where it hears one it is asked each other time, since the others may have moved.
+    /// Picks the manager for the next attempt: round robin over the known ones and this one, which forwards to the leader. If it knows a
+    /// leader, it gets every second attempt, because the others may have moved.
     /// </summary>
     public static string Pick(IReadOnlyList<string> others, string self, bool hearsLeader, int turn) =>
         hearsLeader && turn % 2 == 0 ? self
         : (hearsLeader ? turn / 2 : turn) % (others.Count + 1) is var i && i < others.Count ? others[i]
         : self;
 
-    // One that was taken out while it was off still finds itself in its own log, but no leader tells it anything. Where there is none,
-    // nobody answers what it asks.
-    private async Task UntilAmissAsync(CancellationToken ct)
+    // A manager that was removed while offline is still a member in its own log, but no leader contacts it. If there is no leader at all,
+    // its request gets no response.
+    private async Task UntilJoinIsNeededAsync(CancellationToken ct)
     {
         while (IsIn(members.View))
         {
@@ -71,7 +70,7 @@ internal sealed partial class GroupJoining(
         }
     }
 
-    /// <summary>Waits for something, or until this manager has another address.</summary>
+    /// <summary>Waits for a condition, or until this manager's address changes.</summary>
     private async Task UntilMovedAsync(Func<CancellationToken, Task> wait, CancellationToken ct)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, own.Moved);
@@ -81,11 +80,11 @@ internal sealed partial class GroupJoining(
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            // Whoever waits looks again.
+            // The caller checks again.
         }
     }
 
-    private async Task AskUntilInAsync(CancellationToken ct)
+    private async Task RetryJoinAsync(CancellationToken ct)
     {
         TimeSpan pause = FirstPause;
         string lastReason = "";
@@ -93,7 +92,7 @@ internal sealed partial class GroupJoining(
         {
             try
             {
-                await AskAsync(ct);
+                await SendJoinAsync(ct);
                 await UntilHeardAsync(ct);
                 return;
             }
@@ -113,7 +112,7 @@ internal sealed partial class GroupJoining(
 
     private bool IsIn(MembersView view) => view.Find(view.SelfId)?.Address == own.Current;
 
-    // What keeps it from one is not what the manager says that was asked last.
+    // The last manager's error does not explain why there is no leader.
     private static bool IsVoterWithoutLeader(MembersView view) => view.LeaderId == 0 && view.Voters.Any(v => v.Id == view.SelfId);
 
     private bool IsHeard(MembersView view) => IsIn(view) && view.LeaderId != 0;
@@ -128,11 +127,11 @@ internal sealed partial class GroupJoining(
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            throw new TimeoutException("the leader took this manager in and has not sent it anything yet");
+            throw new TimeoutException("the leader added this manager but has not contacted it yet");
         }
     }
 
-    private async Task AskAsync(CancellationToken ct)
+    private async Task SendJoinAsync(CancellationToken ct)
     {
         using Grpc.Net.Client.GrpcChannel channel = ManagerChannel.As(identity, pickManager());
         Metadata headers = SkepMark.NewHeaders();
@@ -142,6 +141,6 @@ internal sealed partial class GroupJoining(
     }
 
     [LoggerMessage(
-        EventId = 2211, Level = LogLevel.Warning, Message = "This manager takes no part with the others: {Reason}; it goes on trying")]
+        EventId = 2211, Level = LogLevel.Warning, Message = "This manager is not participating in Raft: {Reason}; retrying")]
     private static partial void LogNotYet(ILogger logger, string reason);
 }

@@ -6,7 +6,7 @@ using Skep.Store.Members;
 
 namespace Skep.Node.Managers;
 
-/// <summary>Starts what a leader does when this manager comes to lead, and stops it when it leads no more.</summary>
+/// <summary>Starts the leader's loops when this manager becomes the leader, and stops them when it loses leadership.</summary>
 internal sealed partial class Leadership(
     GroupMembers members,
     ManagerParts parts,
@@ -22,7 +22,7 @@ internal sealed partial class Leadership(
 
     public void Start() => _running = Task.Run(() => RunAsync(_stopping.Token));
 
-    /// <summary>Fails when the group stopped by itself, or what comes before leading did.</summary>
+    /// <summary>Faults if the Raft group stops, or the leader's initialization fails.</summary>
     public Task Completion => _running;
 
     public async ValueTask DisposeAsync()
@@ -77,12 +77,12 @@ internal sealed partial class Leadership(
         }
     }
 
-    [LoggerMessage(EventId = 2201, Level = LogLevel.Information, Message = "This manager leads (term {Term})")]
+    [LoggerMessage(EventId = 2201, Level = LogLevel.Information, Message = "This manager is the leader (term {Term})")]
     private static partial void LogLeads(ILogger logger, ulong term);
 
-    [LoggerMessage(EventId = 2203, Level = LogLevel.Warning, Message = "This manager leads and cannot begin yet: {Reason}; it tries again")]
+    [LoggerMessage(EventId = 2203, Level = LogLevel.Warning, Message = "The new leader cannot initialize yet: {Reason}; retrying")]
     private static partial void LogNotYet(ILogger logger, string reason);
 
-    [LoggerMessage(EventId = 2202, Level = LogLevel.Information, Message = "This manager leads no more (term {Term})")]
+    [LoggerMessage(EventId = 2202, Level = LogLevel.Information, Message = "This manager lost leadership (term {Term})")]
     private static partial void LogLost(ILogger logger, ulong term);
 }

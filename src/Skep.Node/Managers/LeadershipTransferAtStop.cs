@@ -5,14 +5,14 @@ using Skep.Store.Members;
 
 namespace Skep.Node.Managers;
 
-/// <summary>Transfers what a manager leads before it stops, so that the others need not wait for an election.</summary>
+/// <summary>Transfers this manager's leaderships before it stops, so that the others need no election.</summary>
 internal sealed partial class LeadershipTransferAtStop(
     GroupMembers managers, ServiceGroups services, ILogger<LeadershipTransferAtStop> logger)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(1);
 
-    /// <summary>A failure is logged, and the manager stops all the same.</summary>
+    /// <summary>A failure is logged, and the manager stops anyway.</summary>
     public async Task RunAsync()
     {
         using var timeout = new CancellationTokenSource(Timeout);
@@ -57,10 +57,10 @@ internal sealed partial class LeadershipTransferAtStop(
             .FirstOrDefault()?.Id;
     }
 
-    [LoggerMessage(EventId = 2221, Level = LogLevel.Information, Message = "Manager {Member:x} gets the leadership")]
+    [LoggerMessage(EventId = 2221, Level = LogLevel.Information, Message = "Transferring leadership to manager {Member:x}")]
     private static partial void LogTransferred(ILogger logger, ulong member);
 
     [LoggerMessage(
-        EventId = 2222, Level = LogLevel.Warning, Message = "The leadership was not transferred; the others elect a leader: {Reason}")]
+        EventId = 2222, Level = LogLevel.Warning, Message = "Leadership transfer failed; the others will hold an election: {Reason}")]
     private static partial void LogNotTransferred(ILogger logger, string reason);
 }

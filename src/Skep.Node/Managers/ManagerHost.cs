@@ -214,7 +214,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             : member.ToString("x", System.Globalization.CultureInfo.InvariantCulture));
 
     [LoggerMessage(
-        EventId = 2271, Level = LogLevel.Warning, Message = "This manager's certificate expired at {Expiry:u}; it has renewed it")]
+        EventId = 2271, Level = LogLevel.Warning, Message = "This manager's certificate expired at {Expiry:u} and has been renewed")]
     private static partial void LogRenewed(ILogger logger, DateTimeOffset expiry);
 
     private static void Add(IServiceCollection services, ManagerParts parts)

@@ -7,8 +7,7 @@ using Skep.Node.StateFiles;
 namespace Skep.Node.Managers;
 
 /// <summary>
-/// Runs the manager while this node's certificate says that it is one: started when the node is promoted, ended when it is demoted,
-/// and then its log goes too, which the others take no further part of.
+/// Runs the manager while this node's certificate has that role: starts it on promotion, and on demotion stops it and deletes its Raft log.
 /// </summary>
 internal sealed partial class ManagerLifecycle(NodeContext node, Func<Task<ManagerHost>> start) : IAsyncDisposable
 {
@@ -22,23 +21,23 @@ internal sealed partial class ManagerLifecycle(NodeContext node, Func<Task<Manag
     private volatile ManagerHost? _manager;
     private Task _following = Task.CompletedTask;
 
-    /// <summary>Where this machine reaches its own manager; null while it runs none.</summary>
+    /// <summary>The local address of this node's manager; null if none runs.</summary>
     public string? AddressFromHere => _manager?.AddressFromHere;
 
-    /// <summary>Fails when a manager's log does; the process must stop then.</summary>
+    /// <summary>Faults if the manager's Raft log fails; the process must then stop.</summary>
     public Task Failure => _failure.Task;
 
-    /// <summary>Has the manager renew this node's expired certificate; false if none runs, or it cannot.</summary>
+    /// <summary>Renews this node's expired certificate through its manager; false if none runs, or it cannot.</summary>
     public bool RenewExpiredCertificate() => _manager?.RenewExpiredCertificate() == true;
 
-    /// <summary>Starts the manager where there is to be one, and follows the certificate from then on.</summary>
+    /// <summary>Starts the manager if the certificate has that role, and then follows role changes.</summary>
     /// <exception cref="NodeStartException">The manager cannot be started.</exception>
     public async Task StartAsync()
     {
         NodeIdentity identity = node.Identity.Current;
         if (identity.Role == NodeRole.Manager)
         {
-            await TakeAsync();
+            await StartManagerAsync();
         }
         else
         {
@@ -65,13 +64,13 @@ internal sealed partial class ManagerLifecycle(NodeContext node, Func<Task<Manag
                 if (identity.Role == NodeRole.Manager && _manager is null)
                 {
                     LogPromoted(_logger);
-                    await TakeUntilItWorksAsync(ct);
+                    await StartWithRetriesAsync(ct);
                 }
                 else if (identity.Role == NodeRole.Worker && _manager is not null)
                 {
                     LogDemoted(_logger);
                     await StopAsync();
-                    ForgetManagerOrSay();
+                    ForgetManagerOrLog();
                 }
             }
         }
@@ -81,14 +80,14 @@ internal sealed partial class ManagerLifecycle(NodeContext node, Func<Task<Manag
         }
     }
 
-    // What keeps a promoted node from managing must not keep it from working.
-    private async Task TakeUntilItWorksAsync(CancellationToken ct)
+    // A promoted node that cannot start its manager must keep running tasks.
+    private async Task StartWithRetriesAsync(CancellationToken ct)
     {
         for (TimeSpan pause = FirstPause; node.Identity.Current.Role == NodeRole.Manager;)
         {
             try
             {
-                await TakeAsync();
+                await StartManagerAsync();
                 return;
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
@@ -101,21 +100,21 @@ internal sealed partial class ManagerLifecycle(NodeContext node, Func<Task<Manag
         }
     }
 
-    private async Task TakeAsync()
+    private async Task StartManagerAsync()
     {
         ManagerHost started = await start();
         _manager = started;
         Failures.Forward(started.Failure, _failure);
     }
 
-    // A worker's machine starts without anybody who knows the unlock key, and holds nothing that it would guard.
+    // A worker must start without the unlock key, and stores nothing that the key protects.
     private void ForgetManager()
     {
         MemberFile.Remove(node.State);
         node.Keys.ForgetManager();
     }
 
-    private void ForgetManagerOrSay()
+    private void ForgetManagerOrLog()
     {
         try
         {
@@ -136,22 +135,22 @@ internal sealed partial class ManagerLifecycle(NodeContext node, Func<Task<Manag
         }
     }
 
-    [LoggerMessage(EventId = 2231, Level = LogLevel.Information, Message = "This node is promoted to manager")]
+    [LoggerMessage(EventId = 2231, Level = LogLevel.Information, Message = "This node was promoted to manager")]
     private static partial void LogPromoted(ILogger logger);
 
     [LoggerMessage(
-        EventId = 2232, Level = LogLevel.Information, Message = "This node is demoted to worker; its copy of the cluster's log is removed")]
+        EventId = 2232, Level = LogLevel.Information, Message = "This node was demoted to worker; removing its Raft log")]
     private static partial void LogDemoted(ILogger logger);
 
     [LoggerMessage(
         EventId = 2234,
         Level = LogLevel.Error,
-        Message = "What this node had as a manager could not be removed: {Reason}. The next start removes it")]
+        Message = "Failed to remove this node's manager state: {Reason}. It will be removed at the next start")]
     private static partial void LogNotForgotten(ILogger logger, string reason);
 
     [LoggerMessage(
         EventId = 2233,
         Level = LogLevel.Error,
-        Message = "This node is to manage and cannot: {Reason}. It goes on as a worker and tries again in {DelayS} s")]
+        Message = "Failed to start the manager: {Reason}. Continuing as a worker and retrying in {DelayS} s")]
     private static partial void LogNotStarted(ILogger logger, string reason, double delayS);
 }

@@ -18,7 +18,7 @@ namespace Skep.Node.Managers;
 /// <summary>A manager's log, with the managers' group and the services' groups in it.</summary>
 internal sealed partial class ManagerLog : IAsyncDisposable
 {
-    private static readonly TimeSpan RoomPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DiskFullDelay = TimeSpan.FromSeconds(1);
 
     private ManagerLog(RaftHost host, DurableStore store, TimeProvider time) =>
         (Host, Store, Groups) = (host, store, new(host, store, time));
@@ -32,10 +32,8 @@ internal sealed partial class ManagerLog : IAsyncDisposable
     /// <summary>The services' groups.</summary>
     public ServiceGroups Groups { get; }
 
-    /// <summary>
-    /// Opens the log and all groups. Waits where the disk is full, since whatever restarts the process would only find the same.
-    /// </summary>
-    /// <exception cref="NodeStartException">The log cannot be opened, for a reason that the user can mend.</exception>
+    /// <summary>Opens the log and all groups. Waits if the disk is full, because a restart would not help.</summary>
+    /// <exception cref="NodeStartException">The log cannot be opened, for a reason that the user can fix.</exception>
     public static async Task<(ManagerLog Log, ManagerServices Services)> OpenAsync(
         NodeContext node, string address, MemberAddressFile addresses, CancellationToken ct)
     {
@@ -47,7 +45,7 @@ internal sealed partial class ManagerLog : IAsyncDisposable
             dataKeys = DataKeys.Generate();
             keys.WriteDataKeys(dataKeys);
         }
-        (ulong member, bool founds) = TakePart(options, state, identity.Current.NodeId);
+        (ulong member, bool bootstraps) = ChooseMemberId(options, state, identity.Current.NodeId);
         var raft = new RaftHostOptions
         {
             Directory = MemberFile.LogDirectoryIn(state),
@@ -61,30 +59,30 @@ internal sealed partial class ManagerLog : IAsyncDisposable
         };
         try
         {
-            for (bool said = false; ; said = true)
+            for (bool logged = false; ; logged = true)
             {
                 try
                 {
-                    return await OpenAsync(node, raft, founds, ct);
+                    return await OpenAsync(node, raft, bootstraps, ct);
                 }
                 catch (LogFullException e)
                 {
-                    if (!said)
+                    if (!logged)
                     {
-                        LogNoRoom(logs.CreateLogger<ManagerLog>(), options.StateDirectory, e.InnerException?.Message ?? e.Message);
+                        LogDiskFull(logs.CreateLogger<ManagerLog>(), options.StateDirectory, e.InnerException?.Message ?? e.Message);
                     }
                 }
-                await Task.Delay(RoomPause, time, ct);
+                await Task.Delay(DiskFullDelay, time, ct);
             }
         }
         catch (Exception e) when (e is RaftLogException or InvalidOperationException)
         {
-            throw new NodeStartException($"the log in {options.StateDirectory} cannot be opened: {e.Message}", e);
+            throw new NodeStartException($"cannot open the Raft log in {options.StateDirectory}: {e.Message}", e);
         }
     }
 
-    /// <summary>Opens a stream to another manager, which proves that it is the member.</summary>
-    /// <exception cref="OtherMemberException">Another node answers there.</exception>
+    /// <summary>Opens a stream to another manager, and verifies that it is the expected member.</summary>
+    /// <exception cref="OtherMemberException">Another node responds at the address.</exception>
     public static async Task<Stream> DialAsync(
         NodeIdentitySource identity, ulong self, ulong member, string address, CancellationToken ct)
     {
@@ -94,7 +92,7 @@ internal sealed partial class ManagerLog : IAsyncDisposable
             return stream;
         }
         await stream.DisposeAsync();
-        throw new OtherMemberException($"node {nodeId} answers there, and not the manager {member:x}");
+        throw new OtherMemberException($"expected manager {member:x} at this address, but node {nodeId} responded");
     }
 
     /// <summary>
@@ -110,12 +108,12 @@ internal sealed partial class ManagerLog : IAsyncDisposable
     public ValueTask DisposeAsync() => Host.DisposeAsync();
 
     private static async Task<(ManagerLog Log, ManagerServices Services)> OpenAsync(
-        NodeContext node, RaftHostOptions raft, bool founds, CancellationToken ct)
+        NodeContext node, RaftHostOptions raft, bool bootstraps, CancellationToken ct)
     {
         RaftHost host = await RaftHost.OpenAsync(raft, ct);
         try
         {
-            var how = new DurableStoreOptions { Founds = founds, Time = node.Time };
+            var how = new DurableStoreOptions { Founds = bootstraps, Time = node.Time };
             var log = new ManagerLog(host, await DurableStore.OpenAsync(host, how, ct), node.Time);
             var context = new ServiceContext(node.Options, node.Identity, log.Store, node.Time, node.Logs);
             IReadOnlyList<IManagerService> services = NodeServices.CreateOnManager(context);
@@ -128,9 +126,9 @@ internal sealed partial class ManagerLog : IAsyncDisposable
         }
     }
 
-    // A founder still has the root's key. A log without the member file is of the first builds, which had no such file, and then this node
-    // is the founder. A member file without a log says nothing, since a node that has lost its log comes back as another member.
-    private static (ulong Member, bool Founds) TakePart(NodeOptions options, StateDirectory state, string nodeId)
+    // The bootstrap node still has the root key. A log without a member file is from the earliest builds, where only the bootstrap node had
+    // a log. A member file without a log is ignored, because a node that lost its log rejoins as a new member.
+    private static (ulong Member, bool Bootstraps) ChooseMemberId(NodeOptions options, StateDirectory state, string nodeId)
     {
         bool hasLog = RaftRecovery.HasLog(MemberFile.LogDirectoryIn(state));
         ulong? known = MemberFile.Read(state, nodeId);
@@ -138,23 +136,21 @@ internal sealed partial class ManagerLog : IAsyncDisposable
         {
             return (member, member == MemberIds.OfFounder(nodeId));
         }
-        bool founds = hasLog || ClusterBootstrap.IsUnderWay(state);
-        if (!founds && known is not null && options.JoinAddress is null && KnownManagers.Load(state).All(m => m.NodeId == nodeId))
+        bool bootstraps = hasLog || ClusterBootstrap.IsUnderWay(state);
+        if (!bootstraps && known is not null && options.JoinAddress is null && KnownManagers.Load(state).All(m => m.NodeId == nodeId))
         {
             throw new NodeStartException(
-                $"the log in {MemberFile.LogDirectoryIn(state)} is gone, and no other manager is known that has a "
-                + "copy: restore a backup into "
+                $"the Raft log in {MemberFile.LogDirectoryIn(state)} is missing, and no other manager is known: restore a backup into "
                 + "an empty directory with --restore FILE");
         }
-        ulong begun = founds ? MemberIds.OfFounder(nodeId) : MemberIds.OfJoiner(nodeId, Random.Shared);
-        MemberFile.Write(state, begun);
-        return (begun, founds);
+        ulong created = bootstraps ? MemberIds.OfFounder(nodeId) : MemberIds.OfJoiner(nodeId, Random.Shared);
+        MemberFile.Write(state, created);
+        return (created, bootstraps);
     }
 
     [LoggerMessage(
         EventId = 2223,
         Level = LogLevel.Error,
-        Message = "The disk of {Directory} is full, and a manager's log needs room to be opened; this manager waits until "
-            + "there is some: {Reason}")]
-    private static partial void LogNoRoom(ILogger logger, string directory, string reason);
+        Message = "Cannot open the Raft log: the disk of {Directory} is full. Waiting for free space: {Reason}")]
+    private static partial void LogDiskFull(ILogger logger, string directory, string reason);
 }

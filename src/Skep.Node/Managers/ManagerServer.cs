@@ -15,10 +15,10 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Skep.Node.Managers;
 
-/// <summary>A manager's two listeners over one set of services: the control socket for people here, the remote port for nodes.</summary>
+/// <summary>A manager's two listeners for one set of services: the control socket for local users, and the remote API for nodes.</summary>
 internal sealed class ManagerServer : IAsyncDisposable
 {
-    // SwarmKit's limit for what a server takes in one message.
+    // SwarmKit's limit for the size of a request.
     private const int MaxReceiveMessageBytes = 4 * 1024 * 1024;
     private const int MaxConnections = 20_000;
     private const int MaxStreamsPerConnection = 1_000;
@@ -30,7 +30,7 @@ internal sealed class ManagerServer : IAsyncDisposable
     private ManagerServer(WebApplication app, LeaderForwarder forwarder) => (_app, _forwarder) = (app, forwarder);
 
     /// <summary>Listens and serves.</summary>
-    /// <exception cref="NodeStartException">An address is taken or not this machine's.</exception>
+    /// <exception cref="NodeStartException">An address cannot be bound.</exception>
     public static async Task<ManagerServer> StartAsync(
         NodeOptions options, IPEndPoint remote, ServerTls tls, ConsensusConnection consensus,
         PackageDownloads downloads,
@@ -54,7 +54,7 @@ internal sealed class ManagerServer : IAsyncDisposable
         builder.Services.AddHttpForwarder();
         addServices(builder.Services);
 
-        // Each change of threads wakes another, and an idle manager does little else. Unsafe where a handler blocks: ours await.
+        // Inline scheduling saves thread wake-ups, which dominate an idle manager's CPU use. It is safe because our handlers never block.
         builder.WebHost.UseSockets(static sockets => sockets.UnsafePreferInlineScheduling = true);
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
         {
@@ -93,7 +93,7 @@ internal sealed class ManagerServer : IAsyncDisposable
         return new ManagerServer(app, forwarder);
     }
 
-    /// <summary>Stops listening; calls that are under way have a moment to end.</summary>
+    /// <summary>Stops listening, with a short grace period for calls in flight.</summary>
     public async ValueTask DisposeAsync()
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
@@ -106,7 +106,7 @@ internal sealed class ManagerServer : IAsyncDisposable
     {
         kestrel.AddServerHeader = false;
 
-        // The scheme a client names says nothing here: the control socket has both, and TLS is not Kestrel's on it.
+        // Ignore the client's scheme: the control socket serves both, and handles TLS outside Kestrel.
         kestrel.AllowAlternateSchemes = true;
         kestrel.Limits.MaxConcurrentConnections = MaxConnections;
         kestrel.Limits.MaxRequestBodySize = null;

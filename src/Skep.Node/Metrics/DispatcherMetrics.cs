@@ -3,7 +3,7 @@ using Skep.Manager.Dispatch;
 
 namespace Skep.Node.Metrics;
 
-/// <summary>What a leader measures of its contact with the nodes.</summary>
+/// <summary>The leader's metrics on its contact with the nodes.</summary>
 internal static class DispatcherMetrics
 {
     public static void AddTo(Meter meter, NodeDispatcher dispatcher)
@@ -11,9 +11,9 @@ internal static class DispatcherMetrics
         meter.CreateObservableGauge(
             "skep.dispatcher.silent_nodes",
             () => dispatcher.HeldNodes,
-            description: "Nodes that fell silent together and keep their tasks");
+            description: "Nodes that became unreachable together and whose tasks are not rescheduled");
         meter.CreateObservableCounter(
-            "skep.dispatcher.paused", () => dispatcher.PausedTime.TotalSeconds, "s", "Time in which the leader could not listen to nodes");
+            "skep.dispatcher.paused", () => dispatcher.PausedTime.TotalSeconds, "s", "Time the leader could not receive heartbeats");
         meter.CreateObservableCounter(
             "skep.dispatcher.refused_registrations",
             () => dispatcher.RefusedRegistrations,

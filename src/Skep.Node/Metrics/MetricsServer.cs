@@ -16,15 +16,15 @@ internal sealed class MetricsServer : IAsyncDisposable
 
     private MetricsServer(WebApplication app) => _app = app;
 
-    /// <exception cref="NodeStartException">The address is taken or not on the loopback.</exception>
+    /// <exception cref="NodeStartException">The address is in use or not on the loopback.</exception>
     public static async Task<MetricsServer> StartAsync(string address, ILoggerFactory logs)
     {
         IPEndPoint endpoint = ListenAddress.Parse(address, "--listen-metrics");
         if (!IPAddress.IsLoopback(endpoint.Address))
         {
             throw new NodeStartException(
-                $"--listen-metrics {address}: metrics are served without TLS, so on the loopback only; use 127.0.0.1:{endpoint.Port} "
-                + "and a proxy in front of it");
+                $"--listen-metrics {address}: metrics have no TLS and require a loopback address; use 127.0.0.1:{endpoint.Port} "
+                + "behind a proxy");
         }
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         builder.Services.AddSingleton(logs);

@@ -11,12 +11,12 @@ using Skep.Store.Members;
 
 namespace Skep.Node.Metrics;
 
-/// <summary>What a node measures of itself; read only when somebody asks.</summary>
+/// <summary>A node's metrics, collected on demand.</summary>
 internal static class NodeMetrics
 {
     public const string MeterName = "Skep";
 
-    /// <summary>What the coordination service measures of itself.</summary>
+    /// <summary>The coordination service's metrics.</summary>
     public const string CoordinationMeterName = "Skep.Coordination";
 
     /// <summary>A service's group in the manager's log.</summary>
@@ -60,16 +60,16 @@ internal static class NodeMetrics
     private static void AddGroup(Meter meter, string name, GroupMembers members, Func<RaftGroupMetrics> read)
     {
         meter.CreateObservableGauge($"{name}.term", () => (long)read().Term, description: "Term of the Raft group");
-        meter.CreateObservableGauge($"{name}.is_leader", () => members.View.IsLeading ? 1 : 0, description: "Whether this manager leads");
+        meter.CreateObservableGauge($"{name}.is_leader", () => members.View.IsLeading ? 1 : 0, description: "1 if this is the leader");
         meter.CreateObservableGauge($"{name}.members", () => members.View.Members.Count, description: "Managers in the group");
         meter.CreateObservableGauge(
-            $"{name}.peer_lag", () => Lags(members), description: "Entries that a member lacks on its disk, as the leader knows it");
+            $"{name}.peer_lag", () => Lags(members), description: "Entries that a member has not persisted, as seen by the leader");
         meter.CreateObservableGauge($"{name}.last_index", () => (long)read().LastIndex, description: "Index of the newest entry");
         meter.CreateObservableGauge(
             $"{name}.applied_index", () => (long)read().AppliedIndex, description: "Index of the newest entry that was applied");
         meter.CreateObservableGauge(
-            $"{name}.snapshot_index", () => (long)read().SnapshotIndex, description: "Index that the newest snapshot reaches");
-        meter.CreateObservableGauge($"{name}.queue_depth", () => read().QueueDepth, description: "Proposals that wait for the disk");
+            $"{name}.snapshot_index", () => (long)read().SnapshotIndex, description: "Last index in the newest snapshot");
+        meter.CreateObservableGauge($"{name}.queue_depth", () => read().QueueDepth, description: "Proposals waiting to be written");
     }
 
     private static List<Measurement<long>> Lags(GroupMembers members) =>

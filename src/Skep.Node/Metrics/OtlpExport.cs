@@ -14,8 +14,8 @@ public static partial class OtlpExport
     private const int PeriodMs = 30_000;
     private const int TimeoutMs = 5_000;
 
-    /// <summary>Reads the value of <c>--otlp-endpoint</c>, and returns the URL that takes metrics.</summary>
-    /// <exception cref="NodeStartException">It is no URL of HTTP, or holds a password.</exception>
+    /// <summary>Reads the value of <c>--otlp-endpoint</c>, and returns the URL for metrics.</summary>
+    /// <exception cref="NodeStartException">It is not an HTTP URL, or contains credentials.</exception>
     public static Uri ParseEndpoint(string text)
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https"))
@@ -24,7 +24,7 @@ public static partial class OtlpExport
         }
         if (url.UserInfo.Length > 0)
         {
-            throw new NodeStartException("--otlp-endpoint takes no user or password; put the header into OTEL_EXPORTER_OTLP_HEADERS");
+            throw new NodeStartException("--otlp-endpoint must not contain credentials; set the header in OTEL_EXPORTER_OTLP_HEADERS");
         }
         string path = url.AbsolutePath.TrimEnd('/');
         return new UriBuilder(url) { Path = path.EndsWith(MetricsPath, StringComparison.Ordinal) ? path : path + MetricsPath }.Uri;
@@ -52,10 +52,10 @@ public static partial class OtlpExport
         }
     }
 
-    [LoggerMessage(2801, LogLevel.Warning, "{Url} does not take metrics; check that it serves OTLP over HTTP, usually at port 4318")]
+    [LoggerMessage(2801, LogLevel.Warning, "{Url} is not accepting metrics; check that it serves OTLP over HTTP, usually on port 4318")]
     private static partial void LogFailing(ILogger logger, string url);
 
-    [LoggerMessage(2802, LogLevel.Information, "{Url} takes metrics again")]
+    [LoggerMessage(2802, LogLevel.Information, "{Url} is accepting metrics again")]
     private static partial void LogRecovered(ILogger logger, string url);
 
     // The library's exporter fails silently.

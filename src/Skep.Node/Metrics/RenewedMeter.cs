@@ -4,18 +4,18 @@ namespace Skep.Node.Metrics;
 
 /// <summary>A meter for time series that come and go, such as those of services.</summary>
 /// <remarks>
-/// OpenTelemetry never frees the place of a time series while its meter lives. So when series that are gone have used up the places, a new
-/// meter replaces the old one.
+/// OpenTelemetry never frees a time series' slot while its meter lives. When obsolete series have used up the slots, a new meter replaces
+/// the old one.
 /// </remarks>
 internal sealed class RenewedMeter : IDisposable
 {
-    /// <summary>The places for time series in each metric.</summary>
+    /// <summary>The number of time series per metric.</summary>
     public const int MaxSeries = 10_000;
 
     // With more rows, a new meter would soon be full again.
     private const int MaxRowsForRenewal = 8_000;
 
-    // Lets the collection that found the meter full come to its end.
+    // Lets the collection that filled the meter finish.
     private static readonly TimeSpan RenewalDelay = TimeSpan.FromSeconds(3);
 
     private readonly Action<RenewedMeter, Meter> _addInstruments;
@@ -32,7 +32,7 @@ internal sealed class RenewedMeter : IDisposable
         _meter = NewMeter();
     }
 
-    /// <summary>Wraps a source of rows so that it returns only those whose time series have a place in the current meter.</summary>
+    /// <summary>Wraps a source of rows so that it returns only those whose time series fit into the current meter.</summary>
     public Func<List<TRow>> Limit<TRow, TKey>(Func<IReadOnlyList<TRow>> source, Func<TRow, TKey> seriesOf)
     {
         HashSet<TKey> placed = [];

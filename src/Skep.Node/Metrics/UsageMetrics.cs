@@ -5,7 +5,7 @@ using By = Skep.V1.UsageTopRequest.Types.By;
 
 namespace Skep.Node.Metrics;
 
-/// <summary>What services and nodes use. Tasks have no metrics, because each restart would begin new time series.</summary>
+/// <summary>The resource usage of services and nodes. Tasks have no metrics, because each restart would create new time series.</summary>
 internal static class UsageMetrics
 {
     public const string Prefix = "skep.usage.";
@@ -20,8 +20,8 @@ internal static class UsageMetrics
         new("network_transmit", "By/s", "Sent to the network", static r => Figures.Of(r.Used).Transmitted),
         new("cpu_reserved_cores", null, "CPU cores that running tasks reserve", static r => r.Reserved.CpuCores),
         new("memory_reserved", "By", "Memory that running tasks reserve", static r => r.Reserved.MemoryBytes),
-        new("cpu_limit_cores", null, "CPU cores that can be used at most", static r => IfSet(r.Limit.CpuCores)),
-        new("memory_limit", "By", "Memory that can be used at most", static r => IfSet(r.Limit.MemoryBytes)),
+        new("cpu_limit_cores", null, "CPU limit in cores", static r => IfSet(r.Limit.CpuCores)),
+        new("memory_limit", "By", "Memory limit", static r => IfSet(r.Limit.MemoryBytes)),
         new("tasks", null, "Running tasks", static r => r.Tasks),
     ];
 

@@ -5,14 +5,14 @@ namespace Skep.Node.Packages;
 
 /// <summary>A file in a .deb, which is an ar archive (deb(5)).</summary>
 /// <param name="Name">Its name, such as <c>data.tar.gz</c>.</param>
-/// <param name="Position">Where its content begins.</param>
+/// <param name="Position">The offset of its content.</param>
 internal sealed record DebMember(string Name, long Position)
 {
     private const int HeaderBytes = 60;
 
     private static ReadOnlySpan<byte> Start => "!<arch>\n"u8;
 
-    /// <summary>Whether a file begins as a .deb does. The file is at its beginning afterwards.</summary>
+    /// <summary>Whether a file has the signature of a .deb. Rewinds the stream.</summary>
     public static bool AreIn(FileStream file)
     {
         Span<byte> start = stackalloc byte[Start.Length];
@@ -23,10 +23,10 @@ internal sealed record DebMember(string Name, long Position)
     }
 
     /// <summary>Lists the members of a .deb.</summary>
-    /// <exception cref="InvalidDataException">The file is damaged or cut off.</exception>
+    /// <exception cref="InvalidDataException">The file is corrupt or truncated.</exception>
     public static IReadOnlyList<DebMember> All(FileStream file)
     {
-        // Each member has a header with its name first, and its length in decimal from byte 48 to 58. It begins at an even place.
+        // Each member has a header with its name first, and its length in decimal from byte 48 to 58. It starts at an even offset.
         var members = new List<DebMember>();
         Span<byte> header = stackalloc byte[HeaderBytes];
         for (long at = Start.Length; at < file.Length; at += at % 2)
@@ -40,7 +40,7 @@ internal sealed record DebMember(string Name, long Position)
                     out long length)
                 || at + header.Length + length > file.Length)
             {
-                throw new InvalidDataException("the .deb is damaged or cut off");
+                throw new InvalidDataException("the .deb is corrupt or truncated");
             }
 
             members.Add(new DebMember(Encoding.ASCII.GetString(header[..16]).TrimEnd(' ', '/'), at + header.Length));

@@ -4,28 +4,25 @@ using Grpc.Core;
 
 namespace Skep.Node.Packages;
 
-/// <summary>
-/// Packs the programs that this node runs. The same programs give the same bytes on every machine, so that all managers of one build
-/// offer one package.
-/// </summary>
+/// <summary>Archives this node's binaries. The archive is reproducible, so all managers of one build serve the same package.</summary>
 internal static class OwnBinaries
 {
-    /// <summary>What a package has in its folder bin, in the order of the archive.</summary>
+    /// <summary>The files in a package's bin directory, in archive order.</summary>
     public static readonly IReadOnlyList<string> Names = ["swarmctl", "swarmd", "swarmd-supervisor"];
 
     private const UnixFileMode Executable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
-    // Any fixed time will do. Tar warns of one that is older than tar.
-    private static readonly DateTimeOffset Packed = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    // Any fixed time works, but tar warns about an implausibly old one.
+    private static readonly DateTimeOffset EntryTime = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    /// <summary>Writes the archive: the programs in <c>skep/bin/</c>, as a <c>.tar.gz</c>.</summary>
-    /// <exception cref="PackageException">The folder does not have programs that run on other machines.</exception>
-    public static async Task PackAsync(string directory, Stream output, CancellationToken ct)
+    /// <summary>Writes the archive: the binaries in <c>skep/bin/</c>, as a <c>.tar.gz</c>.</summary>
+    /// <exception cref="PackageException">The directory has no binaries that run on other machines.</exception>
+    public static async Task ArchiveAsync(string directory, Stream output, CancellationToken ct)
     {
         Check(directory);
-        await using var packed = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true);
-        await using var archive = new TarWriter(packed, TarEntryFormat.Ustar, leaveOpen: true);
+        await using var compressed = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true);
+        await using var archive = new TarWriter(compressed, TarEntryFormat.Ustar, leaveOpen: true);
         foreach (string name in (string[])["skep/", "skep/bin/"])
         {
             await archive.WriteEntryAsync(Entry(TarEntryType.Directory, name), ct);
@@ -43,7 +40,7 @@ internal static class OwnBinaries
     private static UstarTarEntry Entry(TarEntryType type, string name) => new(type, name)
     {
         Mode = Executable,
-        ModificationTime = Packed,
+        ModificationTime = EntryTime,
         UserName = "root",
         GroupName = "root",
     };
@@ -54,24 +51,24 @@ internal static class OwnBinaries
         {
             throw new PackageException(
                 StatusCode.FailedPrecondition,
-                $"this manager runs a development build, whose programs need the .NET runtime, from {directory}: other machines cannot be "
-                + "given it. Build the programs with ./run --build and start the manager from bin/");
+                $"this manager runs a development build from {directory}, which needs the .NET runtime and cannot be installed on other "
+                + "machines. Build the binaries with ./run --build and start the manager from bin/");
         }
 
         if (Names.FirstOrDefault(name => !File.Exists(Path.Combine(directory, name))) is { } missing)
         {
             throw new PackageException(
                 StatusCode.FailedPrecondition,
-                $"{missing} is missing in {directory}, where this manager's swarmd is, so other machines cannot be given its programs. Put "
-                + $"{string.Join(", ", Names)} of one build into that folder");
+                $"{missing} is missing in {directory}, so this manager cannot serve its binaries to other machines. Put "
+                + $"{string.Join(", ", Names)} from one build into that directory");
         }
 
-        // An upgrade has put other programs there. This process would give them the version that it has itself.
+        // An upgrade has replaced the binaries. This process would label them with its own version.
         if (new FileInfo("/proc/self/exe").LinkTarget?.EndsWith(" (deleted)", StringComparison.Ordinal) == true)
         {
             throw new PackageException(
                 StatusCode.FailedPrecondition,
-                $"the programs in {directory} were replaced since this manager started; restart it, and other machines get the new ones");
+                $"the binaries in {directory} were replaced since this manager started; restart it to serve the new ones");
         }
     }
 }

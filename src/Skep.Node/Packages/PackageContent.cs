@@ -5,10 +5,10 @@ using Grpc.Core;
 
 namespace Skep.Node.Packages;
 
-/// <summary>Looks into a file that is said to be a package of Skep.</summary>
+/// <summary>Validates an uploaded package.</summary>
 internal static class PackageContent
 {
-    /// <summary>More than the programs of any build have, unpacked.</summary>
+    /// <summary>More than the uncompressed binaries of any build.</summary>
     private const long MaxDecompressedBytes = 2L * 1024 * 1024 * 1024;
 
     private const int ElfHeaderBytes = 20;
@@ -18,8 +18,8 @@ internal static class PackageContent
     private static ReadOnlySpan<byte> Deb => "!<arch>\ndebian-binary"u8;
 
     /// <summary>Checks the file to its end.</summary>
-    /// <returns>The architecture of its programs as <c>uname -m</c> names it; empty where the file does not show it.</returns>
-    /// <exception cref="PackageException">It is no package of Skep.</exception>
+    /// <returns>The architecture of its binaries as <c>uname -m</c> names it; empty where the file does not show it.</returns>
+    /// <exception cref="PackageException">It is not a Skep package.</exception>
     public static async Task<string> CheckAsync(FileStream file, CancellationToken ct)
     {
         byte[] start = new byte[Deb.Length];
@@ -41,20 +41,20 @@ internal static class PackageContent
 
     private static async Task<string> CheckArchiveAsync(Stream file, CancellationToken ct)
     {
-        // Else a file whose end is missing would pass. .NET reads this switch once, and nothing else in this process unpacks before.
+        // Otherwise a truncated file would pass. .NET reads this switch once, and nothing in this process decompresses earlier.
         AppContext.SetSwitch("System.IO.Compression.UseStrictValidation", true);
         string? architecture = null;
         var missing = OwnBinaries.Names.ToHashSet(StringComparer.Ordinal);
-        long unpacked = 0;
+        long extracted = 0;
         try
         {
             await using var plain = new GZipStream(file, CompressionMode.Decompress, leaveOpen: true);
             await using var archive = new TarReader(plain, leaveOpen: true);
             while (await archive.GetNextEntryAsync(copyData: false, ct) is { } entry)
             {
-                if ((unpacked += entry.Length) > MaxDecompressedBytes)
+                if ((extracted += entry.Length) > MaxDecompressedBytes)
                 {
-                    throw Refused($"it unpacks to more than {MaxDecompressedBytes >> 20} MiB");
+                    throw Refused($"its extracted size exceeds {MaxDecompressedBytes >> 20} MiB");
                 }
 
                 string[] path = entry.Name.Split('/');
@@ -64,16 +64,16 @@ internal static class PackageContent
                 }
             }
 
-            // What follows the archive's end belongs to the file, whose checksum comes last.
+            // Read past the end of the archive, because the checksum comes last.
             await plain.CopyToAsync(Stream.Null, ct);
         }
         catch (Exception e) when (e is InvalidDataException or EndOfStreamException or FormatException)
         {
-            throw Refused($"the archive is damaged or cut off ({e.Message})");
+            throw Refused($"the archive is corrupt or truncated ({e.Message})");
         }
 
         return missing.Count == 0 ? architecture!
-            : throw Refused($"it has no {string.Join(" and no ", missing.Order(StringComparer.Ordinal))} in a folder bin");
+            : throw Refused($"it has no {string.Join(" and no ", missing.Order(StringComparer.Ordinal))} in a bin directory");
     }
 
     // The header of an ELF file names its machine in byte 18 (elf.h).
@@ -83,7 +83,7 @@ internal static class PackageContent
         int read = await program.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, ct);
         if (read < header.Length || !header.AsSpan().StartsWith("\u007fELF"u8))
         {
-            throw Refused("its swarmd is no program of Linux");
+            throw Refused("its swarmd is not a Linux binary");
         }
 
         return BinaryPrimitives.ReadUInt16LittleEndian(header.AsSpan(18)) switch
@@ -94,7 +94,7 @@ internal static class PackageContent
         };
     }
 
-    // What is in the members is dpkg's to check.
+    // dpkg validates the members' content.
     private static void CheckDeb(FileStream file)
     {
         try
@@ -107,12 +107,12 @@ internal static class PackageContent
         }
         catch (InvalidDataException)
         {
-            // It is told the same way.
+            // Reported like any other corruption.
         }
 
-        throw Refused("the .deb is damaged or cut off");
+        throw Refused("the .deb is corrupt or truncated");
     }
 
     private static PackageException Refused(string why) => new(
-        StatusCode.InvalidArgument, $"this is no package of Skep: {why}. Give the .tar.gz or .deb of a release");
+        StatusCode.InvalidArgument, $"not a Skep package: {why}. Use the .tar.gz or .deb of a release");
 }

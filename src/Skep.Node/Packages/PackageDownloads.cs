@@ -4,31 +4,31 @@ namespace Skep.Node.Packages;
 
 /// <summary>
 /// Packages over HTTPS, at <c>/skep/package/DIGEST</c> on the managers' remote port: for machines that have no Skep yet, and so no
-/// certificate. Nothing in a package is secret. Who downloads one knows its digest and checks it.
+/// certificate. Nothing in a package is secret. The client knows the digest and verifies it.
 /// </summary>
 internal sealed class PackageDownloads(PackageStore store, TimeProvider time)
 {
     private const string Prefix = "/skep/package/";
     private const int MaxAtATime = 16;
 
-    // Whoever reads more slowly must not keep others out for ever.
+    // A slow client must not block others indefinitely.
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(30);
 
     private int _running;
 
-    /// <summary>Answers a download, and leaves all else to the next.</summary>
+    /// <summary>Serves a download, and passes other requests to the next middleware.</summary>
     public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
         http.Request.Path.Value is { } path && path.StartsWith(Prefix, StringComparison.Ordinal)
-            ? AnswerAsync(http, path[Prefix.Length..])
+            ? ServeAsync(http, path[Prefix.Length..])
             : next(http);
 
-    private async Task AnswerAsync(HttpContext http, string digest)
+    private async Task ServeAsync(HttpContext http, string digest)
     {
         bool onlyHead = HttpMethods.IsHead(http.Request.Method);
         if (!onlyHead && !HttpMethods.IsGet(http.Request.Method))
         {
             http.Response.Headers.Allow = "GET, HEAD";
-            await RefuseAsync(http, StatusCodes.Status405MethodNotAllowed, "a package can only be fetched: GET or HEAD");
+            await RefuseAsync(http, StatusCodes.Status405MethodNotAllowed, "method not allowed: use GET or HEAD");
             return;
         }
 
@@ -39,7 +39,7 @@ internal sealed class PackageDownloads(PackageStore store, TimeProvider time)
             await RefuseAsync(
                 http,
                 StatusCodes.Status503ServiceUnavailable,
-                $"{MaxAtATime} machines fetch packages from this manager; ask again in some seconds, or ask another manager");
+                $"{MaxAtATime} machines are already downloading from this manager; retry in a few seconds, or use another manager");
             return;
         }
 
@@ -52,7 +52,7 @@ internal sealed class PackageDownloads(PackageStore store, TimeProvider time)
                 await RefuseAsync(
                     http,
                     StatusCodes.Status404NotFound,
-                    "this manager has no package with this SHA-256; swarmctl node add --cloud-init tells that of its own programs");
+                    "this manager has no package with this SHA-256; swarmctl node add --cloud-init shows the checksum of its own package");
                 return;
             }
 

@@ -3,20 +3,20 @@ using Grpc.Core;
 
 namespace Skep.Node.Packages;
 
-/// <summary>Writes a package's file, and ends that as soon as it is too large or the disk too full.</summary>
+/// <summary>Writes a package file, and aborts as soon as it is too large or the disk too full.</summary>
 internal sealed class PackageFile(FileStream file, string directory) : Stream
 {
     /// <summary>The largest file.</summary>
     public const long MaxBytes = 512L * 1024 * 1024;
 
-    /// <summary>What stays free: a manager whose disk is full cannot write its log.</summary>
+    /// <summary>The space that must stay free: a manager with a full disk cannot write its log.</summary>
     public const long ReserveBytes = 256L * 1024 * 1024;
 
-    private const long LookEveryBytes = 8L * 1024 * 1024;
+    private const long CheckEveryBytes = 8L * 1024 * 1024;
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private long _written;
-    private long _lookAt;
+    private long _checkAt;
 
     public override bool CanRead => false;
 
@@ -31,17 +31,16 @@ internal sealed class PackageFile(FileStream file, string directory) : Stream
     /// <summary>The SHA-256 of what was written, in lower-case hex.</summary>
     public string Digest => Convert.ToHexStringLower(_hash.GetCurrentHash());
 
-    /// <summary>Refuses a file that there is no room for.</summary>
-    /// <param name="directory">Where it is to lie.</param>
-    /// <param name="written">How much of it is there already.</param>
-    /// <param name="size">What it will have, as far as known.</param>
+    /// <summary>Rejects a file that does not fit.</summary>
+    /// <param name="written">The number of bytes already written.</param>
+    /// <param name="size">The total size, as far as it is known.</param>
     /// <exception cref="PackageException">It is too large, or the disk too full.</exception>
-    public static void CheckRoom(string directory, long written, long size)
+    public static void CheckFreeSpace(string directory, long written, long size)
     {
         if (size > MaxBytes)
         {
             throw new PackageException(
-                StatusCode.ResourceExhausted, $"a package has at most {MaxBytes >> 20} MiB, and this one has more; is it the right file?");
+                StatusCode.ResourceExhausted, $"the package exceeds the limit of {MaxBytes >> 20} MiB; is it the right file?");
         }
 
         long free = new DriveInfo(directory).AvailableFreeSpace;
@@ -50,8 +49,8 @@ internal sealed class PackageFile(FileStream file, string directory) : Stream
         {
             throw new PackageException(
                 StatusCode.ResourceExhausted,
-                $"the disk with {directory} has {free >> 20} MiB free, and the package needs {needed >> 20} MiB there, of which "
-                + $"{ReserveBytes >> 20} MiB stay free; make room on this manager");
+                $"the disk of {directory} has {free >> 20} MiB free, but the package needs {needed >> 20} MiB, including a reserve of "
+                + $"{ReserveBytes >> 20} MiB; free up space on this manager");
         }
     }
 
@@ -93,10 +92,10 @@ internal sealed class PackageFile(FileStream file, string directory) : Stream
     private void Account(ReadOnlySpan<byte> next)
     {
         long size = _written + next.Length;
-        if (size > MaxBytes || size > _lookAt)
+        if (size > MaxBytes || size > _checkAt)
         {
-            CheckRoom(directory, _written, size);
-            _lookAt = size + LookEveryBytes;
+            CheckFreeSpace(directory, _written, size);
+            _checkAt = size + CheckEveryBytes;
         }
 
         _hash.AppendData(next);

@@ -7,17 +7,16 @@ using Skep.V1;
 namespace Skep.Node.Packages;
 
 /// <summary>A package on this node's disk.</summary>
-/// <param name="Description">What it is.</param>
-/// <param name="Path">Its file, which may go when newer packages come. Who has it open keeps it.</param>
-internal sealed record KeptPackage(PackageDescription Description, string Path);
+/// <param name="Path">Its file, which may be deleted when newer packages arrive. An open handle stays valid.</param>
+internal sealed record StoredPackage(PackageDescription Description, string Path);
 
 /// <summary>
-/// The packages that this node has: those that it was given, and its own programs, which it packs when somebody first asks for them. Each
-/// lies in a file that has its digest as name, with its description beside it.
+/// This node's packages: uploaded ones, and its own binaries, which are archived on first request. Each file is named by its digest, and
+/// has a description next to it.
 /// </summary>
-/// <param name="directory">Where they lie; it is created when it is needed.</param>
-/// <param name="programs">The folder with this node's own programs.</param>
-internal sealed class PackageStore(string directory, string programs)
+/// <param name="directory">Created on demand.</param>
+/// <param name="binaries">The directory with this node's binaries.</param>
+internal sealed class PackageStore(string directory, string binaries)
 {
     /// <summary>How many packages are kept: the newest.</summary>
     public const int MaxKept = 3;
@@ -27,14 +26,14 @@ internal sealed class PackageStore(string directory, string programs)
     private const string About = ".about";
     private const string Part = ".part";
 
-    // Longer than any package takes to come.
+    // Longer than any upload takes.
     private static readonly TimeSpan Abandoned = TimeSpan.FromHours(6);
 
     private readonly Lock _gate = new();
-    private Task<KeptPackage>? _own;
+    private Task<StoredPackage>? _own;
 
-    /// <summary>Finds a package by its digest, also where it is of this node's own programs.</summary>
-    public async Task<KeptPackage?> FindAsync(string digest, CancellationToken ct)
+    /// <summary>Finds a package by its digest, including the one with this node's binaries.</summary>
+    public async Task<StoredPackage?> FindAsync(string digest, CancellationToken ct)
     {
         if (digest.Length != DigestLength || !digest.All(char.IsAsciiHexDigitLower))
         {
@@ -48,29 +47,29 @@ internal sealed class PackageStore(string directory, string programs)
 
         try
         {
-            KeptPackage own = await OwnAsync(ct);
+            StoredPackage own = await OwnAsync(ct);
             return own.Description.Digest == digest ? own : null;
         }
         catch (PackageException)
         {
-            // Where the own programs cannot be packed, it is none of them.
+            // If this node's binaries cannot be archived, the digest is not theirs.
             return null;
         }
     }
 
-    /// <summary>This node's own programs.</summary>
-    /// <exception cref="PackageException">They cannot be packed.</exception>
-    public Task<KeptPackage> OwnAsync(CancellationToken ct)
+    /// <summary>The package with this node's binaries.</summary>
+    /// <exception cref="PackageException">They cannot be archived.</exception>
+    public Task<StoredPackage> OwnAsync(CancellationToken ct)
     {
         lock (_gate)
         {
             if (_own is null or { IsCompleted: true, IsCompletedSuccessfully: false }
                 || (_own.IsCompletedSuccessfully && !File.Exists(_own.Result.Path)))
             {
-                // Whoever asked first may hang up; the others still wait for it.
+                // The first caller may disconnect while others still wait.
                 _own = Task.Run(
                     () => WriteAsync(
-                        file => OwnBinaries.PackAsync(programs, file, CancellationToken.None),
+                        file => OwnBinaries.ArchiveAsync(binaries, file, CancellationToken.None),
                         new PackageDescription { Version = SkepMark.Version },
                         CancellationToken.None),
                     CancellationToken.None);
@@ -80,20 +79,20 @@ internal sealed class PackageStore(string directory, string programs)
         }
     }
 
-    /// <summary>Keeps a package that comes from elsewhere.</summary>
-    /// <param name="write">Writes the file, from its beginning to its end.</param>
-    /// <param name="said">What is known of it. A digest, a size or an architecture must be right; the others are taken over.</param>
-    /// <exception cref="PackageException">It is no package, not the one that was described, or there is no room for it.</exception>
-    public async Task<KeptPackage> WriteAsync(Func<Stream, Task> write, PackageDescription said, CancellationToken ct)
+    /// <summary>Stores an uploaded or downloaded package.</summary>
+    /// <param name="write">Writes the file's content.</param>
+    /// <param name="expected">Its metadata. The digest, size and architecture are verified if given; the other fields are copied.</param>
+    /// <exception cref="PackageException">It is invalid, does not match its metadata, or does not fit on the disk.</exception>
+    public async Task<StoredPackage> WriteAsync(Func<Stream, Task> write, PackageDescription expected, CancellationToken ct)
     {
-        if (said.Version.Length > MaxTextLength || said.Architecture.Length > MaxTextLength)
+        if (expected.Version.Length > MaxTextLength || expected.Architecture.Length > MaxTextLength)
         {
             throw new PackageException(
-                StatusCode.InvalidArgument, $"the version and the architecture of a package have at most {MaxTextLength} characters");
+                StatusCode.InvalidArgument, $"a package's version and architecture are limited to {MaxTextLength} characters");
         }
 
         WholeFile.MakeOwnerOnlyDirectory(directory);
-        PackageFile.CheckRoom(directory, 0, said.SizeBytes);
+        PackageFile.CheckFreeSpace(directory, 0, expected.SizeBytes);
         string part = Path.Combine(directory, Path.GetRandomFileName() + Part);
         try
         {
@@ -111,15 +110,16 @@ internal sealed class PackageStore(string directory, string programs)
                 {
                     Digest = written.Digest,
                     SizeBytes = written.Length,
-                    Version = said.Version,
+                    Version = expected.Version,
                 };
-                CheckSame(said, description);
+                CheckSame(expected, description);
                 file.Position = 0;
                 string architecture = await PackageContent.CheckAsync(file, ct);
-                description.Architecture = architecture.Length == 0 || said.Architecture.Length == 0 || architecture == said.Architecture
-                    ? said.Architecture.Length > 0 ? said.Architecture : architecture
+                description.Architecture =
+                    architecture.Length == 0 || expected.Architecture.Length == 0 || architecture == expected.Architecture
+                    ? expected.Architecture.Length > 0 ? expected.Architecture : architecture
                     : throw new PackageException(
-                        StatusCode.InvalidArgument, $"the package has programs for {architecture}, and {said.Architecture} was expected");
+                        StatusCode.InvalidArgument, $"the package has binaries for {architecture}, not for {expected.Architecture}");
                 file.Flush(flushToDisk: true);
             }
 
@@ -129,7 +129,7 @@ internal sealed class PackageStore(string directory, string programs)
             File.Move(part, path, overwrite: true);
             Prune(path);
             WholeFile.SyncDirectory(directory);
-            return new KeptPackage(description, path);
+            return new StoredPackage(description, path);
         }
         catch (IOException e)
         {
@@ -141,42 +141,42 @@ internal sealed class PackageStore(string directory, string programs)
         }
     }
 
-    private KeptPackage? Look(string digest)
+    private StoredPackage? Look(string digest)
     {
         string path = Path.Combine(directory, digest);
         try
         {
             return File.Exists(path)
-                ? new KeptPackage(PackageDescription.Parser.ParseFrom(File.ReadAllBytes(path + About)), path)
+                ? new StoredPackage(PackageDescription.Parser.ParseFrom(File.ReadAllBytes(path + About)), path)
                 : null;
         }
         catch (Exception e) when (e is IOException or InvalidProtocolBufferException)
         {
-            // It goes just now, or lost its description: as good as not there.
+            // It is being deleted or has no description; treat it as missing.
             return null;
         }
     }
 
-    private static void CheckSame(PackageDescription said, PackageDescription came)
+    private static void CheckSame(PackageDescription expected, PackageDescription actual)
     {
-        if (said.SizeBytes > 0 && said.SizeBytes != came.SizeBytes)
+        if (expected.SizeBytes > 0 && expected.SizeBytes != actual.SizeBytes)
         {
             throw new PackageException(
                 StatusCode.InvalidArgument,
-                $"the package has {came.SizeBytes} bytes, and {said.SizeBytes} were expected: it was cut off on its way; send it again");
+                $"the package has {actual.SizeBytes} bytes, but {expected.SizeBytes} were expected: the upload was truncated; try again");
         }
 
-        if (said.Digest.Length > 0 && said.Digest != came.Digest)
+        if (expected.Digest.Length > 0 && expected.Digest != actual.Digest)
         {
             throw new PackageException(
                 StatusCode.InvalidArgument,
-                $"the package has the SHA-256 {came.Digest}, and {said.Digest} was expected: it is another file, or was damaged on its "
-                + "way");
+                $"the package has the SHA-256 {actual.Digest}, but {expected.Digest} was expected: the file is different or "
+                + "was corrupted in transit");
         }
     }
 
     /// <summary>Removes the oldest packages, and what an interrupted write left.</summary>
-    /// <param name="newest">The file that came just now, whatever the clock says.</param>
+    /// <param name="newest">The newest file, regardless of timestamps.</param>
     private void Prune(string newest)
     {
         FileInfo[] files = new DirectoryInfo(directory).GetFiles();

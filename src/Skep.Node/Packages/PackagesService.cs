@@ -4,7 +4,7 @@ using Skep.V1;
 
 namespace Skep.Node.Packages;
 
-/// <summary>Gives packages to nodes, and takes those that people bring.</summary>
+/// <summary>Serves packages to nodes, and accepts uploads from users.</summary>
 internal sealed class PackagesService(PackageStore store) : Skep.V1.Packages.PackagesBase
 {
     private const int PieceBytes = 256 * 1024;
@@ -16,12 +16,12 @@ internal sealed class PackagesService(PackageStore store) : Skep.V1.Packages.Pac
         FetchPackageRequest request, IServerStreamWriter<PackagePiece> responseStream, ServerCallContext context)
     {
         CancellationToken ct = context.CancellationToken;
-        KeptPackage package = await FindAsync(request.Digest, ct);
+        StoredPackage package = await FindAsync(request.Digest, ct);
         await using FileStream file = File.OpenRead(package.Path);
         byte[] buffer = new byte[PieceBytes];
         while (await file.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, ct) is var read and > 0)
         {
-            // A piece is on its way when the call returns, so that the buffer can be used again.
+            // The chunk has been serialized when the call returns, so the buffer can be reused.
             await responseStream.WriteAsync(new PackagePiece { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read)) }, ct);
         }
     }
@@ -53,7 +53,7 @@ internal sealed class PackagesService(PackageStore store) : Skep.V1.Packages.Pac
         }
     }
 
-    private async Task<KeptPackage> FindAsync(string digest, CancellationToken ct)
+    private async Task<StoredPackage> FindAsync(string digest, CancellationToken ct)
     {
         try
         {
@@ -61,7 +61,7 @@ internal sealed class PackagesService(PackageStore store) : Skep.V1.Packages.Pac
                 ? await store.OwnAsync(ct)
                 : await store.FindAsync(digest, ct))
                 ?? throw new PackageException(
-                    StatusCode.NotFound, $"the leading manager has no package with the SHA-256 {digest}; give it the package again");
+                    StatusCode.NotFound, $"the leader has no package with the SHA-256 {digest}; upload the package again");
         }
         catch (PackageException e)
         {

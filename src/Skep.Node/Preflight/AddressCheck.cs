@@ -3,12 +3,12 @@ using System.Net.Sockets;
 
 namespace Skep.Node.Preflight;
 
-/// <summary>Whether others reach this node where they are told to.</summary>
+/// <summary>Checks that other nodes can reach the advertised address.</summary>
 internal static class AddressCheck
 {
     public const string Name = "address";
 
-    /// <summary>What VirtualBox and QEMU give every machine behind their own translation.</summary>
+    /// <summary>The address of every machine behind VirtualBox's or QEMU's NAT.</summary>
     private static readonly IPAddress OfEveryMachine = IPAddress.Parse("10.0.2.15");
 
     public static CheckResult Decide(AddressFacts facts)
@@ -17,64 +17,64 @@ internal static class AddressCheck
         if (!IsAny(facts.Listen.Address) && !IPAddress.IsLoopback(facts.Listen.Address) && facts.DeviceOf(facts.Listen.Address) is null
             && !facts.Hidden.Contains(facts.Listen.Address))
         {
-            return new(Name, CheckLevel.Error, $"{facts.Listen.Address} is not this machine's. {Instead(facts, "--listen-remote-api")}");
+            return new(Name, CheckLevel.Error, $"{facts.Listen.Address} is not a local address. {Instead(facts, "--listen-remote-api")}");
         }
         if (!facts.Manages)
         {
-            return new(Name, CheckLevel.Ok, "this node is a worker, which nobody connects to");
+            return new(Name, CheckLevel.Ok, "this node is a worker and needs no advertised address");
         }
-        if (!IPAddress.TryParse(facts.ToldHost, out IPAddress? told))
+        if (!IPAddress.TryParse(facts.AdvertisedHost, out IPAddress? advertised))
         {
-            return new(Name, CheckLevel.Ok, $"others are told to reach this machine at {facts.ToldHost}");
+            return new(Name, CheckLevel.Ok, $"this machine is advertised as {facts.AdvertisedHost}");
         }
-        if (IPAddress.IsLoopback(told))
+        if (IPAddress.IsLoopback(advertised))
         {
-            return new(Name, CheckLevel.Ok, $"{told}: only this machine reaches the node");
+            return new(Name, CheckLevel.Ok, $"{advertised}: the node is reachable only from this machine");
         }
-        if (facts.DeviceOf(told) is not { } device)
+        if (facts.DeviceOf(advertised) is not { } device)
         {
             return new(
                 Name,
                 CheckLevel.Warning,
-                $"{told} is not this machine's, so others need a translation to reach it. {Instead(facts, "--advertise-remote-api")}");
+                $"{advertised} is not a local address, so other nodes need NAT to reach it. {Instead(facts, "--advertise-remote-api")}");
         }
-        if (told.Equals(OfEveryMachine) && facts.Translator is { } translator)
+        if (advertised.Equals(OfEveryMachine) && facts.NatProvider is { } natProvider)
         {
-            return Shared(facts, told, $"{told} is the same on every {translator} machine");
+            return Shared(facts, advertised, $"{advertised} is the same on every {natProvider} machine");
         }
-        if (told.Equals(facts.Manager))
+        if (advertised.Equals(facts.Manager))
         {
-            return Shared(facts, told, $"{told} is this machine's, and the address of the manager that is joined");
+            return Shared(facts, advertised, $"{advertised} is the address of both this machine and the manager to join");
         }
         return device.IsLeased
             ? new(
                 Name,
                 CheckLevel.Warning,
-                $"{told} ({device.Interface}) is leased and may change. Make it fixed, or advertise a name: "
+                $"{advertised} ({device.Interface}) is a DHCP lease and may change. Use a static address, or advertise a host name: "
                 + $"--advertise-remote-api {facts.Hostname}:{port}")
-            : new(Name, CheckLevel.Ok, $"others reach this machine at {told} ({device.Interface})");
+            : new(Name, CheckLevel.Ok, $"other nodes reach this machine at {advertised} ({device.Interface})");
     }
 
     // With no other address a node can still run alone, as on a laptop.
-    private static CheckResult Shared(AddressFacts facts, IPAddress told, string what) =>
-        Best(facts, besides: facts.DeviceOf(told)) is { } other
+    private static CheckResult Shared(AddressFacts facts, IPAddress advertised, string what) =>
+        Best(facts, besides: facts.DeviceOf(advertised)) is { } other
         ? new(
             Name,
             CheckLevel.Error,
-            $"{what}. Others reach this one at {other.Address} ({other.Interface}): "
+            $"{what}. Other nodes can reach this machine at {other.Address} ({other.Interface}): "
             + $"--listen-remote-api {new IPEndPoint(other.Address, facts.Listen.Port)}")
         : new(
             Name,
             CheckLevel.Warning,
-            $"{what}. This one has no other, so it can only run alone. Give it a second network that the machines share");
+            $"{what}. This machine has no other address, so it can only run alone. Add a network that all machines share");
 
     private static string Instead(AddressFacts facts, string flag) => Best(facts, besides: null) is { } device
         ? $"It has {device.Address}/{device.PrefixLength} ({device.Interface}): {flag} {new IPEndPoint(device.Address, facts.Listen.Port)}"
-        : "It has none but its loopback: connect it to a network first";
+        : "It has only a loopback address: connect it to a network first";
 
-    // An address in the manager's network is the likeliest, one of a bridge for containers the last.
+    // Prefer an address on the manager's network, and put container bridges last.
     private static DeviceAddress? Best(AddressFacts facts, DeviceAddress? besides) => facts.Devices
-        // Beside an address that every machine has, the others of its device are no better, and those for containers reach nobody.
+        // Other addresses on the NAT interface are no better, and container bridges are unreachable from outside.
         .Where(device => !device.Address.IsIPv6LinkLocal
             && (besides is null || (device.Interface != besides.Interface && !device.IsForContainers)))
         .OrderByDescending(device => facts.Manager is { } manager && new IPNetwork(Masked(device), device.PrefixLength).Contains(manager))
@@ -95,31 +95,31 @@ internal static class AddressCheck
     private static bool IsAny(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 }
 
-/// <summary>Where the node listens, and what the machine has.</summary>
+/// <summary>The listen address, and the machine's addresses.</summary>
 internal sealed record AddressFacts
 {
-    /// <summary>Where the node is to listen.</summary>
+    /// <summary>The listen address.</summary>
     public required IPEndPoint Listen { get; init; }
 
-    /// <summary>Address or name at which others are told to reach it.</summary>
-    public required string ToldHost { get; init; }
+    /// <summary>The advertised address or host name.</summary>
+    public required string AdvertisedHost { get; init; }
 
     /// <summary>The machine's addresses, without its loopback.</summary>
     public required IReadOnlyList<DeviceAddress> Devices { get; init; }
 
-    /// <summary>Addresses that a program can listen on as well: of the loopback device, and of devices that are down.</summary>
+    /// <summary>Other addresses that can be bound: those of the loopback, and of interfaces that are down.</summary>
     public IReadOnlyCollection<IPAddress> Hidden { get; init; } = [];
 
     /// <summary>The node's name.</summary>
     public required string Hostname { get; init; }
 
-    /// <summary>Whether others connect to this node, or may come to.</summary>
+    /// <summary>Whether the node is or may become a manager.</summary>
     public bool Manages { get; init; } = true;
 
-    /// <summary>What the machine is behind, if that gives every machine the same address: VirtualBox or QEMU.</summary>
-    public string? Translator { get; init; }
+    /// <summary>VirtualBox or QEMU, if the machine is behind their NAT.</summary>
+    public string? NatProvider { get; init; }
 
-    /// <summary>The address of the manager that is joined; null for none, and for one that runs on this machine.</summary>
+    /// <summary>The address of the manager to join; null for none, and for one that runs on this machine.</summary>
     public IPAddress? Manager { get; init; }
 
     /// <summary>The device that has an address.</summary>
@@ -127,12 +127,10 @@ internal sealed record AddressFacts
 }
 
 /// <summary>An address of the machine.</summary>
-/// <param name="Interface">The device that has it.</param>
-/// <param name="PrefixLength">The size of its network.</param>
-/// <param name="IsLeased">Whether it ends unless it is renewed.</param>
+/// <param name="IsLeased">Whether it expires unless it is renewed.</param>
 internal sealed record DeviceAddress(string Interface, IPAddress Address, int PrefixLength, bool IsLeased)
 {
-    /// <summary>Whether the device joins the machine's containers, by the names that engines give it.</summary>
+    /// <summary>Whether the interface is a container bridge, judging by its name.</summary>
     public bool IsForContainers => Interface.StartsWith("docker", StringComparison.Ordinal)
         || Interface.StartsWith("br-", StringComparison.Ordinal) || Interface.StartsWith("podman", StringComparison.Ordinal)
         || Interface.StartsWith("virbr", StringComparison.Ordinal) || Interface.StartsWith("veth", StringComparison.Ordinal);

@@ -3,7 +3,7 @@ using Skep.Api;
 
 namespace Skep.Node.Preflight;
 
-/// <summary>Whether the machine has processors, memory and a disk to spare, and a disk that is quick enough.</summary>
+/// <summary>Checks free CPU, memory and disk space, and the disk's sync latency.</summary>
 internal static class CapacityChecks
 {
     public const string ResourcesName = "resources";
@@ -14,13 +14,11 @@ internal static class CapacityChecks
     private const long LittleSpaceBytes = 2L << 30;
     private const long MinSpaceBytes = 256L << 20;
 
-    // A leader has half a second to be heard of before another is elected, and syncs before it speaks.
+    // A leader syncs before it sends, and followers start an election after 0.5 s.
     private static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(50);
 
-    /// <param name="cores">The machine's processors.</param>
-    /// <param name="load">How many processes wanted one of them on average, over the last quarter of an hour.</param>
-    /// <param name="freeBytes">Memory that is free or can be freed at once.</param>
-    /// <param name="totalBytes">The machine's memory.</param>
+    /// <param name="load">The 15-minute load average.</param>
+    /// <param name="freeBytes">Memory that is free or immediately reclaimable.</param>
     public static CheckResult Resources(int cores, double load, long freeBytes, long totalBytes)
     {
         string memory = $"{ByteSizes.Format(freeBytes)} of {ByteSizes.Format(totalBytes)} of memory are free";
@@ -29,19 +27,18 @@ internal static class CapacityChecks
             ? new(
                 ResourcesName,
                 CheckLevel.Warning,
-                $"{memory}, and swarmd itself takes some 100 MiB. Tasks will not fit: end other programs, or add memory")
+                $"{memory}, and swarmd itself uses about 100 MiB. Tasks will not fit: stop other processes, or add memory")
             : load > 2 * cores ? new(
                 ResourcesName,
                 CheckLevel.Warning,
-                $"no processor is free: {load:0} programs want {cores}. Tasks will be slow; top shows who is busy")
+                $"all CPUs are busy: the load is {load:0} on {cores}. Tasks will be slow; top shows what uses them")
             : new(
                 ResourcesName,
                 CheckLevel.Ok,
-                string.Create(CultureInfo.InvariantCulture, $"{free:0.0} of {cores} processors and {memory}"));
+                string.Create(CultureInfo.InvariantCulture, $"{free:0.0} of {cores} CPUs and {memory}"));
     }
 
-    /// <param name="directory">The state directory.</param>
-    /// <param name="freeBytes">What its disk has left for this user.</param>
+    /// <param name="freeBytes">The space available to this user.</param>
     public static CheckResult Space(string directory, long freeBytes)
     {
         string left = $"{ByteSizes.Format(freeBytes)} are free under {directory}";
@@ -50,23 +47,22 @@ internal static class CapacityChecks
                 SpaceName,
                 freeBytes < MinSpaceBytes ? CheckLevel.Error : CheckLevel.Warning,
                 $"{left}, and a node stops when its disk is full. Free {ByteSizes.Format(LittleSpaceBytes)}, or choose another disk: "
-                + "--state-dir FOLDER");
+                + "--state-dir DIRECTORY");
     }
 
-    /// <param name="directory">The state directory.</param>
-    /// <param name="sync">How long it takes until a write is on its disk; null where that could not be measured.</param>
-    /// <param name="why">Why it could not.</param>
+    /// <param name="sync">The latency of a synced write; null if it could not be measured.</param>
+    /// <param name="why">Why it could not be measured.</param>
     public static CheckResult Disk(string directory, TimeSpan? sync, string why) => sync switch
     {
-        null => new(DiskName, CheckLevel.Ok, $"cannot tell: {why}"),
+        null => new(DiskName, CheckLevel.Ok, $"unknown: {why}"),
         { } time when time > SlowSync => new(
             DiskName,
             CheckLevel.Warning,
-            $"a write to {directory} is on the disk after {time.TotalMilliseconds:0} ms, and managers wait for each. Choose a disk that "
-            + $"takes less than {SlowSync.TotalMilliseconds:0} ms: --state-dir FOLDER"),
+            $"a synced write to {directory} takes {time.TotalMilliseconds:0} ms, and managers sync every commit. Choose a disk that "
+            + $"takes less than {SlowSync.TotalMilliseconds:0} ms: --state-dir DIRECTORY"),
         { } time => new(
             DiskName,
             CheckLevel.Ok,
-            string.Create(CultureInfo.InvariantCulture, $"a write to {directory} is on the disk after {time.TotalMilliseconds:0.0} ms")),
+            string.Create(CultureInfo.InvariantCulture, $"a synced write to {directory} takes {time.TotalMilliseconds:0.0} ms")),
     };
 }

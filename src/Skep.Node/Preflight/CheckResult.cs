@@ -3,13 +3,13 @@ using Skep.V1;
 
 namespace Skep.Node.Preflight;
 
-/// <summary>How grave it is what a check found, with the numbers that the contract has.</summary>
+/// <summary>The severity of a finding. The values match the gRPC contract.</summary>
 public enum CheckLevel
 {
-    /// <summary>Nothing is wrong, or the check cannot tell.</summary>
+    /// <summary>Nothing is wrong, or the check is inconclusive.</summary>
     Ok,
 
-    /// <summary>The node runs, with less than it could have.</summary>
+    /// <summary>The node runs with reduced capabilities.</summary>
     Warning,
 
     /// <summary>The node does not start, or does not reach the others.</summary>
@@ -17,14 +17,13 @@ public enum CheckLevel
 }
 
 /// <summary>What one check found.</summary>
-/// <param name="Name">The check, as <c>--ignore-check</c> takes it.</param>
-/// <param name="Level">How grave it is.</param>
-/// <param name="Text">What is, what was expected, and what mends it.</param>
+/// <param name="Name">The check's name for <c>--ignore-check</c>.</param>
+/// <param name="Text">What was found, what was expected, and the fix.</param>
 public sealed record CheckResult(string Name, CheckLevel Level, string Text)
 {
-    /// <summary>The line that people read: <c>ERROR port: 4242 is taken by …</c></summary>
+    /// <summary>The line for users: <c>ERROR port: 4242 is in use by …</c></summary>
     public string ToLine() => CheckLine.Of(ToFinding());
 
-    /// <summary>The same as managers are told it.</summary>
+    /// <summary>The result as it is reported to managers.</summary>
     internal CheckFinding ToFinding() => new() { Name = Name, Level = (CheckFinding.Types.Level)Level, Text = Text };
 }

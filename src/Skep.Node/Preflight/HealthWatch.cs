@@ -2,12 +2,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Skep.Node.Preflight;
 
-/// <summary>Repeats the checks while the node runs, logs what has changed, and has the managers told.</summary>
+/// <summary>Repeats the checks while the node runs, logs what has changed, and reports to the managers.</summary>
 internal sealed partial class HealthWatch : IAsyncDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
-    /// <summary>Every how many periods the checks run that cost something.</summary>
+    /// <summary>The expensive checks run once in this many periods.</summary>
     private const int RarePeriods = 30;
 
     private readonly NodeOptions _options;
@@ -23,11 +23,8 @@ internal sealed partial class HealthWatch : IAsyncDisposable
         _running = Task.Run(() => RunAsync(time, _stopping.Token));
     }
 
-    /// <summary>Begins with all checks, in the background.</summary>
-    /// <param name="options">How the node runs.</param>
-    /// <param name="tell">Told of all warnings and errors after each run.</param>
-    /// <param name="logs">Told of changes.</param>
-    /// <param name="time">Says when it is time for the next run.</param>
+    /// <summary>Starts in the background, with a run of all checks.</summary>
+    /// <param name="tell">Receives all warnings and errors after each run.</param>
     public static HealthWatch Start(
         NodeOptions options, Action<IReadOnlyList<CheckResult>> tell, ILoggerFactory logs, TimeProvider time) =>
         new(options, tell, logs.CreateLogger<HealthWatch>(), time);
@@ -44,7 +41,7 @@ internal sealed partial class HealthWatch : IAsyncDisposable
         using var timer = new PeriodicTimer(Period, time);
         int run = 0;
 
-        // Whoever runs is in its cluster, and its unit file may keep the token of a root that has been replaced.
+        // A running node is already in its cluster, and its unit file may still have a token for a rotated root CA.
         string[] ignored = [.. _options.IgnoredChecks, ClusterCheck.Name];
         do
         {
@@ -54,7 +51,7 @@ internal sealed partial class HealthWatch : IAsyncDisposable
             }
             catch (NodeStartException e)
             {
-                // The node runs, whatever a check makes of its flags.
+                // A failing check must not stop the node.
                 LogFailed(_logger, e.Message);
             }
         }
@@ -73,19 +70,19 @@ internal sealed partial class HealthWatch : IAsyncDisposable
             }
             else if (result.Level == CheckLevel.Ok && before != CheckLevel.Ok)
             {
-                LogMended(_logger, result.Name, result.Text);
+                LogRecovered(_logger, result.Name, result.Text);
             }
         }
         _tell([.. PreflightRun.Names.Select(name => _latest.GetValueOrDefault(name)).OfType<CheckResult>()
             .Where(static result => result.Level != CheckLevel.Ok)]);
     }
 
-    [LoggerMessage(EventId = 2701, Level = LogLevel.Warning, Message = "Check of this machine: {Name}: {Text}")]
+    [LoggerMessage(EventId = 2701, Level = LogLevel.Warning, Message = "Health check failed: {Name}: {Text}")]
     private static partial void LogFound(ILogger logger, string name, string text);
 
-    [LoggerMessage(EventId = 2702, Level = LogLevel.Information, Message = "Check of this machine is passed again: {Name}: {Text}")]
-    private static partial void LogMended(ILogger logger, string name, string text);
+    [LoggerMessage(EventId = 2702, Level = LogLevel.Information, Message = "Health check passes again: {Name}: {Text}")]
+    private static partial void LogRecovered(ILogger logger, string name, string text);
 
-    [LoggerMessage(EventId = 2703, Level = LogLevel.Warning, Message = "This machine was not checked: {Reason}")]
+    [LoggerMessage(EventId = 2703, Level = LogLevel.Warning, Message = "Health checks did not run: {Reason}")]
     private static partial void LogFailed(ILogger logger, string reason);
 }

@@ -2,84 +2,81 @@ using Skep.Identity.Tokens;
 
 namespace Skep.Node.Preflight;
 
-/// <summary>Whether the manager that is to be joined answers, is of the token's cluster, and has the same time.</summary>
+/// <summary>Checks that the manager to join responds, belongs to the token's cluster, and has the same time.</summary>
 internal static class JoinChecks
 {
     public const string JoinName = "join";
     public const string ClockName = "clock";
 
-    // Answers tell the time in whole seconds, and take a moment themselves.
+    // Responses have a resolution of one second, plus their latency.
     private static readonly TimeSpan MaxClockDifference = TimeSpan.FromMinutes(1);
 
-    /// <param name="address">The manager's, as it was given; null where none is joined.</param>
-    /// <param name="answer">What was found there.</param>
+    /// <param name="address">The join address; null if there is none.</param>
     /// <param name="token">The join token; null for none.</param>
-    /// <param name="isMember">Whether the node is in a cluster already, and so joins none.</param>
-    public static CheckResult Join(string? address, ManagerAnswer answer, JoinToken? token, bool isMember)
+    /// <param name="isMember">Whether the node is already in a cluster.</param>
+    public static CheckResult Join(string? address, ManagerResponse response, JoinToken? token, bool isMember)
     {
         CheckResult Error(string text) => new(JoinName, CheckLevel.Error, text);
         if (address is null || isMember)
         {
-            return new(JoinName, CheckLevel.Ok, isMember ? "not needed: this machine is in a cluster already" : "not asked for");
+            return new(JoinName, CheckLevel.Ok, isMember ? "not needed: already in a cluster" : "not needed: no --join-addr");
         }
         int port = address.LastIndexOf(':') + 1;
-        return answer.Kind switch
+        return response.Kind switch
         {
-            ManagerAnswerKind.UnknownName => Error(
-                $"no machine is known as {address[..(port - 1)]}. Is the name right? An address does as well"),
-            ManagerAnswerKind.NoRoute => Error(
-                $"there is no route to {address}. Is the address right, and is this machine in the manager's network? ip route shows "
-                + "its own"),
-            ManagerAnswerKind.Refused => Error(
-                $"{address} refuses connections. Is swarmd running there, and does it manage? swarmctl node ls on that machine shows it"),
-            ManagerAnswerKind.NoAnswer => Error(
-                $"{address} does not answer. Is that machine up, and does its firewall let TCP port {address[port..]} through?"),
-            ManagerAnswerKind.AnotherProgram => Error(
-                $"another program than swarmd answers at {address}. swarmctl node ls on that machine shows where its managers listen"),
-            ManagerAnswerKind.Silent => new(
+            ManagerResponseKind.UnknownName => Error(
+                $"cannot resolve {address[..(port - 1)]}. Check the name, or use an IP address"),
+            ManagerResponseKind.NoRoute => Error(
+                $"no route to {address}. Check the address, and that this machine is on the manager's network (see ip route)"),
+            ManagerResponseKind.Refused => Error(
+                $"{address} refuses connections. Check that swarmd runs there as a manager: run swarmctl node ls on that machine"),
+            ManagerResponseKind.NoResponse => Error(
+                $"{address} does not respond. Check that the machine is up and that its firewall allows TCP port {address[port..]}"),
+            ManagerResponseKind.AnotherProgram => Error(
+                $"the server at {address} is not swarmd. swarmctl node ls on that machine shows where its managers listen"),
+            ManagerResponseKind.Silent => new(
                 JoinName,
                 CheckLevel.Warning,
-                $"{address} accepts connections and says nothing. Another program may listen there: swarmctl node ls on that machine shows "
+                $"{address} accepts connections but does not respond. It may not be swarmd: swarmctl node ls on that machine shows "
                 + "where its managers listen"),
-            ManagerAnswerKind.Manager when token is not null && !token.RootDigest.AsSpan().SequenceEqual(answer.RootDigest) => Error(
-                $"{address} is of another cluster than the token. swarmctl cluster inspect default on that machine shows its tokens"),
+            ManagerResponseKind.Manager when token is not null && !token.RootDigest.AsSpan().SequenceEqual(response.RootDigest) => Error(
+                $"{address} is not in the token's cluster. swarmctl cluster inspect default on that machine shows its tokens"),
             _ => new(
-                JoinName, CheckLevel.Ok, $"a manager answers at {address}" + (token is null ? "" : ", of the token's cluster")),
+                JoinName, CheckLevel.Ok, $"a manager responds at {address}" + (token is null ? "" : ", and the token matches its cluster")),
         };
     }
 
-    /// <param name="answer">What a manager answered, with its time if it is one of Skep's.</param>
-    public static CheckResult Clock(ManagerAnswer answer) => answer.ClockDifference switch
+    /// <param name="response">The manager's response, with its time if it is a Skep manager.</param>
+    public static CheckResult Clock(ManagerResponse response) => response.ClockDifference switch
     {
-        null => new(ClockName, CheckLevel.Ok, "cannot tell: no manager has said its time"),
+        null => new(ClockName, CheckLevel.Ok, "unknown: no manager reported its time"),
         { } ahead when ahead.Duration() > MaxClockDifference => new(
             ClockName,
             CheckLevel.Warning,
-            $"this machine's clock is {Words(ahead.Duration())} {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} the manager's, so that "
-            + $"certificates count as {(ahead > TimeSpan.Zero ? "expired" : "not yet valid")}. To set it: sudo timedatectl set-ntp true"),
-        _ => new(ClockName, CheckLevel.Ok, "as the manager's"),
+            $"this machine's clock is {Describe(ahead.Duration())} {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} the manager's, so "
+            + $"certificates appear {(ahead > TimeSpan.Zero ? "expired" : "not yet valid")}. To fix it: sudo timedatectl set-ntp true"),
+        _ => new(ClockName, CheckLevel.Ok, "in sync with the manager"),
     };
 
-    private static string Words(TimeSpan time) =>
+    private static string Describe(TimeSpan time) =>
         time.TotalHours < 2 ? $"{time.TotalMinutes:0} minutes"
         : time.TotalDays < 2 ? $"{time.TotalHours:0} hours"
         : $"{time.TotalDays:0} days";
 }
 
-/// <summary>What was found at a manager's address.</summary>
-/// <param name="Kind">Who answers, if anyone does.</param>
+/// <summary>The result of probing a manager's address.</summary>
 /// <param name="RootDigest">Of a manager: SHA-256 of its cluster's root CA.</param>
-/// <param name="ClockDifference">How far this machine's clock is ahead of the manager's; null where it did not say its time.</param>
-internal sealed record ManagerAnswer(ManagerAnswerKind Kind, byte[]? RootDigest = null, TimeSpan? ClockDifference = null);
+/// <param name="ClockDifference">How far this machine's clock is ahead of the manager's; null if it did not report its time.</param>
+internal sealed record ManagerResponse(ManagerResponseKind Kind, byte[]? RootDigest = null, TimeSpan? ClockDifference = null);
 
-/// <summary>Who answers at a manager's address.</summary>
-internal enum ManagerAnswerKind
+/// <summary>What responds at a manager's address.</summary>
+internal enum ManagerResponseKind
 {
-    NotAsked,
+    NotProbed,
     UnknownName,
     NoRoute,
     Refused,
-    NoAnswer,
+    NoResponse,
     Silent,
     AnotherProgram,
     Manager,

@@ -1,6 +1,6 @@
 namespace Skep.Node.Preflight;
 
-/// <summary>Whether the user may write what the daemon writes.</summary>
+/// <summary>Checks that the user can write the daemon's files.</summary>
 internal static class PermissionsCheck
 {
     public const string Name = "rights";
@@ -9,8 +9,6 @@ internal static class PermissionsCheck
 
     /// <param name="stateDirectory">The state directory, and whether it can be made and written.</param>
     /// <param name="controlSocket">The control socket, which only managers have, and whether it can be made.</param>
-    /// <param name="user">Who asks.</param>
-    /// <param name="part">What the node is to be.</param>
     public static CheckResult Decide(
         (string Path, bool CanWrite) stateDirectory, (string Path, bool CanWrite) controlSocket, string user, NodePart part)
     {
@@ -27,10 +25,10 @@ internal static class PermissionsCheck
             flags.Add($"--listen-control-api {OwnDirectory}/swarm.sock");
         }
         return paths.Count == 0
-            ? new(Name, CheckLevel.Ok, $"{stateDirectory.Path} and {controlSocket.Path} can be written by user {user}")
+            ? new(Name, CheckLevel.Ok, $"{stateDirectory.Path} and {controlSocket.Path} are writable by user {user}")
             : new(
                 Name,
                 stateDirectory.CanWrite && part == NodePart.Either ? CheckLevel.Warning : CheckLevel.Error,
-                $"{string.Join(" and ", paths)} cannot be written by user {user}. Run with sudo, or choose {string.Join(' ', flags)}");
+                $"user {user} cannot write to {string.Join(" and ", paths)}. Run with sudo, or choose {string.Join(' ', flags)}");
     }
 }

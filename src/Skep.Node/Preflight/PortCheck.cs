@@ -2,16 +2,15 @@ using System.Net;
 
 namespace Skep.Node.Preflight;
 
-/// <summary>Whether the ports that the node is to open are free.</summary>
+/// <summary>Checks that the node's ports are free.</summary>
 internal static class PortCheck
 {
     public const string Name = "port";
 
-    // The ports beside the usual ones may be the node's own.
+    // Suggest a port far from the usual ones, which the node itself may need.
     private const int Elsewhere = 10;
 
-    /// <param name="ports">Where the node is to listen, and who listens there already.</param>
-    /// <param name="part">What the node is to be.</param>
+    /// <param name="ports">The listen addresses, and the processes that already use them.</param>
     public static CheckResult Decide(IReadOnlyList<WantedPort> ports, NodePart part)
     {
         WantedPort[] needed = [.. ports.Where(port => !port.ByManagersOnly || part != NodePart.Worker)];
@@ -20,15 +19,15 @@ internal static class PortCheck
             return new(
                 Name,
                 CheckLevel.Ok,
-                $"cannot tell: {unknown.Listen.Port} is taken by {unknown.Holder}, which may be this node's own; "
-                + "sudo swarmd preflight knows");
+                $"unknown: {unknown.Listen.Port} is in use by {unknown.Holder}, which may be this node; "
+                + "run sudo swarmd preflight to find out");
         }
         WantedPort[] taken = [.. needed.Where(static port => port.Holder is { IsThisNode: false })];
         if (taken.Length == 0)
         {
             return new(Name, CheckLevel.Ok, Good(needed));
         }
-        string who = string.Join(", ", taken.Select(static port => $"{port.Listen.Port} is taken by {port.Holder}"));
+        string who = string.Join(", ", taken.Select(static port => $"{port.Listen.Port} is in use by {port.Holder}"));
         string others = string.Join(' ', taken.Select(static port => $"{port.Flag} {Next(port.Listen)}"));
         return part == NodePart.Either && taken.All(static port => port.ByManagersOnly)
             ? new(Name, CheckLevel.Warning, $"{who}. A worker does not need it; for a manager choose another port: {others}")
@@ -38,31 +37,29 @@ internal static class PortCheck
     private static string Good(WantedPort[] needed)
     {
         string ports = string.Join(", ", needed.Select(static port => port.Listen.Port));
-        return needed.Length == 0 ? "none is needed: this node is a worker"
+        return needed.Length == 0 ? "not needed: this node is a worker"
             : needed.FirstOrDefault(static port => port.Holder is not null)?.Holder is { } own ? $"this node's own {own} serves {ports}"
-            : $"nobody listens on {ports} yet";
+            : $"available: {ports}";
     }
 
     private static IPEndPoint Next(IPEndPoint listen) =>
         new(listen.Address, listen.Port + (listen.Port <= IPEndPoint.MaxPort - Elsewhere ? Elsewhere : -Elsewhere));
 }
 
-/// <summary>A port that the node is to open.</summary>
-/// <param name="Flag">The flag that says so.</param>
+/// <summary>A port that the node needs.</summary>
+/// <param name="Flag">The flag that sets it.</param>
 /// <param name="Listen">Where.</param>
 /// <param name="ByManagersOnly">Whether workers do without it.</param>
-/// <param name="Holder">Who has it already; null for nobody.</param>
+/// <param name="Holder">The process that already uses it; null if it is free.</param>
 internal sealed record WantedPort(string Flag, IPEndPoint Listen, bool ByManagersOnly, PortHolder? Holder);
 
-/// <summary>Who listens on a port.</summary>
-/// <param name="Program">Its name; null where only its user and root may know.</param>
-/// <param name="Pid">Its process.</param>
-/// <param name="User">Whose program it is.</param>
+/// <summary>A process that listens on a port.</summary>
+/// <param name="Program">Its name; null if this user has no permission to see it.</param>
 /// <param name="IsThisNode">Whether it is the daemon that holds the state directory.</param>
 internal sealed record PortHolder(string? Program, int? Pid, string User, bool IsThisNode)
 {
-    /// <summary>Whether it could be this node's daemon, which this user may not look into.</summary>
+    /// <summary>Whether it could be this node's daemon, which this user cannot inspect.</summary>
     public bool MayBeThisNode { get; init; }
 
-    public override string ToString() => Program is null ? $"a program of user {User}" : $"{Program} (pid {Pid})";
+    public override string ToString() => Program is null ? $"a process of user {User}" : $"{Program} (pid {Pid})";
 }

@@ -9,34 +9,33 @@ using Skep.Node.StateFiles;
 
 namespace Skep.Node.Preflight;
 
-/// <summary>What several checks of one run want to know, found out once.</summary>
+/// <summary>Facts that several checks share, gathered once per run.</summary>
 internal sealed class PreflightFacts
 {
     private readonly Lazy<StateFacts> _state;
-    private readonly Lazy<Task<ManagerAnswer>> _manager;
+    private readonly Lazy<Task<ManagerResponse>> _manager;
 
-    /// <param name="options">How the node is to run.</param>
     /// <param name="ct">Cancelled at the end of the run.</param>
     public PreflightFacts(NodeOptions options, CancellationToken ct)
     {
         Options = options;
         _state = new(() => StateProbe.Read(options.StateDirectory));
-        _manager = new(() => AskManagerAsync(ct));
+        _manager = new(() => ProbeManagerAsync(ct));
     }
 
     public NodeOptions Options { get; }
 
-    /// <summary>What the state directory says.</summary>
+    /// <summary>The content of the state directory.</summary>
     public StateFacts State => _state.Value;
 
-    /// <summary>The manager that is joined, or one that the node knows already.</summary>
-    public Task<ManagerAnswer> Manager => _manager.Value;
+    /// <summary>The response of the manager to join, or of one that the node already knows.</summary>
+    public Task<ManagerResponse> Manager => _manager.Value;
 
-    /// <exception cref="NodeStartException">The flag is no address.</exception>
+    /// <exception cref="NodeStartException">The flag is invalid.</exception>
     public IPEndPoint Listen => ListenAddress.Parse(Options.RemoteApi, "--listen-remote-api");
 
-    /// <summary>All ports that the flags ask for, with who has them already.</summary>
-    /// <exception cref="NodeStartException">A flag is no address.</exception>
+    /// <summary>All ports that the flags enable, with the processes that already use them.</summary>
+    /// <exception cref="NodeStartException">A flag is invalid.</exception>
     public IReadOnlyList<WantedPort> Ports()
     {
         List<WantedPort> ports =
@@ -51,14 +50,14 @@ internal sealed class PreflightFacts
         return ports;
     }
 
-    /// <summary>Who listens at an address of this machine; null for nobody.</summary>
+    /// <summary>The process that listens on a local address; null if there is none.</summary>
     public PortHolder? HolderOf(IPEndPoint listen) =>
         PortHolders.Find(listen, Path.Combine(RealPath.Of(Options.StateDirectory), StateLock.FileName)) is { } holder
             // Only its user and root see what a process has open.
             ? holder with { MayBeThisNode = holder.Program is null && !State.IsReadable }
             : null;
 
-    /// <summary>What the node is in its cluster, as far as that is known: a token does not tell.</summary>
+    /// <summary>The node's role, as far as it is known. A join token does not reveal it.</summary>
     public NodePart Part => State.Member switch
     {
         { Role: NodeRole.Manager } => NodePart.Manager,
@@ -69,13 +68,13 @@ internal sealed class PreflightFacts
     private WantedPort Port(string flag, IPEndPoint listen, bool byManagersOnly = false) =>
         new(flag, listen, byManagersOnly, HolderOf(listen));
 
-    private async Task<ManagerAnswer> AskManagerAsync(CancellationToken ct)
+    private async Task<ManagerResponse> ProbeManagerAsync(CancellationToken ct)
     {
         try
         {
-            return ManagerToAsk() is { } address
-                ? await ManagerProbe.AskAsync(address, TimeProvider.System, ct)
-                : new ManagerAnswer(ManagerAnswerKind.NotAsked);
+            return ManagerToProbe() is { } address
+                ? await ManagerProbe.ProbeAsync(address, TimeProvider.System, ct)
+                : new ManagerResponse(ManagerResponseKind.NotProbed);
         }
         catch (FormatException e)
         {
@@ -83,7 +82,7 @@ internal sealed class PreflightFacts
         }
     }
 
-    private string? ManagerToAsk()
+    private string? ManagerToProbe()
     {
         if (State.Member is not { } member)
         {
@@ -93,7 +92,7 @@ internal sealed class PreflightFacts
     }
 }
 
-/// <summary>What a node is to be.</summary>
+/// <summary>The expected role of a node.</summary>
 internal enum NodePart
 {
     Manager,

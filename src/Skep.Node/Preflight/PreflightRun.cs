@@ -15,7 +15,7 @@ namespace Skep.Node.Preflight;
 /// </summary>
 public static class PreflightRun
 {
-    /// <summary>How long one check may take. All run side by side, so that the whole is over within two seconds.</summary>
+    /// <summary>The timeout of one check. All run concurrently, so a run takes under two seconds.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1.6);
 
     private static readonly Check[] All =
@@ -25,7 +25,7 @@ public static class PreflightRun
         new(PortCheck.Name, IsRare: true, static (run, _) => Task.FromResult(PortCheck.Decide(run.Ports(), run.Part))),
         new(JoinChecks.JoinName, IsRare: true, JoinAsync),
         new(JoinChecks.ClockName, IsRare: true, static async (run, _) => JoinChecks.Clock(await run.Manager)),
-        new(PermissionsCheck.Name, IsRare: false, static (run, _) => Task.FromResult(Rights(run))),
+        new(PermissionsCheck.Name, IsRare: false, static (run, _) => Task.FromResult(Permissions(run))),
         new(EngineCheck.Name, IsRare: false, EngineAsync),
         new(CapacityChecks.ResourcesName, IsRare: false, static (_, _) => Task.FromResult(CapacityChecks.Resources(
             Environment.ProcessorCount,
@@ -43,9 +43,8 @@ public static class PreflightRun
     public static IReadOnlyList<string> Names { get; } = [.. All.Select(static check => check.Name)];
 
     /// <summary>Runs all checks and returns their results, in the same order each time.</summary>
-    /// <param name="options">How the node is to run.</param>
-    /// <param name="ignored">Names of checks that are left out; their results say so.</param>
-    /// <exception cref="NodeStartException">There is no check of an ignored name, or an option is wrong.</exception>
+    /// <param name="ignored">The names of the checks to skip.</param>
+    /// <exception cref="NodeStartException">An ignored check does not exist, or an option is invalid.</exception>
     public static Task<IReadOnlyList<CheckResult>> RunAsync(
         NodeOptions options, IReadOnlyCollection<string> ignored, CancellationToken ct)
     {
@@ -60,7 +59,7 @@ public static class PreflightRun
         return JoinsAnother(state, options) ? state.Member?.ClusterId : null;
     }
 
-    /// <summary>Runs all checks, or only those that cost next to nothing.</summary>
+    /// <summary>Runs all checks, or only the cheap ones.</summary>
     internal static async Task<IReadOnlyList<CheckResult>> RunAsync(
         NodeOptions options, IReadOnlyCollection<string> ignored, bool withRare, CancellationToken ct)
     {
@@ -70,23 +69,23 @@ public static class PreflightRun
         try
         {
             return await Task.WhenAll(All.Where(check => withRare || !check.IsRare).Select(check => ignored.Contains(check.Name)
-                ? Task.FromResult(new CheckResult(check.Name, CheckLevel.Ok, "not checked, as --ignore-check asks"))
+                ? Task.FromResult(new CheckResult(check.Name, CheckLevel.Ok, "skipped (--ignore-check)"))
                 : RunAsync(check, run, ct, ending.Token)));
         }
         finally
         {
-            // What hangs is not waited for.
+            // Do not wait for checks that hang.
             await ending.CancelAsync();
         }
     }
 
-    /// <summary>Refuses names that no check has.</summary>
-    /// <exception cref="NodeStartException">There is no such check; the message lists those there are.</exception>
+    /// <summary>Rejects unknown check names.</summary>
+    /// <exception cref="NodeStartException">A check does not exist.</exception>
     internal static void CheckNames(IEnumerable<string> ignored)
     {
         if (ignored.FirstOrDefault(static name => !Names.Contains(name)) is { } unknown)
         {
-            throw new NodeStartException($"--ignore-check {unknown}: there is no such check; there are {string.Join(", ", Names)}");
+            throw new NodeStartException($"--ignore-check {unknown}: no such check; expected one of {string.Join(", ", Names)}");
         }
     }
 
@@ -99,8 +98,8 @@ public static class PreflightRun
         }
         catch (Exception e) when (!ct.IsCancellationRequested && e is not NodeStartException)
         {
-            string why = e is TimeoutException ? $"no answer within {Timeout.TotalSeconds} s" : e.GetBaseException().Message;
-            return new CheckResult(check.Name, CheckLevel.Ok, $"cannot tell: {why}");
+            string why = e is TimeoutException ? $"no response within {Timeout.TotalSeconds} s" : e.GetBaseException().Message;
+            return new CheckResult(check.Name, CheckLevel.Ok, $"unknown: {why}");
         }
     }
 
@@ -112,16 +111,16 @@ public static class PreflightRun
 
     private static CheckResult Address(PreflightFacts run)
     {
-        string told = LocalAddress.Advertised(run.Options);
+        string advertised = LocalAddress.Advertised(run.Options);
         return AddressCheck.Decide(new AddressFacts
         {
             Listen = run.Listen,
-            ToldHost = HostOf(told),
+            AdvertisedHost = HostOf(advertised),
             Devices = MachineAddresses.All(),
             Hidden = MachineAddresses.Hidden(),
             Hostname = run.Options.Hostname,
             Manages = run.Part != NodePart.Worker,
-            Translator = MachineAddresses.Translator(),
+            NatProvider = MachineAddresses.NatProvider(),
             Manager = run.State.Member is null && IPEndPoint.TryParse(run.Options.JoinAddress ?? "", out IPEndPoint? manager)
                 && run.HolderOf(manager) is null
                 ? manager.Address
@@ -135,7 +134,7 @@ public static class PreflightRun
         JoinToken.TryParse(run.Options.JoinToken, out JoinToken? token) ? token : null,
         isMember: run.State.Member is not null);
 
-    private static CheckResult Rights(PreflightFacts run) => PermissionsCheck.Decide(
+    private static CheckResult Permissions(PreflightFacts run) => PermissionsCheck.Decide(
         (run.Options.StateDirectory, StateProbe.CanWrite(run.Options.StateDirectory)),
         (run.Options.ControlSocket, StateProbe.CanWrite(Path.GetDirectoryName(run.Options.ControlSocket)!)),
         Environment.UserName,
@@ -145,7 +144,7 @@ public static class PreflightRun
     {
         string socket = NodeExecutors.EngineSocket(run.Options.EngineAddress);
         return EngineCheck.Decide(
-            socket, await EngineProbe.AskAsync(socket, ct), EngineProbe.IsInstalled, Environment.UserName);
+            socket, await EngineProbe.ProbeAsync(socket, ct), EngineProbe.IsInstalled, Environment.UserName);
     }
 
     private static CheckResult Disk(PreflightFacts run, CancellationToken ct)
@@ -160,7 +159,7 @@ public static class PreflightRun
         return SystemChecks.Cgroup(version, controllers);
     }
 
-    // Only who names machines depends on names, so nobody else has a name server asked.
+    // Query DNS only if a flag contains a host name.
     private static async Task<CheckResult> NamesAsync(PreflightFacts run, CancellationToken ct)
     {
         bool hasNames = ((string?[])[run.Options.JoinAddress, run.Options.AdvertisedRemoteApi]).OfType<string>().Select(HostOf)
@@ -174,7 +173,7 @@ public static class PreflightRun
         address.LastIndexOf(':') is > 0 and int colon ? address[..colon].TrimStart('[').TrimEnd(']') : address;
 
     /// <summary>One check.</summary>
-    /// <param name="IsRare">Whether it costs something, or asks others, so that a running node repeats it rarely.</param>
+    /// <param name="IsRare">Whether it is expensive or uses the network, so that a running node repeats it rarely.</param>
     /// <param name="Run">Gathers the facts and decides.</param>
     private sealed record Check(string Name, bool IsRare, Func<PreflightFacts, CancellationToken, Task<CheckResult>> Run);
 }

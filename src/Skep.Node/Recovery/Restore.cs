@@ -22,8 +22,8 @@ using RaftMember = Skep.Raft.RaftMember;
 namespace Skep.Node.Recovery;
 
 /// <summary>
-/// <c>--restore</c>: founds a cluster of one manager from a backup. While the restore writes, the file <c>restoring</c> marks the state
-/// directory as unusable. A restore that was cut short leaves the mark behind, and can be repeated.
+/// <c>--restore</c>: bootstraps a cluster of one manager from a backup. While the restore writes, the file <c>restoring</c> marks the state
+/// directory as unusable. An interrupted restore leaves the mark behind, and can be repeated.
 /// </summary>
 internal sealed partial class Restore(NodeOptions options, StateDirectory state, TimeProvider time, ILogger<Restore> logger)
 {
@@ -34,8 +34,8 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
 
     private string MarkPath => Path.Combine(state.Root, Mark);
 
-    /// <summary>Flags that do not go together.</summary>
-    /// <exception cref="NodeStartException">They do not.</exception>
+    /// <summary>Rejects conflicting flags.</summary>
+    /// <exception cref="NodeStartException">The flags conflict.</exception>
     public static void CheckFlags(NodeOptions options)
     {
         if (options.RestoreFrom is null)
@@ -45,7 +45,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
                 : options.RestorePassphraseFile is not null ? "--restore-passphrase-file" : null;
             if (lone is not null)
             {
-                throw new NodeStartException($"{lone} needs --restore: name the backup, for instance --restore cluster.skep");
+                throw new NodeStartException($"{lone} needs --restore: specify the backup file, for example --restore cluster.skep");
             }
             return;
         }
@@ -53,12 +53,12 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         if (other is not null)
         {
             throw new NodeStartException(
-                $"--restore and {other} do not go together: a restore founds a cluster of this node alone; leave one of them out");
+                $"--restore and {other} cannot be combined: a restore bootstraps a single-node cluster; remove one of them");
         }
     }
 
-    /// <summary>Before anything is made or opened.</summary>
-    /// <exception cref="NodeStartException">The directory is in use, or of a restore that was cut short.</exception>
+    /// <summary>Checks the state directory before anything is created or opened.</summary>
+    /// <exception cref="NodeStartException">The directory is in use, or holds an interrupted restore.</exception>
     public void CheckDirectory()
     {
         bool isCutShort = System.IO.File.Exists(MarkPath);
@@ -67,31 +67,31 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
             if (isCutShort)
             {
                 throw new NodeStartException(
-                    $"a restore into {state.Root} was cut short, and what is there is no cluster; repeat it with --restore FILE, "
+                    $"a restore into {state.Root} was interrupted and left incomplete state; repeat it with --restore FILE, "
                     + "or empty the directory");
             }
             return;
         }
         if (!System.IO.File.Exists(File))
         {
-            throw new NodeStartException($"--restore {File}: there is no such file; name one that swarmctl cluster backup wrote");
+            throw new NodeStartException($"--restore {File}: no such file; specify one written by swarmctl cluster backup");
         }
         if (!isCutShort && Entries() is [var first, ..])
         {
             throw new NodeStartException(
-                $"--restore {File}: {state.Root} is not empty ({Path.GetFileName(first)} is there); name an empty directory with "
-                + "--state-dir, or leave --restore out to go on with what is there");
+                $"--restore {File}: {state.Root} is not empty (it contains {Path.GetFileName(first)}); specify an empty directory with "
+                + "--state-dir, or omit --restore to continue with the existing state");
         }
     }
 
-    /// <summary>Makes the state directory from the backup.</summary>
-    /// <returns>What its key file is locked with, as the backup says; null where it is not.</returns>
-    /// <exception cref="NodeStartException">It cannot be restored, for a reason that its user can mend.</exception>
+    /// <summary>Creates the state directory from the backup.</summary>
+    /// <returns>The unlock key of the restored key file; null if the backup has no autolock.</returns>
+    /// <exception cref="NodeStartException">It cannot be restored, for a reason that the user can fix.</exception>
     public async Task<byte[]?> RunAsync(CancellationToken ct)
     {
         try
         {
-            // Read to its end, and so checked to its end, before anything is made of it.
+            // Read and verify the whole backup before writing anything.
             (BackupHeader header, Snapshot content, BackupContent services, RestoredCoordination znodes) =
                 await Task.Run(Read, ct);
             string nodeId = Ids.New();
@@ -100,8 +100,8 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
                 : RestoredCluster.Same(content, header.Index, nodeId, time.GetUtcNow());
             SeededGroup[] groups = [znodes.Group, .. services.Streams is { } streams ? RestoredStreams.Groups(streams) : []];
             byte[]? unlockKey = await WriteAsync(header, restored, groups, ct);
-            Tell(header, restored);
-            Tell(header, znodes);
+            LogResult(header, restored);
+            LogResult(header, znodes);
             return unlockKey;
         }
         catch (BackupException e)
@@ -111,7 +111,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         catch (Exception e)
             when (e is IOException or UnauthorizedAccessException or RaftLogException or CertificateException or InvalidOperationException)
         {
-            throw new NodeStartException($"--restore {File}: {e.Message}; nothing was restored, and it can be repeated", e);
+            throw new NodeStartException($"--restore {File}: {e.Message}; nothing was restored, and you can try again", e);
         }
     }
 
@@ -132,12 +132,12 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         if (header.KeyKind == BackupHeader.Types.KeyKind.UnlockKey)
         {
             return options.UnlockKey is null
-                ? throw new BackupException("this backup was encrypted to the cluster's unlock key; give it with --unlock-key SWMKEY-1-…")
+                ? throw new BackupException("this backup is encrypted with the cluster's unlock key; pass --unlock-key SWMKEY-1-…")
                 : BackupSecret.UnlockKey(UnlockKey.Parse(options.UnlockKey));
         }
         return options.RestorePassphraseFile is null
             ? throw new BackupException(
-                "this backup was encrypted to a passphrase; give a file that holds it with --restore-passphrase-file")
+                "this backup is encrypted with a passphrase; pass a file that contains it with --restore-passphrase-file")
             : BackupSecret.Passphrase(BackupSecret.ReadPassphraseFile(options.RestorePassphraseFile));
     }
 
@@ -145,7 +145,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         BackupHeader header, RestoredCluster restored, IReadOnlyList<SeededGroup> groups, CancellationToken ct)
     {
         WholeFile.Write(MarkPath, System.Text.Encoding.UTF8.GetBytes(File + "\n"));
-        // What an attempt that was cut short has written, and nothing else: services keep their data here, too.
+        // Remove only what an interrupted attempt wrote: services also store their data here.
         foreach (string directory in (string[])[state.CertificatesDirectory, MemberFile.LogDirectoryIn(state)])
         {
             if (Directory.Exists(directory))
@@ -186,7 +186,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
             StringComparer.Ordinal)]
         : [];
 
-    private void Tell(BackupHeader header, RestoredCluster restored)
+    private void LogResult(BackupHeader header, RestoredCluster restored)
     {
         LogRestored(logger, restored.Cluster.Id, File, header.Index, TakenAt(header), restored.NodeId);
         foreach (Docker.Swarmkit.V1.Node node in restored.Dropped)
@@ -203,7 +203,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         }
     }
 
-    private void Tell(BackupHeader header, RestoredCoordination znodes)
+    private void LogResult(BackupHeader header, RestoredCoordination znodes)
     {
         if (header.HasCoordination)
         {
@@ -245,15 +245,15 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
     [LoggerMessage(
         EventId = 2318,
         Level = LogLevel.Error,
-        Message = "This machine's clock says {Now:u}, but the backup was taken at {TakenAt:u}, so fencing tokens may go back. If this "
+        Message = "This machine's clock shows {Now:u}, but the backup was taken at {TakenAt:u}, so fencing tokens may decrease. If this "
             + "clock is wrong, set it (timedatectl set-ntp true) and restore again into an empty directory")]
     private static partial void LogClockBehind(ILogger logger, DateTimeOffset now, DateTimeOffset takenAt);
 
     [LoggerMessage(
         EventId = 2311,
         Level = LogLevel.Warning,
-        Message = "Cluster {ClusterId} is restored from {File}: its state at index {Index}, of {CreatedAt:u}. What was changed after "
-            + "that is lost. Node {NodeId} is its only manager. Take --restore out of its start")]
+        Message = "Restored cluster {ClusterId} from {File} at index {Index}, taken {CreatedAt:u}. Later changes are lost. "
+            + "Node {NodeId} is the only manager. Remove --restore before the next start")]
     private static partial void LogRestored(
         ILogger logger, string clusterId, string file, ulong index, DateTimeOffset createdAt, string nodeId);
 
@@ -266,15 +266,15 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
     [LoggerMessage(
         EventId = 2313,
         Level = LogLevel.Warning,
-        Message = "{Kept} workers come back by their certificates, if they find this manager: at an address that they know, or by "
-            + "--join-addr. {GivenUp} tasks of the old managers are given up and replaced. Never start an old manager with its old "
+        Message = "{Kept} workers rejoin with their certificates if they can reach this manager, at a known address or through "
+            + "--join-addr. {GivenUp} tasks of the old managers are replaced. Never start an old manager with its old "
             + "state directory again")]
     private static partial void LogSame(ILogger logger, int kept, int givenUp);
 
     [LoggerMessage(
         EventId = 2314,
         Level = LogLevel.Warning,
-        Message = "It is a new cluster, with an id, a root CA and join tokens of its own; cluster {OldClusterId} may go on beside it. "
-            + "All nodes must join anew, and {GivenUp} tasks that ran are given up and begun again")]
+        Message = "This is a new cluster with its own ID, root CA and join tokens; cluster {OldClusterId} can keep running. "
+            + "All nodes must join again, and {GivenUp} tasks that were running are replaced")]
     private static partial void LogAsNew(ILogger logger, string oldClusterId, int givenUp);
 }

@@ -6,17 +6,14 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Skep.Node.Services;
 
-/// <summary>TLS with a certificate of the user's own, from PEM files.</summary>
+/// <summary>Loads a user-provided TLS certificate from PEM files.</summary>
 internal static class CertificateFiles
 {
-    /// <summary>
-    /// How connections are answered with the certificate. They may show one of their own, which must then lead to an authority
-    /// that is given.
-    /// </summary>
-    /// <param name="flags">What the names of the flags begin with, such as <c>--coordination</c>.</param>
-    /// <param name="certificate">The certificate, and behind it what lies between it and its root.</param>
+    /// <summary>The TLS options for the certificate. Client certificates are optional, and must chain to one of the given CAs.</summary>
+    /// <param name="flags">The prefix of the flags, such as <c>--coordination</c>.</param>
+    /// <param name="certificate">The certificate, followed by its intermediates.</param>
     /// <param name="key">Its private key, not encrypted.</param>
-    /// <param name="authority">The roots of clients' certificates; null asks for none.</param>
+    /// <param name="authority">The CAs for client certificates; null to request none.</param>
     /// <exception cref="NodeStartException">A file cannot be read; the message names it.</exception>
     public static Func<IPAddress, SslServerAuthenticationOptions> Load(string flags, string certificate, string key, string? authority)
     {
@@ -32,7 +29,7 @@ internal static class CertificateFiles
             ServerCertificateContext = context,
             EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
 
-            // A resumed session would skip the look at the client's certificate.
+            // A resumed session would skip the verification of the client's certificate.
             AllowTlsResume = false,
         };
         if (roots is not null)
@@ -63,7 +60,7 @@ internal static class CertificateFiles
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
             throw new NodeStartException(
-                $"{flags}-tls-key {key}: it is not the private key of {certificate}, in PEM and not encrypted: {e.Message}", e);
+                $"{flags}-tls-key {key}: expected the private key of {certificate} as unencrypted PEM: {e.Message}", e);
         }
     }
 
@@ -80,6 +77,6 @@ internal static class CertificateFiles
         }
         return certificates.Count > 0
             ? certificates
-            : throw new NodeStartException($"{flag} {file}: there is no certificate in it; expected PEM");
+            : throw new NodeStartException($"{flag} {file}: the file contains no certificate; expected PEM");
     }
 }

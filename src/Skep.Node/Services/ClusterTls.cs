@@ -11,23 +11,24 @@ using Skep.Store;
 namespace Skep.Node.Services;
 
 /// <summary>
-/// TLS by the cluster's own certificates, for clients that compare the certificate with the address they connected to, as
-/// browsers and ZooKeeper's do. This manager signs one that holds its addresses, and signs another when a client comes to an address
-/// that is new here, or when its node's certificate is renewed or the root changes.
+/// TLS with a certificate from the cluster CA, for clients that verify the host name, such as browsers and ZooKeeper clients. The manager
+/// issues one with its addresses, and reissues it when a client connects to a new address, the node's certificate is renewed, or the root
+/// CA changes.
 /// </summary>
-/// <param name="store">The cluster, which has the key to sign with.</param>
-/// <param name="identity">Who this manager is.</param>
-/// <param name="hosts">Names and addresses that clients may know it by, whatever they connect to.</param>
+/// <param name="store">Holds the CA's signing key.</param>
+/// <param name="hosts">The names and addresses that the certificate always includes.</param>
 internal sealed partial class ClusterTls(
     ClusterStore store, NodeIdentitySource identity, IReadOnlyCollection<string> hosts, TimeProvider time, ILogger<ClusterTls> logger)
 {
-    /// <summary>Addresses of this machine in one certificate. A machine with more has one made for those that are used.</summary>
+    /// <summary>
+    /// The maximum number of local addresses in one certificate. Beyond it, the certificate is reissued for those in use.
+    /// </summary>
     private const int MaxAddresses = 64;
 
-    /// <summary>How long a cluster without a key to sign with is not asked again: all clients wait while it is.</summary>
+    /// <summary>The retry delay if the cluster has no signing key. All clients wait during an attempt.</summary>
     private static readonly TimeSpan RefusedPause = TimeSpan.FromMinutes(1);
 
-    // Of the loopback's addresses these two: whoever is on this machine can connect to millions more.
+    // Only these two loopback addresses: a local user could connect to millions more.
     private readonly string[] _hosts = [.. hosts, $"{IPAddress.Loopback}", $"{IPAddress.IPv6Loopback}"];
     private readonly Lock _gate = new();
     private readonly HashSet<string> _addresses = [];
@@ -37,8 +38,8 @@ internal sealed partial class ClusterTls(
     private bool _isDue = true;
     private long? _refusedAt;
 
-    /// <summary>How a connection is answered.</summary>
-    /// <param name="address">This machine's address that it came to.</param>
+    /// <summary>The TLS options for a connection.</summary>
+    /// <param name="address">The local address of the connection.</param>
     public SslServerAuthenticationOptions For(IPAddress address)
     {
         lock (_gate)
@@ -49,12 +50,12 @@ internal sealed partial class ClusterTls(
             {
                 Sign(own);
             }
-            // The node's certificate serves those who ask for its role or id.
+            // The node's certificate works for clients that expect its role or ID.
             return (_signed ?? _nodes).ForClients();
         }
     }
 
-    /// <summary>Those of some names and addresses that a certificate can hold, and localhost.</summary>
+    /// <summary>The given names and addresses that are valid in a certificate, plus localhost.</summary>
     public static IReadOnlyCollection<string> Hosts(params string[] given) =>
         [.. given.Append("localhost")
             .Select(static h => h.Trim('[', ']'))
@@ -64,7 +65,7 @@ internal sealed partial class ClusterTls(
 
     private bool IsNew(IPAddress address)
     {
-        // Without the number of the interface that a link-local address may have.
+        // Drop the scope ID of a link-local address.
         string text = new IPAddress(address.GetAddressBytes()).ToString();
         if (IPAddress.IsLoopback(address) || _addresses.Contains(text))
         {
@@ -94,18 +95,18 @@ internal sealed partial class ClusterTls(
             _refusedAt = time.GetTimestamp();
             if (ReferenceEquals(own, _of))
             {
-                // The last one is good still for those who know the other addresses.
+                // The previous certificate is still valid for the other addresses.
                 return;
             }
         }
-        // Where there is none, another client has it tried again.
+        // If signing failed, the next client triggers a retry.
         (_of, _signed, _isDue) = signed is null ? (null, null, true) : (own, new ServerTls(new NodeIdentitySource(signed)), false);
     }
 
     [LoggerMessage(
         EventId = 2413,
         Level = LogLevel.Warning,
-        Message = "Clients are shown a certificate without this manager's addresses, since {Reason}: they must expect "
-            + "the name swarm-manager, or the manager needs --coordination-tls-cert or --console-tls-cert")]
+        Message = "Serving a certificate without this manager's addresses, because {Reason}. Clients must expect "
+            + "the name swarm-manager, or you must set --coordination-tls-cert or --console-tls-cert")]
     private static partial void LogUnsigned(ILogger logger, string reason);
 }

@@ -15,7 +15,7 @@ using Skep.Store.Groups;
 
 namespace Skep.Node.Services;
 
-/// <summary>Coordination on a manager: serves clients of ZooKeeper's protocol where <c>--coordination</c> says so.</summary>
+/// <summary>Coordination on a manager. It serves ZooKeeper clients if <c>--coordination</c> is set.</summary>
 internal sealed partial class CoordinationOnManager : IManagerService
 {
     private readonly ParseResult _flags;
@@ -23,7 +23,7 @@ internal sealed partial class CoordinationOnManager : IManagerService
     private readonly CoordinationService _service;
     private readonly ILogger _logger;
 
-    /// <exception cref="NodeStartException">A flag is wrong.</exception>
+    /// <exception cref="NodeStartException">A flag is invalid.</exception>
     public CoordinationOnManager(ServiceContext node)
     {
         (_flags, _logger) = (node.Options.ServiceFlags, node.Logs.CreateLogger<CoordinationOnManager>());
@@ -37,7 +37,7 @@ internal sealed partial class CoordinationOnManager : IManagerService
         _how = CoordinationFlags.Read(_flags, node.Store.MemberId, tls.For);
         if (CoordinationFlags.Listener.UsesClusterCertificate(_flags))
         {
-            // A manager that has left keeps its certificate for a while, and no rights with it.
+            // A removed manager's certificate stays valid for a while, but must grant no permissions.
             _how = _how with
             {
                 IsSuperuser = shown => NodeSubject.Of(shown) is { Role: NodeRole.Manager } subject
@@ -89,7 +89,6 @@ internal sealed partial class CoordinationOnManager : IManagerService
     [LoggerMessage(
         EventId = 2412,
         Level = LogLevel.Warning,
-        Message = "--coordination-insecure: clients are served on {Address} without TLS, and their passwords and data "
-            + "can be read on the way")]
+        Message = "--coordination-insecure: serving clients on {Address} without TLS; passwords and data are sent in plaintext")]
     private static partial void LogInsecure(ILogger logger, IPEndPoint address);
 }

@@ -11,12 +11,12 @@ using Skep.Store.Groups;
 namespace Skep.Node.Services;
 
 /// <summary>
-/// A service that managers offer beside the cluster's own, such as coordination. A node makes one each time it becomes a manager, and
-/// disposes of it when it stops being one. <see cref="ManagerServices"/> calls the members in the order in which they stand here.
+/// A service that runs on managers, such as coordination. A node creates it when it becomes a manager, and disposes it when it stops being
+/// one. <see cref="ManagerServices"/> calls the members in their declared order.
 /// </summary>
 internal interface IManagerService : IAsyncDisposable
 {
-    /// <summary>The consensus groups of the service. Every manager opens them, also where its flags offer the service to nobody.</summary>
+    /// <summary>The service's Raft groups. Every manager opens them, even if its flags do not enable the service.</summary>
     IReadOnlyList<ServiceGroupPlan> Groups { get; }
 
     /// <summary>The loops that the manager runs while it leads.</summary>
@@ -27,26 +27,24 @@ internal interface IManagerService : IAsyncDisposable
     {
     }
 
-    /// <summary>Maps the calls that the service answers on the manager's own ports, if there are any.</summary>
+    /// <summary>Maps the service's calls on the manager's own listeners, if there are any.</summary>
     void MapRoutes(IEndpointRouteBuilder routes)
     {
     }
 
-    /// <summary>Begins to serve clients, where the flags say so.</summary>
+    /// <summary>Starts serving clients, if the flags enable that.</summary>
     /// <param name="groups">The opened <see cref="Groups"/>, in the same order. The node closes them after the service.</param>
-    /// <exception cref="NodeStartException">It cannot serve, for a reason that the user can mend.</exception>
+    /// <exception cref="NodeStartException">It cannot serve, for a reason that the user can fix.</exception>
     Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct);
 
-    /// <summary>Adds what the service has agreed on to a backup of the cluster.</summary>
+    /// <summary>Adds the service's replicated state to a backup of the cluster.</summary>
     Task BackUpAsync(ServicesBackup backup, CancellationToken ct) => Task.CompletedTask;
 
-    /// <summary>Fails when the service cannot go on after its start. The node then stops and says why.</summary>
+    /// <summary>Faults if the service cannot continue after its start. The node then stops and reports the error.</summary>
     Task Failure { get; }
 }
 
-/// <summary>What a service finds on its manager.</summary>
-/// <param name="Options">How the node runs.</param>
-/// <param name="Identity">Who the node is.</param>
+/// <summary>What a manager provides to its services.</summary>
 /// <param name="Store">The cluster's objects, and the managers.</param>
 internal sealed record ServiceContext(
     NodeOptions Options, NodeIdentitySource Identity, DurableStore Store, TimeProvider Time, ILoggerFactory Logs)

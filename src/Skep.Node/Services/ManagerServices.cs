@@ -13,12 +13,12 @@ using Skep.Store.Groups;
 namespace Skep.Node.Services;
 
 /// <summary>
-/// The services of one manager: opens their groups, starts them, and ends them. A service with a group that has not begun yet starts later,
-/// while the manager runs: once every manager is of a build that knows the group.
+/// The services of one manager: opens their Raft groups, and starts and stops them. A service whose group does not exist yet starts later,
+/// once every manager runs a version that supports the group.
 /// </summary>
 internal sealed partial class ManagerServices : IAsyncDisposable
 {
-    private static readonly TimeSpan RoomPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DiskFullDelay = TimeSpan.FromSeconds(1);
 
     private readonly ServiceContext _node;
     private readonly ServiceGroups _groups;
@@ -33,7 +33,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     private ManagerServices(ServiceContext node, ServiceGroups groups, IReadOnlyList<IManagerService> services) =>
         (_node, _groups, _services, _logger) = (node, groups, services, node.Logs.CreateLogger<ManagerServices>());
 
-    /// <summary>The parts that fail when the manager cannot go on; known from <see cref="StartAsync"/> on.</summary>
+    /// <summary>The tasks that fault if a service fails; complete after <see cref="StartAsync"/>.</summary>
     public IReadOnlyList<Task> Failures => _running;
 
     /// <summary>What the scheduler shares with the services.</summary>
@@ -42,12 +42,10 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     /// <summary>The services' loops that run while this manager leads.</summary>
     public IEnumerable<ManagerLoop> LeaderLoops => _services.SelectMany(static service => service.LeaderLoops);
 
-    /// <summary>Opens the groups that have begun.</summary>
-    /// <param name="node">What the services find on this manager.</param>
-    /// <param name="groups">Opens their groups.</param>
-    /// <param name="services">The services, which this object ends from here on.</param>
-    /// <exception cref="NodeStartException">The log's part of a service cannot be read.</exception>
-    /// <exception cref="LogFullException">There is no room to begin.</exception>
+    /// <summary>Opens the groups that already exist.</summary>
+    /// <param name="services">The services. This object takes ownership of them.</param>
+    /// <exception cref="NodeStartException">A service's part of the log cannot be read.</exception>
+    /// <exception cref="LogFullException">The disk is full.</exception>
     public static async Task<ManagerServices> OpenAsync(
         ServiceContext node, ServiceGroups groups, IReadOnlyList<IManagerService> services, CancellationToken ct)
     {
@@ -106,8 +104,8 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         return backup;
     }
 
-    /// <summary>Has the services serve their clients.</summary>
-    /// <exception cref="NodeStartException">One cannot, for a reason that the user can mend.</exception>
+    /// <summary>Starts the services.</summary>
+    /// <exception cref="NodeStartException">One cannot start, for a reason that the user can fix.</exception>
     public async Task StartAsync(CancellationToken ct)
     {
         foreach ((IManagerService service, IReadOnlyList<ServiceGroup> groups) in _open)
@@ -123,7 +121,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the services; their groups go on until the log is closed.</summary>
+    /// <summary>Stops the services. Their groups continue until the log is closed.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
@@ -150,7 +148,7 @@ internal sealed partial class ManagerServices : IAsyncDisposable
             }
             catch (LogFullException)
             {
-                await Task.Delay(RoomPause, _node.Time, ct);
+                await Task.Delay(DiskFullDelay, _node.Time, ct);
             }
         }
         await StartAsync(service, groups, ct);
@@ -175,14 +173,14 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         catch (Exception e) when (e is not (OperationCanceledException or LogFullException))
         {
             throw new NodeStartException(
-                $"the {plan.Name} group in the log of {_node.Options.StateDirectory} cannot be opened: {e.Message}", e);
+                $"cannot open the Raft group {plan.Name} in {_node.Options.StateDirectory}: {e.Message}", e);
         }
     }
 
     [LoggerMessage(
         EventId = 2411,
         Level = LogLevel.Information,
-        Message = "Consensus for {Service} has not begun. A new group begins once every manager runs a build that knows it; until then "
-            + "all managers can go back to the earlier build")]
+        Message = "The Raft group for {Service} has not started. It starts once every manager runs a version that supports it; until then, "
+            + "all managers can be downgraded")]
     private static partial void LogLater(ILogger logger, string service);
 }

@@ -47,7 +47,7 @@ public static class NodeServices
         var access = new AccessOnManager(node, streams.Credentials);
         var console = new ConsoleOnManager(node, access.Gateway);
 
-        // Services end in this order, and offers use coordination and users' passwords until they do.
+        // Services stop in this order, and offers use coordination and users' passwords until they do.
         return [new OffersOnManager(node, access.BasicLogins), new CoordinationOnManager(node), streams, console, access];
     }
 }

@@ -20,7 +20,7 @@ using Skep.Store.Members;
 
 namespace Skep.Node.Services;
 
-/// <summary>Frameworks on every manager that leads, and their port where <c>--offers</c> says so.</summary>
+/// <summary>Serves frameworks on the leader, and opens their port if <c>--offers</c> is set.</summary>
 internal sealed class OffersOnManager : IManagerService
 {
     private const int SessionTimeoutMs = 10_000;
@@ -30,7 +30,7 @@ internal sealed class OffersOnManager : IManagerService
     private readonly RestrictedUsers _restrictedUsers;
     private (ulong Member, string NodeId)? _leader;
 
-    /// <exception cref="NodeStartException">A flag is wrong.</exception>
+    /// <exception cref="NodeStartException">A flag is invalid.</exception>
     public OffersOnManager(ServiceContext node, BasicLogins logins)
     {
         (_node, _restrictedUsers) = (node, new(node.Store.Store));
@@ -96,10 +96,10 @@ internal sealed class OffersOnManager : IManagerService
         Docker.Swarmkit.V1.Node? leader = members.LeaderId == 0 || members.LeaderId == members.SelfId ? null : NodeOf(members.LeaderId);
         string? address = leader?.Description?.Engine?.Labels.GetValueOrDefault(OffersFlags.Label);
         return leader is null ? new(IsSelf: false, WhyNone: "the managers have no leader: try again")
-            : new(IsSelf: false, address, $"the leader {ObjectNames.Of(leader)} runs without --offers: give all managers that flag");
+            : new(IsSelf: false, address, $"the leader {ObjectNames.Of(leader)} runs without --offers: set that flag on all managers");
     }
 
-    // Finding a member's node looks at all nodes, and any request may ask.
+    // Cached: finding a member's node scans all nodes, and any request may need it.
     private Docker.Swarmkit.V1.Node? NodeOf(ulong member) => _node.Store.Store.Read(view =>
     {
         if (_leader is { } known && known.Member == member)

@@ -83,7 +83,7 @@ internal sealed class StreamsOnManager : IManagerService
         return Task.CompletedTask;
     }
 
-    // A store without a node has not heard of the cluster yet.
+    // A store without nodes has not received the cluster's state yet.
     private static BrokerStanding? StandingOf(ClusterStore store, string nodeId) => store.Read<BrokerStanding?>(
         view => view.Get<Docker.Swarmkit.V1.Node>(nodeId) is { } node
             ? node.Spec?.Availability == NodeSpec.Types.Availability.Drain ? BrokerStanding.Drained : BrokerStanding.Active

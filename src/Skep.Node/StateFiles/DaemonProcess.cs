@@ -8,7 +8,7 @@ public static class DaemonProcess
 {
     private const string Name = "swarmd";
 
-    /// <summary>The process that has the state directory; null if none has. Other users' processes are seen by root only.</summary>
+    /// <summary>The process that holds the state directory's lock; null if there is none. Only root sees other users' processes.</summary>
     public static int? Find(string stateDirectory)
     {
         string held = Path.Combine(RealPath.Of(stateDirectory), StateLock.FileName);
@@ -23,8 +23,8 @@ public static class DaemonProcess
         return null;
     }
 
-    /// <summary>Whether another file has taken the place of the program that a process runs. False for a process that has ended.</summary>
-    public static bool RunsReplacedProgram(int pid) =>
+    /// <summary>Whether a running process's binary has been replaced on disk. False if the process has exited.</summary>
+    public static bool RunsReplacedBinary(int pid) =>
         new FileInfo($"/proc/{pid}/exe").LinkTarget?.EndsWith(" (deleted)", StringComparison.Ordinal) == true;
 
     private static bool Has(string process, string file)

@@ -9,9 +9,8 @@ using Skep.Raft;
 namespace Skep.Node.StateFiles;
 
 /// <summary>
-/// The file <c>manager-addresses</c>: where this manager last met each of the others,
-/// <c>{"version":1,"members":[{"id","addr"}]}</c> with ids in hexadecimal, the latest address of a member first. It only helps
-/// to find them: one that cannot be read is as good as none.
+/// The file <c>manager-addresses</c>: the last known addresses of the other managers, <c>{"version":1,"members":[{"id","addr"}]}</c> with
+/// ids in hexadecimal, the latest address of a member first. It is only a hint, so an unreadable file is ignored.
 /// </summary>
 internal sealed partial class MemberAddressFile(StateDirectory state, ILogger<MemberAddressFile> logger)
 {
@@ -23,7 +22,7 @@ internal sealed partial class MemberAddressFile(StateDirectory state, ILogger<Me
     private IReadOnlyList<RaftMember>? _next;
     private bool _isWriting;
 
-    /// <summary>Done when the disk has, or refused, all that was to be saved.</summary>
+    /// <summary>Completes when all pending writes have succeeded or failed.</summary>
     public Task Saved { get; private set; } = Task.CompletedTask;
 
     public static void Remove(StateDirectory state) => File.Delete(PathIn(state));
@@ -43,7 +42,7 @@ internal sealed partial class MemberAddressFile(StateDirectory state, ILogger<Me
         }
     }
 
-    /// <summary>Has the file written; does not wait for it, and leaves out what is out of date before its turn comes.</summary>
+    /// <summary>Writes the file in the background, skipping versions that are superseded before their turn.</summary>
     public void Save(IReadOnlyList<RaftMember> members)
     {
         lock (_gate)
@@ -69,7 +68,7 @@ internal sealed partial class MemberAddressFile(StateDirectory state, ILogger<Me
                 static m => ulong.TryParse(m?.Id, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out ulong id)
                     && m.Address is { Length: > 0 } address
                     ? new RaftMember(id, address)
-                    : throw new InvalidDataException("a member in it has no id or no address"))];
+                    : throw new InvalidDataException("an entry has no member ID or no address"))];
     }
 
     private void Write()
@@ -103,11 +102,11 @@ internal sealed partial class MemberAddressFile(StateDirectory state, ILogger<Me
     [LoggerMessage(
         EventId = 2262,
         Level = LogLevel.Warning,
-        Message = "Where other managers were last met is not known, since {Path} cannot be used: {Reason}. The file is written anew")]
+        Message = "Ignoring the saved manager addresses in {Path}: {Reason}. The file will be rewritten")]
     private static partial void LogNotRead(ILogger logger, string path, string reason);
 
     [LoggerMessage(
-        EventId = 2263, Level = LogLevel.Warning, Message = "Where other managers were met could not be saved in {Path}: {Reason}")]
+        EventId = 2263, Level = LogLevel.Warning, Message = "Failed to save the manager addresses in {Path}: {Reason}")]
     private static partial void LogNotSaved(ILogger logger, string path, string reason);
 }
 

@@ -5,19 +5,19 @@ using Skep.Store.Members;
 
 namespace Skep.Node.StateFiles;
 
-/// <summary>The file <c>raft-member</c>: this manager's id in the group, hexadecimal, written before the log is begun.</summary>
+/// <summary>The file <c>raft-member</c>: this manager's id in the group, hexadecimal, written before the log is created.</summary>
 internal static class MemberFile
 {
     private const int MaxSizeBytes = 64;
 
-    /// <summary>Where a state directory has the managers' log.</summary>
+    /// <summary>The directory of the Raft log.</summary>
     public static string LogDirectoryIn(StateDirectory state) => Path.Combine(state.Root, "raft");
 
-    /// <summary>Where a state directory has the file.</summary>
+    /// <summary>The path of the file.</summary>
     public static string PathIn(StateDirectory state) => Path.Combine(state.Root, "raft-member");
 
     /// <summary>The id; null where there is no file.</summary>
-    /// <exception cref="NodeStartException">The file is damaged, or another node's.</exception>
+    /// <exception cref="NodeStartException">The file is corrupt, or belongs to another node.</exception>
     public static ulong? Read(StateDirectory state, string nodeId)
     {
         string path = PathIn(state);
@@ -29,19 +29,19 @@ internal static class MemberFile
         if (!ulong.TryParse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out ulong id))
         {
             throw new NodeStartException(
-                $"{path} is damaged: expected a member's id in hexadecimal; put it back from a backup, or empty the state "
+                $"{path} is corrupt: expected a hexadecimal member ID; restore it from a backup, or empty the state "
                 + "directory and join again");
         }
         return MemberIds.IsOf(id, nodeId)
             ? id
             : throw new NodeStartException(
-                $"{path} belongs to another node than {nodeId}: use the state directory this node was begun with");
+                $"{path} does not belong to node {nodeId}: use this node's original state directory");
     }
 
     public static void Write(StateDirectory state, ulong id) =>
         WholeFile.Write(PathIn(state), System.Text.Encoding.ASCII.GetBytes(id.ToString("x16", CultureInfo.InvariantCulture) + "\n"));
 
-    /// <summary>Removes the file and the log of a node that is no manager any more.</summary>
+    /// <summary>Removes the file and the log of a node that is no longer a manager.</summary>
     public static void Remove(StateDirectory state)
     {
         string logDirectory = LogDirectoryIn(state);

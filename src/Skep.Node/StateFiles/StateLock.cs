@@ -10,7 +10,7 @@ internal sealed class StateLock : IDisposable
 
     private StateLock(FileStream file) => _file = file;
 
-    /// <exception cref="NodeStartException">Another process has the directory, or it cannot be written.</exception>
+    /// <exception cref="NodeStartException">Another process holds the lock, or the directory is not writable.</exception>
     public static StateLock Take(string stateDirectory)
     {
         string path = Path.Combine(stateDirectory, FileName);
@@ -21,7 +21,7 @@ internal sealed class StateLock : IDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new NodeStartException(
-                $"--state-dir {stateDirectory}: another swarmd uses it, or it cannot be written ({e.Message}); stop that one or "
+                $"--state-dir {stateDirectory}: in use by another swarmd, or not writable ({e.Message}); stop that process or "
                 + "choose another directory",
                 e);
         }

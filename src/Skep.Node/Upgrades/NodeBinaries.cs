@@ -4,75 +4,74 @@ using Skep.Node.Packages;
 
 namespace Skep.Node.Upgrades;
 
-/// <summary>The programs that this node runs, in the folder that it was started from.</summary>
+/// <summary>This node's binaries, in the directory that it was started from.</summary>
 internal sealed class NodeBinaries(string directory)
 {
-    // Here a program has its build id.
+    // This part of a binary contains its build ID.
     private const int HeadBytes = 64 * 1024;
 
     private const int MayEnterAndWrite = 3;
 
-    /// <summary>The daemon's own.</summary>
+    /// <summary>The path of the daemon's binary.</summary>
     public string Daemon => Path.Combine(directory, "swarmd");
 
-    /// <summary>What the daemon's program looks like: another build looks different.</summary>
+    /// <summary>A fingerprint of the daemon's binary, which differs between builds.</summary>
     public string Mark => MarkOf(Daemon);
 
-    /// <summary>Why this node cannot exchange its programs; null if it can.</summary>
+    /// <summary>Why this node cannot replace its binaries; null if it can.</summary>
     public string? WhyNot(NodeOptions options) =>
-        Environment.ProcessId == 1 ? "swarmd is the first process of a container: start the container from a newer image"
-        : File.Exists(Path.Combine(directory, "swarmd.dll")) ? "it runs a development build: build it anew and restart swarmd"
+        Environment.ProcessId == 1 ? "swarmd is PID 1 of a container: start the container from a newer image"
+        : File.Exists(Path.Combine(directory, "swarmd.dll")) ? "it runs a development build: rebuild it and restart swarmd"
         : options.ForceNewCluster || options.RestoreFrom is not null
-        ? "swarmd was started with --force-new-cluster or --restore, which are for one start: restart it without them"
+        ? "swarmd was started with --force-new-cluster or --restore, which apply to a single start: restart it without them"
         : Libc.Access(directory, MayEnterAndWrite) != 0
-        ? $"swarmd runs as {Environment.UserName}, who may not write to {directory}: exchange the programs there "
+        ? $"swarmd runs as {Environment.UserName}, who cannot write to {directory}: replace the binaries there "
             + "yourself, and restart swarmd"
         : null;
 
-    /// <summary>Asks a program whether it runs on this machine and takes the flags of this process.</summary>
+    /// <summary>Checks that a binary runs on this machine and accepts this process's flags.</summary>
     /// <exception cref="IOException">It does not.</exception>
     public static async Task TryAsync(string program, CancellationToken ct)
     {
-        (int exitCode, string said) = await SystemCommand.TryAsync(program, [.. Environment.GetCommandLineArgs()[1..], "--version"], ct);
+        (int exitCode, string output) = await SystemCommand.TryAsync(program, [.. Environment.GetCommandLineArgs()[1..], "--version"], ct);
         if (exitCode != 0)
         {
-            throw new IOException($"its swarmd does not run here: {said}");
+            throw new IOException($"its swarmd does not run here: {output}");
         }
     }
 
-    /// <summary>Whether the daemon's program is the one of a folder.</summary>
+    /// <summary>Whether the daemon's binary equals the one in a directory.</summary>
     public bool IsFrom(string source) => File.Exists(Path.Combine(source, "swarmd")) && MarkOf(Path.Combine(source, "swarmd")) == Mark;
 
-    /// <summary>Copies the programs elsewhere.</summary>
+    /// <summary>Copies the binaries to a directory.</summary>
     public void CopyTo(string target) => Copy(directory, target);
 
-    /// <summary>Puts others in their place.</summary>
+    /// <summary>Replaces the binaries.</summary>
     public void Replace(string source) => Copy(source, directory);
 
-    /// <summary>Puts those of a package in their place: with dpkg, if they came by dpkg.</summary>
-    /// <param name="package">The file of the package.</param>
-    /// <param name="unpacked">The folder with its programs.</param>
-    /// <exception cref="IOException">dpkg refuses, or the package is none of dpkg's.</exception>
-    public async Task InstallAsync(string package, string unpacked, CancellationToken ct)
+    /// <summary>Replaces the binaries with those of a package, through dpkg if dpkg installed them.</summary>
+    /// <param name="extracted">The directory with its extracted binaries.</param>
+    /// <exception cref="IOException">dpkg failed, or the package is not a .deb.</exception>
+    public async Task InstallAsync(string package, string extracted, CancellationToken ct)
     {
         if (!await AreDpkgsAsync(ct))
         {
-            Replace(unpacked);
+            Replace(extracted);
             return;
         }
 
         if (!PackageBinaries.IsDeb(package))
         {
             throw new IOException(
-                "the programs here belong to the Debian package skep: give swarmctl cluster upgrade the .deb, which other nodes take, too");
+                "the binaries belong to the Debian package skep: pass the .deb to swarmctl cluster upgrade; other nodes also accept it");
         }
 
         // The package's script must not restart the daemon that waits for it (packaging/debian/postinst).
         string[] command = ["SKEP_UPGRADES_ITSELF=1", "DEBIAN_FRONTEND=noninteractive", "dpkg", "--force-confold", "--install", package];
-        (int exitCode, string said) = await SystemCommand.TryAsync("env", command, ct);
+        (int exitCode, string output) = await SystemCommand.TryAsync("env", command, ct);
         if (exitCode != 0)
         {
-            throw new IOException($"dpkg --install failed: {said}");
+            throw new IOException($"dpkg --install failed: {output}");
         }
     }
 
@@ -88,7 +87,7 @@ internal sealed class NodeBinaries(string directory)
         return $"{Convert.ToHexStringLower(SHA256.HashData(head.AsSpan(0, read)))}-{file.Length}";
     }
 
-    // By renaming, since a program that runs cannot be written to.
+    // Rename, because a running binary cannot be overwritten.
     private static void Copy(string source, string target)
     {
         foreach (string name in OwnBinaries.Names)

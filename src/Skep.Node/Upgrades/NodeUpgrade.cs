@@ -9,21 +9,20 @@ using Skep.V1;
 namespace Skep.Node.Upgrades;
 
 /// <summary>
-/// Exchanges this node's programs for those of a package when the node's label asks for it. The daemon then starts again in the same
-/// process, with the new programs. If these do not serve, <see cref="UpgradeWatch"/> puts the former ones back.
-/// <see cref="UpgradeHistory"/> decides which requests count.
+/// Replaces this node's binaries with those of a package when the node's label requests it. The daemon then re-executes itself. If the new
+/// binaries do not become ready, <see cref="UpgradeWatch"/> rolls back. <see cref="UpgradeHistory"/> decides which requests apply.
 /// </summary>
 internal sealed partial class NodeUpgrade : IAsyncDisposable
 {
     private static readonly TimeSpan FetchWithin = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan FetchPause = TimeSpan.FromSeconds(1);
 
-    private const string AskAgain = "to install that package, run swarmctl cluster upgrade again";
+    private const string RetryAdvice = "to install that package, run swarmctl cluster upgrade again";
 
     private readonly string _stateDirectory;
     private readonly string? _whyNot;
     private readonly UpgradeDirectory _directory;
-    private readonly NodeBinaries _programs;
+    private readonly NodeBinaries _binaries;
     private readonly PackageStore _packages;
     private readonly Func<GrpcChannel> _connect;
     private readonly TimeProvider _time;
@@ -36,41 +35,37 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
     private volatile string? _request;
     private Task _running = Task.CompletedTask;
 
-    /// <param name="options">How the node runs.</param>
-    /// <param name="programs">The node's binaries.</param>
-    /// <param name="packages">Where the package is kept, so that a manager can hand it on.</param>
+    /// <param name="packages">Stores the package, so that a manager can serve it to other nodes.</param>
     /// <param name="connect">Connects to a manager.</param>
-    /// <param name="time">Paces attempts.</param>
-    /// <param name="logger">Told what happens.</param>
     public NodeUpgrade(
         NodeOptions options,
-        NodeBinaries programs,
+        NodeBinaries binaries,
         PackageStore packages,
         Func<GrpcChannel> connect,
         TimeProvider time,
         ILogger<NodeUpgrade> logger)
     {
         _stateDirectory = options.StateDirectory;
-        (_directory, _programs) = (new UpgradeDirectory(_stateDirectory), programs);
+        (_directory, _binaries) = (new UpgradeDirectory(_stateDirectory), binaries);
         (_packages, _connect, _time, _logger) = (packages, connect, time, logger);
-        _whyNot = _programs.WhyNot(options);
-        Tell();
+        _whyNot = _binaries.WhyNot(options);
+        UpdateLabels();
     }
 
-    /// <summary>What the node's description says of its package.</summary>
+    /// <summary>The labels about the package in the node's description.</summary>
     public IReadOnlyDictionary<string, string> Labels => _labels;
 
-    /// <summary>Completes when the daemon is to start again with other programs.</summary>
+    /// <summary>Completes when the daemon must restart with new binaries.</summary>
     public Task Restart => _restart.Task;
 
     /// <summary>Called when <see cref="Labels"/> have changed.</summary>
     public Action LabelsChanged { get; set; } = static () => { };
 
-    /// <summary>Starts to fulfil requests.</summary>
+    /// <summary>Starts processing requests.</summary>
     /// <param name="serving">Completes when a manager has accepted this node.</param>
     public void Start(Task serving) => _running = Task.Run(() => RunAsync(serving, _stopping.Token));
 
-    /// <summary>Says which package the programs are to come from; null for those that are there.</summary>
+    /// <summary>Sets the requested package; null to keep the current binaries.</summary>
     public void Want(string? request)
     {
         _request = request;
@@ -81,7 +76,7 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
         }
         catch (SemaphoreFullException)
         {
-            // The last change has not been looked at yet.
+            // The previous change has not been processed yet.
         }
     }
 
@@ -95,15 +90,15 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
 
     private async Task RunAsync(Task serving, CancellationToken ct)
     {
-        if (_directory.Trial is { } overtaken && !_programs.IsFrom(_directory.Next) && !_programs.IsFrom(_directory.Before))
+        if (_directory.Trial is { } overtaken && !_binaries.IsFrom(_directory.Next) && !_binaries.IsFrom(_directory.Before))
         {
-            Fail(overtaken, $"other binaries were installed on the node during the upgrade; {AskAgain}", rollBack: false);
+            Fail(overtaken, $"other binaries were installed on the node during the upgrade; {RetryAdvice}", rollBack: false);
         }
         else if (_directory.Trial is { } trial)
         {
-            if (!_programs.IsFrom(_directory.Next))
+            if (!_binaries.IsFrom(_directory.Next))
             {
-                Fail(trial, "the machine stopped while the programs were exchanged", rollBack: true);
+                Fail(trial, "the machine stopped while the binaries were being replaced", rollBack: true);
                 _restart.TrySetResult();
                 return;
             }
@@ -111,9 +106,9 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
             await serving.WaitAsync(ct);
             if (_directory.Trial == trial)
             {
-                _directory.Succeed(trial, _programs.Mark);
+                _directory.Succeed(trial, _binaries.Mark);
                 LogServes(_logger, trial);
-                Tell();
+                UpdateLabels();
             }
         }
 
@@ -134,7 +129,7 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
     // Binaries that came from elsewhere, such as apt, take precedence over the request that is waiting when they first run.
     private async Task AdoptBinariesAsync(CancellationToken ct)
     {
-        string mark = _programs.Mark;
+        string mark = _binaries.Mark;
         if (_directory.Served == mark)
         {
             return;
@@ -172,21 +167,21 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
         try
         {
             var history = new UpgradeHistory(
-                _directory.Fulfilled, _directory.Installed(_programs.Mark) is not null, _directory.Failed?.Request);
+                _directory.Fulfilled, _directory.Installed(_binaries.Mark) is not null, _directory.Failed?.Request);
             switch (history.StepFor(request, mayPredateBinaries))
             {
                 case UpgradeStep.Install:
-                    await ExchangeAsync(request, ct);
+                    await ReplaceAsync(request, ct);
                     return true;
                 case UpgradeStep.Confirm:
-                    _directory.Succeed(request, _programs.Mark);
-                    Tell();
+                    _directory.Succeed(request, _binaries.Mark);
+                    UpdateLabels();
                     break;
                 case UpgradeStep.RefuseOverOtherInstallation:
-                    Fail(request, $"other binaries were installed on the node before it got the request; {AskAgain}", rollBack: false);
+                    Fail(request, $"other binaries were installed on the node before it got the request; {RetryAdvice}", rollBack: false);
                     break;
                 case UpgradeStep.RefuseAsOutdated:
-                    Fail(request, $"the request is older than the last one that the node carried out; {AskAgain}", rollBack: false);
+                    Fail(request, $"the request is older than the last one that the node carried out; {RetryAdvice}", rollBack: false);
                     break;
             }
         }
@@ -198,20 +193,20 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
         return false;
     }
 
-    private async Task ExchangeAsync(string request, CancellationToken ct)
+    private async Task ReplaceAsync(string request, CancellationToken ct)
     {
         string digest = PackageLabels.DigestOf(request);
-        LogBegins(_logger, digest);
-        KeptPackage package = await _packages.FindAsync(digest, ct)
+        LogReplacing(_logger, digest);
+        StoredPackage package = await _packages.FindAsync(digest, ct)
             ?? await FetchAsync(digest, ct);
         _directory.Prepare();
-        await PackageBinaries.UnpackAsync(package.Path, _directory.Next, ct);
+        await PackageBinaries.ExtractAsync(package.Path, _directory.Next, ct);
         await NodeBinaries.TryAsync(Path.Combine(_directory.Next, "swarmd"), ct);
-        _programs.CopyTo(_directory.Before);
-        // First the note, so that a start after a power cut knows of the exchange.
+        _binaries.CopyTo(_directory.Before);
+        // Record the trial first, so that a start after a power failure knows about it.
         _directory.Try(request);
-        await _programs.InstallAsync(package.Path, _directory.Next, ct);
-        UpgradeWatch.Start(_stateDirectory, _programs.Daemon);
+        await _binaries.InstallAsync(package.Path, _directory.Next, ct);
+        UpgradeWatch.Start(_stateDirectory, _binaries.Daemon);
     }
 
     private void Fail(string request, string why, bool rollBack)
@@ -221,24 +216,24 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
         {
             if (rollBack && _directory.Trial is not null)
             {
-                _programs.Replace(_directory.Before);
+                _binaries.Replace(_directory.Before);
             }
 
             _directory.Fail(request, why);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The disk is full, say. The node's label still tells why.
+            // For example, the disk is full. The node's label still reports the reason.
             LogFailed(_logger, request, e.Message);
         }
 
-        Tell();
+        UpdateLabels();
         _labels[PackageLabels.Failed] = $"{request} {why}";
         LabelsChanged();
     }
 
-    // The leader may change meanwhile, and the next one get the package a moment later.
-    private async Task<KeptPackage> FetchAsync(string digest, CancellationToken ct)
+    // The leader may change, and the new one may receive the package a moment later.
+    private async Task<StoredPackage> FetchAsync(string digest, CancellationToken ct)
     {
         long began = _time.GetTimestamp();
         while (true)
@@ -267,7 +262,7 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
         }
     }
 
-    private void Tell()
+    private void UpdateLabels()
     {
         if (_whyNot is not null)
         {
@@ -275,7 +270,7 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
             return;
         }
 
-        string? installed = _directory.Installed(_programs.Mark);
+        string? installed = _directory.Installed(_binaries.Mark);
         _labels[PackageLabels.Installed] = installed ?? "";
         if (_directory.Failed is { } failed && failed.Request != installed)
         {
@@ -285,16 +280,16 @@ internal sealed partial class NodeUpgrade : IAsyncDisposable
         LabelsChanged();
     }
 
-    [LoggerMessage(EventId = 2711, Level = LogLevel.Information, Message = "Exchanging this node's programs for those of package {Digest}")]
-    private static partial void LogBegins(ILogger logger, string digest);
+    [LoggerMessage(EventId = 2711, Level = LogLevel.Information, Message = "Replacing this node's binaries with package {Digest}")]
+    private static partial void LogReplacing(ILogger logger, string digest);
 
-    [LoggerMessage(EventId = 2712, Level = LogLevel.Information, Message = "The programs of package {Digest} serve")]
+    [LoggerMessage(EventId = 2712, Level = LogLevel.Information, Message = "Upgraded to package {Digest}")]
     private static partial void LogServes(ILogger logger, string digest);
 
     [LoggerMessage(
         EventId = 2713,
         Level = LogLevel.Error,
-        Message = "The programs of package {Digest} cannot be used, and this node goes on with those it had: {Reason}")]
+        Message = "Upgrade to package {Digest} failed; this node continues with its previous binaries: {Reason}")]
     private static partial void LogFailed(ILogger logger, string digest, string reason);
 
     [LoggerMessage(

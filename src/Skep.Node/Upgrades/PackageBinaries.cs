@@ -4,7 +4,7 @@ using Skep.Node.Packages;
 
 namespace Skep.Node.Upgrades;
 
-/// <summary>Takes the programs out of a package.</summary>
+/// <summary>Extracts the binaries from a package.</summary>
 internal static class PackageBinaries
 {
     private const UnixFileMode Executable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
@@ -17,9 +17,9 @@ internal static class PackageBinaries
         return DebMember.AreIn(file);
     }
 
-    /// <summary>Writes the programs of a <c>.tar.gz</c> or <c>.deb</c> into a folder.</summary>
+    /// <summary>Extracts the binaries of a <c>.tar.gz</c> or <c>.deb</c> into a directory.</summary>
     /// <exception cref="InvalidDataException">The package lacks one of them, or cannot be read.</exception>
-    public static async Task UnpackAsync(string package, string directory, CancellationToken ct)
+    public static async Task ExtractAsync(string package, string directory, CancellationToken ct)
     {
         await using FileStream file = File.OpenRead(package);
         if (DebMember.AreIn(file))

@@ -4,29 +4,29 @@ using Skep.Linux;
 namespace Skep.Node.Upgrades;
 
 /// <summary>
-/// What a node remembers of exchanging its own programs, in the folder <c>upgrade</c> of its state directory. A request is the value of the
-/// node's label <see cref="Api.PackageLabels.Wanted"/>.
+/// A node's upgrade state, in <c>upgrade/</c> below its state directory. A request is the value of the node's label
+/// <see cref="Api.PackageLabels.Wanted"/>.
 /// </summary>
 /// <remarks>
-/// <c>installed</c>: the last request that was fulfilled, and what its swarmd looks like. <c>trial</c>: the request whose programs are
-/// being tried. <c>why</c>: why these do not start, if they could say so. <c>locked</c>: there while they wait for an unlock key.
-/// <c>failed</c>: the request that could not be fulfilled, and why. <c>before/</c>, <c>next/</c>: the programs to go back to, and to go
-/// on to. <c>served</c>: what the swarmd looks like that last learned the node's label from a manager.
+/// <c>installed</c>: the last completed request, and its swarmd's fingerprint. <c>trial</c>: the request whose binaries are on trial.
+/// <c>why</c>: their startup error, if any. <c>locked</c>: exists while they wait for an unlock key. <c>failed</c>: the failed request and
+/// the reason. <c>before/</c>, <c>next/</c>: the previous and the new binaries. <c>served</c>: the fingerprint of the swarmd that last
+/// received the node's label from a manager.
 /// </remarks>
 internal sealed class UpgradeDirectory(string stateDirectory)
 {
     private readonly string _root = Path.Combine(stateDirectory, "upgrade");
 
-    /// <summary>The programs to go back to.</summary>
+    /// <summary>The previous binaries, for a rollback.</summary>
     public string Before => Path.Combine(_root, "before");
 
-    /// <summary>The programs to go on to, before they are in their place.</summary>
+    /// <summary>The new binaries, before they are installed.</summary>
     public string Next => Path.Combine(_root, "next");
 
-    /// <summary>The file that a process has open while it watches over a trial.</summary>
+    /// <summary>The lock file of the watchdog process.</summary>
     public string WatchLock => PathOf("watch.lock");
 
-    /// <summary>Whether the programs that are being tried wait for an unlock key.</summary>
+    /// <summary>Whether the binaries on trial wait for an unlock key.</summary>
     public bool IsLocked
     {
         get => File.Exists(PathOf("locked"));
@@ -49,20 +49,20 @@ internal sealed class UpgradeDirectory(string stateDirectory)
     /// <summary>The last request that was fulfilled, whatever has been installed since; null if there is none.</summary>
     public string? Fulfilled => Read("installed")?.Split('\n')[0];
 
-    /// <summary>What the swarmd looks like that last learned the node's label; null if none has recorded it.</summary>
+    /// <summary>The fingerprint of the swarmd that last received the node's label; null if none is recorded.</summary>
     public string? Served => Read("served");
 
     /// <summary>The request that is being tried; null if none is.</summary>
     public string? Trial => Read("trial");
 
-    /// <summary>Why the programs that are being tried do not start; null if they have not said so.</summary>
+    /// <summary>The startup error of the binaries on trial; null if they reported none.</summary>
     public string? Why => Read("why");
 
-    /// <summary>The last request that was fulfilled; null if somebody has exchanged the programs since.</summary>
-    /// <param name="mark">What the swarmd that is there looks like.</param>
+    /// <summary>The last request that was fulfilled; null if the binaries were replaced since.</summary>
+    /// <param name="mark">The fingerprint of the installed swarmd.</param>
     public string? Installed(string mark) => Read("installed")?.Split('\n') is [var request, var was] && was == mark ? request : null;
 
-    /// <summary>Empties the folders for programs.</summary>
+    /// <summary>Empties the directories for binaries.</summary>
     public void Prepare()
     {
         foreach (string directory in (string[])[Next, Before])
@@ -74,13 +74,13 @@ internal sealed class UpgradeDirectory(string stateDirectory)
         File.Delete(PathOf("why"));
     }
 
-    /// <summary>Notes that the programs of a request are tried from here on.</summary>
+    /// <summary>Records that a request's binaries are on trial.</summary>
     public void Try(string request) => Write("trial", request);
 
     /// <summary>Records that a swarmd has learned the node's label: later requests were made after it was installed.</summary>
     public void NoteServed(string mark) => Write("served", mark);
 
-    /// <summary>Notes why programs that are being tried do not start.</summary>
+    /// <summary>Records the startup error of the binaries on trial.</summary>
     public void Explain(string why)
     {
         if (Trial is not null && Why is null)
@@ -89,17 +89,17 @@ internal sealed class UpgradeDirectory(string stateDirectory)
         }
     }
 
-    /// <summary>Notes that the programs of a request serve.</summary>
+    /// <summary>Records that a request's binaries are ready.</summary>
     public void Succeed(string request, string mark)
     {
         Write("installed", $"{request}\n{mark}");
         End();
     }
 
-    /// <summary>Notes that a request cannot be fulfilled.</summary>
+    /// <summary>Records that a request failed.</summary>
     public void Fail(string request, string why)
     {
-        // First what makes room, since the disk may be full.
+        // Delete first, because the disk may be full.
         End();
         Write("failed", $"{request}\n{why}");
     }

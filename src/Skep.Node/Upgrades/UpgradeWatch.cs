@@ -5,15 +5,14 @@ using Skep.Node.StateFiles;
 namespace Skep.Node.Upgrades;
 
 /// <summary>
-/// Watches over a daemon that starts with other programs. It is a process with the former programs, so it can put these back whatever is
-/// wrong with the new ones.
+/// The watchdog of an upgrade. It is a separate process that runs the previous binaries, so it can roll back however the new ones fail.
 /// </summary>
 public static class UpgradeWatch
 {
-    /// <summary>The first word of its command line; the state directory, the daemon's program and its flags follow.</summary>
+    /// <summary>The first argument of its command line; the state directory, the daemon's binary and its flags follow.</summary>
     public const string Command = "watch-upgrade";
 
-    // systemd sets this for services, and starts them again itself.
+    // systemd sets this for services, and restarts them itself.
     private const string ServiceVariable = "INVOCATION_ID";
 
     private const int Kill = 9;
@@ -23,7 +22,7 @@ public static class UpgradeWatch
     private static readonly TimeSpan ReturnWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Starts to watch, if programs are being tried and nobody watches yet.</summary>
+    /// <summary>Starts the watchdog, if binaries are on trial and none is running.</summary>
     internal static void Start(string stateDirectory, string program)
     {
         var directory = new UpgradeDirectory(stateDirectory);
@@ -33,7 +32,7 @@ public static class UpgradeWatch
         }
 
         free.Dispose();
-        // By way of a shell that ends at once: the watcher is nobody's child, who would have to wait for it.
+        // Start it through a shell that exits immediately, so that no parent has to reap it.
         string[] arguments =
         [
             "-c", "\"$0\" \"$@\" &", Path.Combine(directory.Before, "swarmd"), Command, stateDirectory, program,
@@ -44,8 +43,8 @@ public static class UpgradeWatch
     }
 
     /// <summary>
-    /// Waits while the watcher puts the former programs back. systemd may start the daemon in the middle of that, and the daemon must not
-    /// read the upgrade's folder before the watcher has noted that the trial failed.
+    /// Waits while the watchdog rolls back. systemd may start the daemon in the meantime, and the daemon must not read the upgrade state
+    /// before the watchdog has recorded the failure.
     /// </summary>
     internal static async Task WaitForReturnAsync(UpgradeDirectory directory, TimeProvider time, CancellationToken ct)
     {
@@ -61,13 +60,13 @@ public static class UpgradeWatch
         }
     }
 
-    /// <summary>Waits until the new programs serve, or puts the former ones back and has the daemon started with them.</summary>
-    /// <param name="arguments">The command line without its first word.</param>
+    /// <summary>Waits until the new binaries are ready, or rolls back and restarts the daemon.</summary>
+    /// <param name="arguments">The command line without its first argument.</param>
     public static async Task<int> RunAsync(string[] arguments)
     {
         if (arguments is not [var stateDirectory, var program, .. var flags])
         {
-            return Fail($"{Command} is started by swarmd itself, when its programs are exchanged");
+            return Fail($"{Command} is internal: swarmd starts it during an upgrade");
         }
 
         var directory = new UpgradeDirectory(stateDirectory);
@@ -81,12 +80,12 @@ public static class UpgradeWatch
         NoteWhy(directory, why);
         new NodeBinaries(Path.GetDirectoryName(program)!).Replace(directory.Before);
         directory.Fail(request, why);
-        await Console.Error.WriteLineAsync($"The new programs do not serve, and the former ones are back: {why}");
+        await Console.Error.WriteLineAsync($"The new binaries did not become ready and were rolled back: {why}");
         await EndAsync(stateDirectory);
-        return Environment.GetEnvironmentVariable(ServiceVariable) is null ? Fail(OwnProcess.GoOnAs(program, flags)) : 0;
+        return Environment.GetEnvironmentVariable(ServiceVariable) is null ? Fail(OwnProcess.Exec(program, flags)) : 0;
     }
 
-    // A full disk must not keep the former programs from coming back.
+    // A full disk must not prevent the rollback.
     private static void NoteWhy(UpgradeDirectory directory, string why)
     {
         try
@@ -95,19 +94,19 @@ public static class UpgradeWatch
         }
         catch (IOException e)
         {
-            Console.Error.WriteLine($"The reason for going back cannot be noted: {e.Message}");
+            Console.Error.WriteLine($"Failed to record the reason for the rollback: {e.Message}");
         }
     }
 
-    // Null once the new programs serve.
+    // Returns null once the new binaries are ready.
     private static async Task<string?> WhyNotAsync(UpgradeDirectory directory, string stateDirectory)
     {
         long began = Stopwatch.GetTimestamp(), seen = began;
         while (directory.Trial is not null)
         {
-            if (directory.Why is { } said)
+            if (directory.Why is { } output)
             {
-                return said;
+                return output;
             }
 
             if (DaemonProcess.Find(stateDirectory) is not null)
@@ -116,17 +115,17 @@ public static class UpgradeWatch
             }
             else if (Stopwatch.GetElapsedTime(seen) > ReturnWithin)
             {
-                return "its swarmd ended without saying why";
+                return "its swarmd exited without an error message";
             }
 
-            // A locked manager waits for a person.
+            // A locked manager waits for an operator.
             if (directory.IsLocked)
             {
                 began = Stopwatch.GetTimestamp();
             }
             else if (Stopwatch.GetElapsedTime(began) > ServeWithin)
             {
-                return $"no manager has accepted the node within {ServeWithin.TotalMinutes:0} minutes after its start";
+                return $"no manager accepted the node within {ServeWithin.TotalMinutes:0} minutes of its start";
             }
 
             await Task.Delay(Pause);
@@ -135,11 +134,11 @@ public static class UpgradeWatch
         return null;
     }
 
-    // A daemon that has said why it cannot start is about to end. One that was started with the former programs meanwhile stays.
+    // A daemon that reported a startup error is about to exit. One that was restarted with the previous binaries keeps running.
     private static async Task EndAsync(string stateDirectory)
     {
         long began = Stopwatch.GetTimestamp();
-        while (DaemonProcess.Find(stateDirectory) is { } daemon && DaemonProcess.RunsReplacedProgram(daemon))
+        while (DaemonProcess.Find(stateDirectory) is { } daemon && DaemonProcess.RunsReplacedBinary(daemon))
         {
             if (Stopwatch.GetElapsedTime(began) > TimeSpan.FromSeconds(1))
             {
@@ -158,7 +157,7 @@ public static class UpgradeWatch
         }
         catch (IOException)
         {
-            // Another one watches.
+            // Another watchdog is running.
             return null;
         }
     }

@@ -1,13 +1,12 @@
 using System.CommandLine;
 using Skep.Linux;
+using Skep.CommandLine;
 using Skep.Node;
 using Skep.Node.Preflight;
 
 namespace Swarmd.Install;
 
-/// <summary>
-/// <c>swarmd install</c>: makes the daemon a service of this machine. What is in place already stays, so a second run changes nothing.
-/// </summary>
+/// <summary><c>swarmd install</c>: installs the daemon as a system service. It is idempotent.</summary>
 internal static class InstallCommand
 {
     private const string Group = "skep";
@@ -16,22 +15,27 @@ internal static class InstallCommand
 
     public static Command Make(Func<Func<CancellationToken, Task>, CancellationToken, Task<int>> run)
     {
-        var command = new Command("install", "Install swarmd as a service of this machine, with the flags given, and start it");
-        foreach (Option flag in DaemonFlags.All.Where(static f => !f.Recursive && f != DaemonFlags.ShowVersion))
+        var command = new Command(
+            "install", "Install swarmd as a system service and start it. The flags are saved in /etc/skep/swarmd.toml")
         {
-            command.Options.Add(flag);
-        }
-        command.Options.Add(SettingsFile.Unset);
+            SettingsFile.Unset,
+        };
+        command.WithNodeFlags().Examples(
+            "sudo swarmd install",
+            "sudo swarmd install --join-addr 192.0.2.1:4242 --join-token SWMTKN-1-...",
+            "# Change the flags of the installed service",
+            "sudo swarmd install --console 8080 --unset coordination");
         command.SetAction((parsed, ct) => run(stop => RunAsync(parsed, stop), ct));
         return command;
     }
 
     private static async Task RunAsync(ParseResult given, CancellationToken ct)
     {
+        DaemonFlags.RejectUnsupported(given);
         if (SettingsFile.OfOneStart(given) is { } once)
         {
             throw new NodeStartException(
-                $"{once.Name} is for a single start: run swarmd with it yourself, stop it when it serves, and then install it "
+                $"{once.Name} applies to a single start: run swarmd with it manually, stop it once it is ready, and then install it "
                 + "with the same --state-dir");
         }
         NeedRoot("install");
@@ -42,8 +46,8 @@ internal static class InstallCommand
         var service = DaemonService.OfThisMachine(options.StateDirectory);
         bool runs = await service.RunsAsync(ct);
         await CheckMachineAsync(options, ct);
-        (string programs, bool changed) = InstalledBinaries.Place();
-        Say("programs", $"{programs}: {string.Join(", ", InstalledBinaries.Names)}");
+        (string binaries, bool changed) = InstalledBinaries.Place();
+        Print("binaries", $"{binaries}: {string.Join(", ", InstalledBinaries.Names)}");
         if (before.Length == 0 && options.ControlGroup is null)
         {
             await MakeGroupAsync(ct);
@@ -55,30 +59,29 @@ internal static class InstallCommand
             SettingsFile.Write(settings);
             changed = true;
         }
-        Say("settings", SettingsFile.FilePath);
-        changed |= await service.DefineAsync(programs, ct);
+        Print("settings", SettingsFile.FilePath);
+        changed |= await service.DefineAsync(binaries, ct);
         if (changed || !runs)
         {
-            await StartAsync(service, programs, runs && before.Length > 0 && settings != before ? before : null, ct);
+            await StartAsync(service, binaries, runs && before.Length > 0 && settings != before ? before : null, ct);
         }
-        Say("service", $"{service.Name} {(runs && !changed ? "runs already; nothing has changed" : "serves")}");
-        await TellNextStepsAsync(options, ct);
+        Print("service", $"{service.Name} {(runs && !changed ? "is already running; nothing changed" : "is running")}");
+        await PrintNextStepsAsync(options, ct);
     }
 
     /// <summary>Refuses a user who is not root.</summary>
-    /// <exception cref="NodeStartException">The user is another one.</exception>
+    /// <exception cref="NodeStartException">The user is not root.</exception>
     public static void NeedRoot(string command)
     {
         if (!Environment.IsPrivilegedProcess)
         {
-            throw new NodeStartException($"only root can {command} a service of the machine: sudo swarmd {command} …");
+            throw new NodeStartException($"only root can {command} a system service: sudo swarmd {command} …");
         }
     }
 
     /// <summary>Refuses a join that would not happen, because the daemon stays in the cluster of its state directory.</summary>
-    /// <param name="before">The settings file as it was.</param>
-    /// <param name="given">The command line.</param>
-    /// <param name="options">What both add up to.</param>
+    /// <param name="before">The previous settings file.</param>
+    /// <param name="options">The merged options.</param>
     /// <exception cref="NodeStartException">The command line has a new join token, which belongs to another cluster.</exception>
     internal static void RefuseOtherCluster(string before, ParseResult given, NodeOptions options)
     {
@@ -93,7 +96,7 @@ internal static class InstallCommand
         }
     }
 
-    // The daemon's own way of reading the file says whether it will take it.
+    // Validate the file with the daemon's own parser.
     private static NodeOptions Check(string settings)
     {
         string directory = Directory.CreateTempSubdirectory("swarmd-install-").FullName;
@@ -112,26 +115,26 @@ internal static class InstallCommand
         }
     }
 
-    // A daemon that ran must not stay down for a flag that turns out to be wrong.
-    private static async Task StartAsync(DaemonService service, string programs, string? former, CancellationToken ct)
+    // A daemon that was running must not stay down because of an invalid flag.
+    private static async Task StartAsync(DaemonService service, string binaries, string? former, CancellationToken ct)
     {
         try
         {
-            await service.StartAsync(programs, ct);
+            await service.StartAsync(binaries, ct);
         }
         catch (NodeStartException e) when (former is not null)
         {
             SettingsFile.Write(former);
-            await service.StartAsync(programs, ct);
+            await service.StartAsync(binaries, ct);
             throw new NodeStartException(
-                $"swarmd did not start with the new settings, and runs with the former ones again: {e.Message}", e);
+                $"swarmd did not start with the new settings, and is running with the previous ones: {e.Message}", e);
         }
     }
 
     private static async Task CheckMachineAsync(NodeOptions options, CancellationToken ct)
     {
         IReadOnlyList<CheckResult> results = await PreflightRun.RunAsync(options, options.IgnoredChecks, ct);
-        // A network may lose a packet, and the daemon itself would have tried again.
+        // Packets can get lost, and the daemon itself would retry.
         for (int i = 1; i < Attempts && results.Any(static r => r.Level == CheckLevel.Error); i++)
         {
             await Task.Delay(Pause, ct);
@@ -144,48 +147,48 @@ internal static class InstallCommand
         if (results.FirstOrDefault(static r => r.Level == CheckLevel.Error) is { } error)
         {
             throw new NodeStartException(
-                $"nothing was installed, since swarmd would not work here. Mend what the lines above say, or overrule a "
+                $"nothing was installed, because swarmd would not work here. Fix the errors above, or skip a "
                 + $"check that is wrong: --ignore-check {error.Name}");
         }
-        Say("checks", $"{results.Count}, no errors");
+        Print("checks", $"{results.Count}, no errors");
     }
 
     private static async Task MakeGroupAsync(CancellationToken ct)
     {
         await SystemCommand.RunAsync("groupadd", ["--system", "--force", Group], ct);
-        Say("group", $"{Group}: its members may use swarmctl here without sudo (sudo usermod -aG {Group} NAME, then log in again)");
+        Print("group", $"{Group}: its members can use swarmctl here without sudo (sudo usermod -aG {Group} NAME, then log in again)");
     }
 
-    private static async Task TellNextStepsAsync(NodeOptions options, CancellationToken ct)
+    private static async Task PrintNextStepsAsync(NodeOptions options, CancellationToken ct)
     {
         Console.WriteLine();
-        if (await OwnCluster.AskAsync(options, ct) is not { } own)
+        if (await OwnCluster.QueryAsync(options, ct) is not { } own)
         {
             Console.WriteLine(
                 File.Exists(options.ControlSocket)
-                    ? "This machine is a manager that is locked, or knows of no leader: swarmctl cluster status says more"
-                    : "This machine is a worker of its cluster. A manager shows it: swarmctl node ls");
+                    ? "This machine is a manager that is locked or has no leader. For details: swarmctl cluster status"
+                    : "This machine is a worker. To see it, run on a manager: swarmctl node ls");
             return;
         }
-        string socket = options.ControlSocket == DaemonFlags.UsualControlSocket ? "" : $"--socket {options.ControlSocket} ";
+        string socket = options.ControlSocket == DaemonFlags.DefaultControlSocket ? "" : $"--socket {options.ControlSocket} ";
         Console.WriteLine(
             $"""
-            This machine manages cluster {own.Cluster.Id}. Try it:
+            This machine is a manager of cluster {own.Cluster.Id}. Try it:
               swarmctl {socket}service create --name hello --runtime process --command /bin/sh --args '-c,"while date; do sleep 1; done"'
               swarmctl {socket}service logs -f hello
 
             """);
         Console.WriteLine(
             own.IsForThisMachineOnly
-                ? $"Other machines cannot reach {own.Address}. To have some join, name an address that they reach:\n"
+                ? $"Other machines cannot reach {own.Address}. To let them join, specify a reachable address:\n"
                     + "  sudo swarmd install --listen-remote-api ADDRESS:4242"
                 : $"""
-                Add a machine that you reach by ssh:
+                Add a machine over ssh:
                   swarmctl {socket}node add ssh://USER@HOST
                 Or on the machine itself, with the same package:
                   sudo swarmd install --join-addr {own.Address} --join-token {own.Cluster.RootCa.JoinTokens.Worker}
                 """);
     }
 
-    private static void Say(string what, string text) => Console.WriteLine($"{what,-10}{text}");
+    private static void Print(string what, string text) => Console.WriteLine($"{what,-10}{text}");
 }

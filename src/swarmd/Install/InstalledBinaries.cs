@@ -3,13 +3,10 @@ using Skep.Node;
 
 namespace Swarmd.Install;
 
-/// <summary>
-/// The programs in the place where the service starts them: <c>/usr/bin</c> if they came with the Debian package, else
-/// <c>/usr/local/bin</c>.
-/// </summary>
+/// <summary>The installed binaries: in <c>/usr/bin</c> if they came from the Debian package, otherwise in <c>/usr/local/bin</c>.</summary>
 internal static class InstalledBinaries
 {
-    /// <summary>Where programs go that did not come with the Debian package.</summary>
+    /// <summary>The directory for binaries that did not come from the Debian package.</summary>
     public const string LocalDirectory = "/usr/local/bin";
 
     private const string PackageDirectory = "/usr/bin";
@@ -17,15 +14,15 @@ internal static class InstalledBinaries
     private const UnixFileMode Page = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
     private const UnixFileMode Program = Page | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
-    // Man pages, completions and licences, which an unpacked package has beside bin/.
+    // Man pages, completions and licenses, which an extracted package has next to bin/.
     private static readonly string[] SharedDirectories = ["man", "bash-completion", "zsh", "fish", "doc"];
 
-    /// <summary>The names of the programs.</summary>
+    /// <summary>The names of the binaries.</summary>
     public static IReadOnlyList<string> Names { get; } = ["swarmd", "swarmctl", "swarmd-supervisor"];
 
-    /// <summary>Copies the programs beside this one to where the service starts them, unless they are there.</summary>
-    /// <returns>The folder, and whether anything has changed in it.</returns>
-    /// <exception cref="NodeStartException">These programs cannot be installed.</exception>
+    /// <summary>Copies this binary and its siblings to the installation directory, unless they are already there.</summary>
+    /// <returns>The directory, and whether anything has changed in it.</returns>
+    /// <exception cref="NodeStartException">These binaries cannot be installed.</exception>
     public static (string Directory, bool HasChanged) Place()
     {
         string from = Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory);
@@ -36,16 +33,16 @@ internal static class InstalledBinaries
         if (File.Exists(Path.Combine(from, "swarmd.dll")))
         {
             throw new NodeStartException(
-                $"{from} has a development build, which cannot be installed; ./run --build makes the programs for production");
+                $"{from} has a development build, which cannot be installed; ./run --build builds the production binaries");
         }
         if (Names.FirstOrDefault(n => !File.Exists(Path.Combine(from, n))) is { } missing)
         {
-            throw new NodeStartException($"{from} lacks {missing}; unpack the whole package and run its swarmd");
+            throw new NodeStartException($"{from} lacks {missing}; extract the whole package and run its swarmd");
         }
         if (File.Exists(Path.Combine(PackageDirectory, Names[0])))
         {
             throw new NodeStartException(
-                "this machine has Skep from its Debian package already; exchange that with: sudo apt install ./skep_….deb, or remove it "
+                "Skep is already installed from its Debian package; upgrade it with: sudo apt install ./skep_….deb, or remove it "
                 + "first: sudo apt remove skep");
         }
         bool changed = false;
@@ -58,7 +55,7 @@ internal static class InstalledBinaries
         return (LocalDirectory, changed);
     }
 
-    /// <summary>Removes the programs and their pages, unless a Debian package has brought them.</summary>
+    /// <summary>Removes the binaries and their man pages, unless they belong to the Debian package.</summary>
     /// <returns>Whether there were any.</returns>
     public static bool Remove()
     {
@@ -79,8 +76,8 @@ internal static class InstalledBinaries
         return true;
     }
 
-    /// <summary>Puts a file in its place as a whole, so that a program that runs is not disturbed.</summary>
-    /// <returns>Whether it was another one.</returns>
+    /// <summary>Replaces a file atomically, so that a running binary is not affected.</summary>
+    /// <returns>Whether the file changed.</returns>
     public static bool Copy(string from, string to)
     {
         if (File.Exists(to) && Digest(from).AsSpan().SequenceEqual(Digest(to)))
@@ -89,7 +86,7 @@ internal static class InstalledBinaries
         }
         string beside = to + ".new";
         File.Copy(from, beside, overwrite: true);
-        // Whatever the mask was of who unpacked it: everybody may use it.
+        // Accessible to all users, regardless of the umask during extraction.
         File.SetUnixFileMode(beside, Names.Contains(Path.GetFileName(to)) && Path.GetDirectoryName(to) == LocalDirectory ? Program : Page);
         using (var copy = new FileStream(beside, FileMode.Open, FileAccess.Write))
         {

@@ -9,7 +9,7 @@ using Skep.V1;
 
 namespace Swarmd.Install;
 
-/// <summary>What the manager of this machine says of its cluster.</summary>
+/// <summary>The cluster, as this machine's manager reports it.</summary>
 /// <param name="Cluster">The cluster, with its join tokens.</param>
 /// <param name="Address">Where other machines reach a manager, host:port.</param>
 internal sealed record OwnCluster(Cluster Cluster, string Address)
@@ -20,8 +20,8 @@ internal sealed record OwnCluster(Cluster Cluster, string Address)
     /// <summary>Whether that is an address that only this machine reaches.</summary>
     public bool IsForThisMachineOnly => IPEndPoint.TryParse(Address, out IPEndPoint? address) && IPAddress.IsLoopback(address.Address);
 
-    /// <summary>Asks on the control socket; null where this machine has no manager, or none that leads or finds a leader.</summary>
-    public static async Task<OwnCluster?> AskAsync(NodeOptions options, CancellationToken ct)
+    /// <summary>Queries the control socket; null if this machine has no manager, or there is no leader.</summary>
+    public static async Task<OwnCluster?> QueryAsync(NodeOptions options, CancellationToken ct)
     {
         using var channel = GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
         {
@@ -49,7 +49,7 @@ internal sealed record OwnCluster(Cluster Cluster, string Address)
             }
             catch (RpcException e) when (e.StatusCode is StatusCode.Unavailable)
             {
-                // The managers elect a leader.
+                // An election is in progress.
             }
             catch (RpcException)
             {

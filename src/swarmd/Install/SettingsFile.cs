@@ -8,16 +8,16 @@ using Tomlyn.Syntax;
 
 namespace Swarmd.Install;
 
-/// <summary>The flags of the installed daemon, in <c>/etc/skep/swarmd.toml</c>. Its user may edit the file, too.</summary>
+/// <summary>The flags of the installed daemon, in <c>/etc/skep/swarmd.toml</c>. Users may also edit the file.</summary>
 internal static class SettingsFile
 {
-    /// <summary>Where the file is, as the systemd unit says, too.</summary>
+    /// <summary>The file's path, which the systemd unit also uses.</summary>
     public const string FilePath = "/etc/skep/swarmd.toml";
 
     private const string Head =
         """
-        # The flags of swarmd on this machine: a flag's name without dashes, and its value.
-        # `swarmd --help` explains them. A change takes effect with: sudo systemctl restart swarmd
+        # swarmd's configuration on this machine. Each key is a flag's name without the leading dashes.
+        # `swarmd --help` describes the flags. To apply a change: sudo systemctl restart swarmd
 
         """;
 
@@ -28,10 +28,10 @@ internal static class SettingsFile
         HelpName = "flag",
     };
 
-    /// <summary>What the file says; null if there is none.</summary>
+    /// <summary>The file's content; null if it does not exist.</summary>
     public static string? Read() => File.Exists(FilePath) ? File.ReadAllText(FilePath) : null;
 
-    /// <summary>Writes the file for root alone, since it may have a join token.</summary>
+    /// <summary>Writes the file with access for root only, because it may contain a join token.</summary>
     public static void Write(string text)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(FilePath)!);
@@ -43,30 +43,29 @@ internal static class SettingsFile
     /// removed; everything else stays as it is.
     /// </summary>
     /// <param name="text">The file; null if there is none.</param>
-    /// <param name="given">The command line.</param>
-    /// <exception cref="NodeStartException">The file cannot be understood, or a flag cannot be unset.</exception>
+    /// <exception cref="NodeStartException">The file is invalid, or a flag cannot be unset.</exception>
     public static string Merge(string? text, ParseResult given)
     {
         DocumentSyntax file = SyntaxParser.Parse(text ?? "", FilePath, validate: false);
         if (file.HasErrors)
         {
             throw new NodeStartException(
-                $"{FilePath}:{file.Diagnostics[0].Span.Start.Line + 1}: this cannot be understood; mend the line, for instance to "
+                $"{FilePath}:{file.Diagnostics[0].Span.Start.Line + 1}: invalid TOML; fix the line, as in "
                 + "hostname = \"node-1\", or delete it");
         }
         List<string> lines = [.. (text ?? Head).TrimEnd('\n').Split('\n')];
         var known = file.KeyValues
-            .GroupBy(ConfigFile.KeyOf).ToDictionary(static pairs => pairs.Key, static pairs => pairs.First());
-        foreach (string key in (given.GetValue(Unset) ?? []).Select(static name => name.TrimStart('-')))
+            .GroupBy(KeyOf).ToDictionary(static pairs => pairs.Key, static pairs => pairs.First());
+        foreach (string key in (given.GetValue(Unset) ?? []).Select(static name => Canonical(name.TrimStart('-'))))
         {
             CheckUnset(key, known.ContainsKey(key), given);
-            foreach (KeyValueSyntax pair in file.KeyValues.Where(pair => ConfigFile.KeyOf(pair) == key))
+            foreach (KeyValueSyntax pair in file.KeyValues.Where(pair => KeyOf(pair) == key))
             {
                 Strike(pair, lines);
             }
         }
         var added = new List<string>();
-        foreach (Option flag in DaemonFlags.All.Where(f => given.GetResult(f) is { Implicit: false } && IsKept(f)))
+        foreach (Option flag in DaemonFlags.All.Where(f => given.GetResult(f) is { Implicit: false }))
         {
             string key = flag.Name.TrimStart('-');
             string line = $"{key} = {Value(flag, given)}";
@@ -83,23 +82,23 @@ internal static class SettingsFile
         return string.Join('\n', lines.Where(static l => l != "\0").Concat(added)) + "\n";
     }
 
-    /// <summary>The first flag that belongs to one start of the daemon only, and so not into the file; null if there is none.</summary>
+    /// <summary>The first flag that applies to a single start, and so must not be saved; null if there is none.</summary>
     public static Option? OfOneStart(ParseResult given) =>
         ((Option[])[DaemonFlags.Restore, DaemonFlags.RestoreAsNew, DaemonFlags.RestorePassphraseFile, DaemonFlags.ForceNewCluster,
             DaemonFlags.UnlockKey]).FirstOrDefault(f => given.GetResult(f) is { Implicit: false });
 
-    // A key that is no flag can be removed, too: the daemon does not start with it.
+    // An unknown key can also be removed, because it keeps the daemon from starting.
     private static void CheckUnset(string key, bool isInFile, ParseResult given)
     {
         Option? flag = DaemonFlags.All.FirstOrDefault(f => f.Name == "--" + key);
         if (flag is null && !isInFile)
         {
             string nearest = DaemonFlags.All.Select(static f => f.Name.TrimStart('-')).MinBy(name => EditDistance.Of(key, name))!;
-            throw new NodeStartException($"--unset {key}: there is no such flag; the nearest is {nearest}");
+            throw new NodeStartException($"--unset {key}: unknown flag; did you mean {nearest}?");
         }
         if (flag is not null && given.GetResult(flag) is { Implicit: false })
         {
-            throw new NodeStartException($"{flag.Name} is both given and unset: omit one of the two");
+            throw new NodeStartException($"{flag.Name} is both set and unset: omit one of the two");
         }
     }
 
@@ -112,7 +111,11 @@ internal static class SettingsFile
         }
     }
 
-    private static bool IsKept(Option flag) => flag != DaemonFlags.Config && flag != DaemonFlags.ShowVersion;
+    private static string KeyOf(KeyValueSyntax pair) => Canonical(ConfigFile.KeyOf(pair));
+
+    // Aliases are saved under the flag's main name, which earlier releases can read after a rollback.
+    private static string Canonical(string key) =>
+        DaemonFlags.All.FirstOrDefault(f => ConfigFile.KeysOf(f).Contains(key))?.Name[2..] ?? key;
 
     private static string Value(Option flag, ParseResult given)
     {
@@ -124,7 +127,7 @@ internal static class SettingsFile
         return flag.Arity.MaximumNumberOfValues > 1 ? $"[{string.Join(", ", values)}]" : values[^1];
     }
 
-    // The daemon does not run in the folder of who installs it.
+    // The daemon runs in a different working directory than the installer.
     private static List<string> ValuesOf(Option flag, ParseResult given) =>
         flag.ValueType == typeof(bool) ? [given.GetValue((Option<bool>)flag) ? "true" : "false"]
         : [.. given.GetResult(flag)!.Tokens.Select(t => Flag.IsFilePath(flag) ? Path.GetFullPath(t.Value) : t.Value)];

@@ -17,21 +17,21 @@ internal sealed class SystemdService(Func<string, string[], CancellationToken, T
 
     public override string Name => Unit;
 
-    /// <summary>The unit for programs in a folder.</summary>
-    public static string TextFor(string programs)
+    /// <summary>The unit file for the binaries in a directory.</summary>
+    public static string TextFor(string binaries)
     {
         using Stream resource = typeof(SystemdService).Assembly.GetManifestResourceStream(Unit)!;
         using var reader = new StreamReader(resource);
-        return reader.ReadToEnd().Replace("/usr/bin/swarmd", programs + "/swarmd", StringComparison.Ordinal);
+        return reader.ReadToEnd().Replace("/usr/bin/swarmd", binaries + "/swarmd", StringComparison.Ordinal);
     }
 
-    public override async Task<bool> DefineAsync(string programs, CancellationToken ct)
+    public override async Task<bool> DefineAsync(string binaries, CancellationToken ct)
     {
-        string text = TextFor(programs);
+        string text = TextFor(binaries);
         bool changes;
-        if (programs != InstalledBinaries.LocalDirectory)
+        if (binaries != InstalledBinaries.LocalDirectory)
         {
-            // The package has its own unit, which one of a former installation would hide.
+            // The package has its own unit, which a unit from an earlier installation would override.
             changes = File.Exists(OwnUnit);
             File.Delete(OwnUnit);
         }
@@ -46,7 +46,7 @@ internal sealed class SystemdService(Func<string, string[], CancellationToken, T
     public override async Task<bool> RunsAsync(CancellationToken ct) =>
         (await run("systemctl", ["is-active", "--quiet", Unit], ct)).ExitCode == 0;
 
-    public override async Task StartAsync(string programs, CancellationToken ct)
+    public override async Task StartAsync(string binaries, CancellationToken ct)
     {
         bool wasEnabled = await ShowAsync("UnitFileState", ct) == "enabled";
         await SystemctlAsync(["enable", "--quiet", Unit], ct);
@@ -59,7 +59,7 @@ internal sealed class SystemdService(Func<string, string[], CancellationToken, T
         long began = Stopwatch.GetTimestamp();
         while (await ShowAsync("ActiveState", ct) is var state and not "active")
         {
-            // The unit starts a daemon again that has ended.
+            // The unit restarts a daemon that exits.
             bool hasFailed = state == "failed" || await ShowAsync("NRestarts", ct) is not ("0" or "");
             if (!hasFailed && Stopwatch.GetElapsedTime(began) < StartWithin)
             {
@@ -67,15 +67,15 @@ internal sealed class SystemdService(Func<string, string[], CancellationToken, T
                 continue;
             }
             string said = (await run("journalctl", ["-u", Unit, since, "-n", "20", "-o", "cat", "--no-pager"], ct)).Output;
-            string what = hasFailed ? "swarmd does not start"
-                : $"swarmd does not serve after {StartWithin.TotalMinutes:0} minutes, and goes on trying";
+            string what = hasFailed ? "swarmd failed to start"
+                : $"swarmd is not ready after {StartWithin.TotalMinutes:0} minutes, and keeps trying";
             if (hasFailed && !wasEnabled)
             {
                 // A first installation that failed must not keep restarting, nor start with the machine.
                 await SystemctlAsync(["disable", "--now", "--quiet", Unit], ct);
                 what += ", and its service stays disabled";
             }
-            throw new NodeStartException($"{what}. It said last:\n{said}\nAll of it: journalctl -u swarmd");
+            throw new NodeStartException($"{what}. Its last log lines:\n{said}\nFull log: journalctl -u swarmd");
         }
     }
 

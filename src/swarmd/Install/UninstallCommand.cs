@@ -1,24 +1,25 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging.Abstractions;
+using Skep.CommandLine;
 using Skep.Node;
 using Skep.Node.Agents;
 
 namespace Swarmd.Install;
 
-/// <summary><c>swarmd uninstall</c>: stops the service, ends the node's tasks, and deletes the node's data if its user agrees.</summary>
+/// <summary><c>swarmd uninstall</c>: stops the service, stops the node's tasks, and deletes the node's data if the user confirms.</summary>
 internal static class UninstallCommand
 {
     private static readonly Option<bool> DeleteData = new("--delete-data")
     {
-        Description = "Delete the node's data without asking: certificates, this manager's copy of the cluster's state, and files of tasks",
+        Description = "Delete the node's data without confirmation: certificates, this manager's copy of the cluster state, and task files",
     };
 
     private static readonly Option<bool> KeepData = new("--keep-data")
     {
-        Description = "Keep the node's data without asking: a later install goes on as the same node",
+        Description = "Keep the node's data without confirmation, so that a later install continues as the same node",
     };
 
-    // What the daemon makes in its state directory, which may have other files of its user.
+    // The daemon's own entries in the state directory, which may also contain the user's files.
     private static readonly string[] StateFiles =
     [
         "certificates", "manager-addresses", "managers-given-up", "packages", "processes", "raft", "raft-member", "restoring", "state.json",
@@ -28,6 +29,7 @@ internal static class UninstallCommand
     public static Command Make(Func<Func<CancellationToken, Task>, CancellationToken, Task<int>> run)
     {
         var command = new Command("uninstall", "Stop the service and remove it from this machine") { DeleteData, KeepData };
+        command.Examples("sudo swarmd uninstall --keep-data");
         command.SetAction((parsed, ct) => run(stop => RunAsync(parsed, stop), ct));
         return command;
     }
@@ -37,25 +39,25 @@ internal static class UninstallCommand
         InstallCommand.NeedRoot("uninstall");
         if (SettingsFile.Read() is null)
         {
-            throw new NodeStartException($"swarmd is not installed as a service here: there is no {SettingsFile.FilePath}");
+            throw new NodeStartException($"swarmd is not installed as a service here: {SettingsFile.FilePath} does not exist");
         }
         NodeOptions options = DaemonCommand.Options(ConfigFile.Parse(DaemonCommand.Make(), ["--config", SettingsFile.FilePath]));
         bool delete = IsToDelete(given, options.StateDirectory);
 
         await DaemonService.OfThisMachine(options.StateDirectory).RemoveAsync(ct);
-        Console.WriteLine("The service is stopped and removed.");
+        Console.WriteLine("Stopped and removed the service.");
         await NodeTasks.RemoveAllAsync(options, NullLoggerFactory.Instance, TimeProvider.System, ct);
-        Console.WriteLine("The node's tasks have ended.");
+        Console.WriteLine("Stopped the node's tasks.");
         if (delete)
         {
             Delete(options.StateDirectory);
-            Console.WriteLine($"The node's data in {options.StateDirectory} is deleted.");
+            Console.WriteLine($"Deleted the node's data in {options.StateDirectory}.");
         }
         File.Delete(SettingsFile.FilePath);
         Console.WriteLine(
             InstalledBinaries.Remove()
-                ? $"The programs in {InstalledBinaries.LocalDirectory} are removed."
-                : "The programs belong to the Debian package: sudo apt remove skep");
+                ? $"Removed the binaries in {InstalledBinaries.LocalDirectory}."
+                : "The binaries belong to the Debian package: sudo apt remove skep");
         Console.WriteLine($"The cluster still lists this node. Remove it on a manager: swarmctl node remove --force {options.Hostname}");
     }
 
@@ -67,16 +69,15 @@ internal static class UninstallCommand
         }
         if (given.GetValue(DeleteData))
         {
-            throw new NodeStartException("--delete-data and --keep-data exclude each other; choose one");
+            throw new NodeStartException("--delete-data and --keep-data cannot be combined; choose one");
         }
         if (Console.IsInputRedirected)
         {
-            throw new NodeStartException("there is no terminal to ask on: say --delete-data or --keep-data");
+            throw new NodeStartException("cannot prompt without a terminal: specify --delete-data or --keep-data");
         }
         Console.Write(
-            $"Delete the node's data in {directory}, too? A manager's copy of the cluster's state is part of it; "
-            + "without another manager or a "
-            + "backup the cluster is lost. [y/N] ");
+            $"Also delete the node's data in {directory}? It includes a manager's copy of the cluster state; without another manager or a "
+            + "backup, the cluster is lost. [y/N] ");
         return Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
     }
 

@@ -11,8 +11,8 @@ public sealed class Passwords_in_clear
         await using SkepServers servers = await SkepServers.StartAsync(1, ["--coordination-insecure"]);
         Daemon manager = servers.Daemons[0];
         string warning =
-            $"--coordination-insecure: clients are served on {servers.Connect} without TLS, and their passwords and data "
-            + "can be read on the way";
+            $"--coordination-insecure: serving clients on {servers.Connect} without TLS; passwords and data "
+            + "are sent in plaintext";
         Assert.Equal(1, manager.Log.Split(warning).Length - 1);
 
         await manager.KillAsync();

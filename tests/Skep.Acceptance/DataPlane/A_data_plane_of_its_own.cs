@@ -135,7 +135,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
     [InlineData("no network device 'nothing'", "--port", "afpacket:nothing")]
     [InlineData("for --wait: expected sleep, yield or busy", "--port", "afpacket:front", "--wait", "long")]
     [InlineData("--workers 17: expected 1 to 16", "--port", "afpacket:front", "--workers", "17")]
-    [InlineData("for --cores: expected numbers of cores, as in 0,1", "--port", "afpacket:front", "--cores", "0-1")]
+    [InlineData("for --cores: expected core numbers, for example 0,1", "--port", "afpacket:front", "--cores", "0-1")]
     [InlineData(
         "--cores 0 with --workers 2: expected one different core for each worker",
         "--port",
@@ -148,7 +148,7 @@ public sealed class A_data_plane_of_its_own : IAsyncLifetime
     [InlineData("'front' has too few queues for 16 workers", "--port", "afxdp:front", "--workers", "16")]
     [InlineData("for --flows: expected 1024 to", "--port", "afpacket:front", "--flows", "3")]
     [InlineData("gateway 10.0.0.1 is in no subnet of its interface", "--port", "afpacket:front,gateway=10.0.0.1")]
-    [InlineData("there is no such user on this machine", "--port", "afpacket:front", "--user", "no-such-user")]
+    [InlineData("no such user on this machine", "--port", "afpacket:front", "--user", "no-such-user")]
     [InlineData("unknown option 'speed'", "--port", "afpacket:front,speed=10")]
     [InlineData("--table /no/such/file", "--port", "afpacket:front", "--table", "/no/such/file")]
     public async Task What_cannot_start_says_why(string why, params string[] flags)

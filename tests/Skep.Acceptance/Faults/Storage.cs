@@ -59,7 +59,7 @@ public sealed class Storage
         c.Manager.Start();
         await Wait.Until(
             "the manager says that it waits for room",
-            () => Task.FromResult(c.Manager.Log[said..].Contains("waits until there is some", StringComparison.Ordinal)),
+            () => Task.FromResult(c.Manager.Log[said..].Contains("Waiting for free space", StringComparison.Ordinal)),
             c.LogsAsync);
         Assert.True(c.Manager.Runs, c.Manager.Log);
 

@@ -18,12 +18,12 @@ public sealed class From_nothing_to_a_cluster(Packages packages) : IClassFixture
 
         string installed = (await first.RunAsync("swarmd install", timeout: Timeout)).Ok;
 
-        Assert.Contains("swarmd.service serves\n", installed, StringComparison.Ordinal);
+        Assert.Contains("swarmd.service is running\n", installed, StringComparison.Ordinal);
         Assert.Contains(
             $"sudo swarmd install --join-addr {first.Address}:4242 --join-token SWMTKN-1-", installed, StringComparison.Ordinal);
         string pid = await PidAsync(first);
         Assert.Contains(
-            "runs already; nothing has changed", (await first.RunAsync("swarmd install", timeout: Timeout)).Ok, StringComparison.Ordinal);
+            "is already running; nothing changed", (await first.RunAsync("swarmd install", timeout: Timeout)).Ok, StringComparison.Ordinal);
         Assert.Equal(pid, await PidAsync(first));
 
         // From the user's own machine, as a member of the group that may command the cluster.

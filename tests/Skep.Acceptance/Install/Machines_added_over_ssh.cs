@@ -67,7 +67,7 @@ public sealed class Machines_added_over_ssh(OneNode nodes) : IClassFixture<OneNo
         Assert.Equal(digest, Convert.ToHexStringLower(SHA256.HashData(await File.ReadAllBytesAsync(file))));
         Assert.Equal("skep/", (await Shell.RunAsync("tar", ["-tzf", file])).Ok.Split('\n')[0]);
         Assert.Equal(
-            "this manager has no package with this SHA-256; swarmctl node add --cloud-init tells that of its own programs\n404",
+            "this manager has no package with this SHA-256; swarmctl node add --cloud-init shows the checksum of its own package\n404",
             (await Curl("/skep/package/" + new string('0', 64))).Ok);
         Assert.Contains(
             "grpc-status: 7", (await Curl("/skep.v1.Packages/Fetch", "-i", "-X", "POST", "-H", "content-type: application/grpc")).Ok,

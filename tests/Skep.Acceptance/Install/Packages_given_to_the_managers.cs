@@ -39,7 +39,7 @@ public sealed class Packages_given_to_the_managers(ThreeManagers managers) : ICl
             Assert.Equal(about.Digest, await FetchAsync(packages, about.Digest));
             RpcException refused = await Assert.ThrowsAsync<RpcException>(() => KeepAsync(packages, package[..^9], new()));
             Assert.Equal(StatusCode.InvalidArgument, refused.StatusCode);
-            Assert.Contains("damaged or cut off", refused.Status.Detail, StringComparison.Ordinal);
+            Assert.Contains("corrupt or truncated", refused.Status.Detail, StringComparison.Ordinal);
             RpcException unknown = await Assert.ThrowsAsync<RpcException>(() => FetchAsync(packages, new string('0', 64)));
             Assert.Equal(StatusCode.NotFound, unknown.StatusCode);
         }

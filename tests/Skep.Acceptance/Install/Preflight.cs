@@ -28,8 +28,8 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
         string port = c.Address.Split(':')[1];
         string[] flags = At(c.Address);
 
-        await SaysAsync($"ERROR port: {port} is taken by swarmd (pid {c.Manager.Pid}). Stop it, ", 1, flags);
-        await SaysAsync("ok    port: not checked, as --ignore-check asks", 0, [.. flags, "--ignore-check", "port"]);
+        await SaysAsync($"ERROR port: {port} is in use by swarmd (pid {c.Manager.Pid}). Stop it, ", 1, flags);
+        await SaysAsync("ok    port: skipped (--ignore-check)", 0, [.. flags, "--ignore-check", "port"]);
     }
 
     [Fact]
@@ -39,14 +39,14 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
         string id = (await c.OkAsync("cluster", "ls", "-q")).Trim();
         string[] flags = At(c.Address, c.Manager.StateDirectory);
 
-        await SaysAsync($"ok    cluster: this machine is in cluster {id} already (manager); nothing to do", 0, flags);
+        await SaysAsync($"ok    cluster: this machine is already in cluster {id} (manager); nothing to do", 0, flags);
         await SaysAsync(
             $"ok    port: this node's own swarmd (pid {c.Manager.Pid}) serves {c.Address.Split(':')[1]}", 0, flags);
     }
 
     [Fact]
     public async Task Tells_which_addresses_the_machine_has_instead() => await SaysAsync(
-        "ERROR address: 198.51.100.7 is not this machine's. It has ", 1, At("198.51.100.7:4242"));
+        "ERROR address: 198.51.100.7 is not a local address. It has ", 1, At("198.51.100.7:4242"));
 
     [Fact]
     public async Task Tells_what_answers_where_a_manager_should()
@@ -57,17 +57,17 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
         other.Start();
         Task greeting = GreetAsync(other);
 
-        await SaysAsync($"ERROR join: {nobody} refuses connections. Is swarmd running there, ", 1, [.. Usual, "--join-addr", nobody]);
+        await SaysAsync($"ERROR join: {nobody} refuses connections. Check that swarmd runs ", 1, [.. Usual, "--join-addr", nobody]);
         await SaysAsync(
-            $"ERROR join: another program than swarmd answers at {other.LocalEndpoint}.", 1,
+            $"ERROR join: the server at {other.LocalEndpoint} is not swarmd.", 1,
             [.. Usual, "--join-addr", $"{other.LocalEndpoint}"]);
         await SaysAsync(
-            $"ERROR join: {c.Address} is of another cluster than the token. ", 1,
+            $"ERROR join: {c.Address} is not in the token's cluster. ", 1,
             [.. Usual, "--join-addr", c.Address, "--join-token", "SWMTKN-1-" + new string('0', 49) + "x-" + new string('0', 25)]);
         await SaysAsync(
-            $"ok    join: a manager answers at {c.Address}, of the token's cluster", 0,
+            $"ok    join: a manager responds at {c.Address}, and the token matches its cluster", 0,
             [.. Usual, "--join-addr", c.Address, "--join-token", await c.WorkerTokenAsync()]);
-        await SaysAsync("ok    clock: as the manager's", 0, [.. Usual, "--join-addr", c.Address]);
+        await SaysAsync("ok    clock: in sync with the manager", 0, [.. Usual, "--join-addr", c.Address]);
         other.Stop();
         await greeting;
     }
@@ -84,14 +84,14 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
             [.. here[1..], "ip", "addr", "change", $"{own}/24", "dev", "eth0", "valid_lft", "3600", "preferred_lft", "3600"])).Ok;
 
         await SaysAsync(
-            $"warn  address: {own} (eth0) is leased and may change. Make it fixed, or advertise a name: "
+            $"warn  address: {own} (eth0) is a DHCP lease and may change. Use a static address, or advertise a host name: "
             + "--advertise-remote-api node-1.lan:4242",
             0, flags, here);
-        await SaysAsync("ERROR join: there is no route to 198.51.100.7:4242. ", 1, [.. flags, "--join-addr", "198.51.100.7:4242"], here);
+        await SaysAsync("ERROR join: no route to 198.51.100.7:4242. ", 1, [.. flags, "--join-addr", "198.51.100.7:4242"], here);
 
         await network.CutAsync(0, 1);
         string cut = $"{network.AddressOf(1)}:4242";
-        await SaysAsync($"ERROR join: {cut} does not answer. ", 1, [.. flags, "--join-addr", cut], here);
+        await SaysAsync($"ERROR join: {cut} does not respond. ", 1, [.. flags, "--join-addr", cut], here);
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
     {
         Programs.Need();
         await SaysAsync(
-            "ERROR rights: /root/swarmd cannot be written by user nobody. Run with sudo, or choose --state-dir ~/.local/share/swarmd",
+            "ERROR rights: user nobody cannot write to /root/swarmd. Run with sudo, or choose --state-dir ~/.local/share/swarmd",
             1,
             At($"127.0.0.1:{SkepCluster.FreePort()}", "/root/swarmd"),
             ["setpriv", "--reuid", "nobody", "--regid", "nogroup", "--clear-groups"]);
@@ -123,7 +123,7 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
     {
         SkepCluster c = await node.GetAsync();
         await ShownAsync(c, "node-1");
-        Assert.Contains("Check of this machine: engine: nothing answers at", c.Manager.Log, StringComparison.Ordinal);
+        Assert.Contains("Health check failed: engine: no container engine is running at", c.Manager.Log, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
     private static Task ShownAsync(SkepCluster c, string name) => Wait.Until(
         $"node inspect shows that {name} has no engine",
         async () => (await c.OkAsync("node", "inspect", name)).Contains(
-            $"warn  engine: nothing answers at {c.Directory}/no-engine.sock. ", StringComparison.Ordinal),
+            $"warn  engine: no container engine is running at {c.Directory}/no-engine.sock. ", StringComparison.Ordinal),
         c.LogsAsync);
 
     // A check that got no answer in time says so and passes, which happens on a busy machine.

@@ -22,7 +22,7 @@ public sealed class Processors_without_AVX2
                 $"{c.Directory}/new.sock",
                 "--engine-addr", c.Manager.Flag("--engine-addr"),
             ]);
-        Assert.Contains("this machine is in no cluster yet", preflight.Ok, StringComparison.Ordinal);
+        Assert.Contains("this machine is not in a cluster yet", preflight.Ok, StringComparison.Ordinal);
         c.Join("node-2", token, "--streams", streams, "--streams-peers", FreeAddress());
         await c.ReadyAsync(2);
 

@@ -50,7 +50,7 @@ public sealed class Upgrades_of_a_cluster
 
         Assert.Equal(255, said.Exit);
         Assert.Equal(
-            "Error: node-1 rolled back to its previous binaries: its swarmd ended without saying why\n0 of 2 nodes were upgraded; "
+            "Error: node-1 rolled back to its previous binaries: its swarmd exited without an error message\n0 of 2 nodes were upgraded; "
             + "both builds work together. To continue, fix this and run the same command again. "
             + "To roll back, run it with the previous package.\n",
             said.Errors);
@@ -67,7 +67,7 @@ public sealed class Upgrades_of_a_cluster
         Said said = await UpgradeAsync(c, file);
 
         Assert.Equal(255, said.Exit);
-        Assert.Contains("this is no package of Skep", said.Errors, StringComparison.Ordinal);
+        Assert.Contains("not a Skep package", said.Errors, StringComparison.Ordinal);
         Assert.DoesNotContain(PackageLabels.Wanted, (await c.NodeAsync("node-1")).Spec.Annotations?.Labels.Keys ?? []);
     }
 

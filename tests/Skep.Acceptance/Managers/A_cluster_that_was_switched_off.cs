@@ -108,7 +108,7 @@ public sealed class A_cluster_that_was_switched_off
         await c.WrittenAsync(() => c.OkAsync("node", "demote", "node-3"));
         await Wait.Until("node-3 is a worker", async () => (await c.NodeAsync("node-3")).Role == NodeRole.Worker, c.LogsAsync);
         third.Start(unlock);
-        await LogsAsync(c, third, "This node is demoted to worker");
+        await LogsAsync(c, third, "This node was demoted to worker");
         await c.ReachableAsync(2);
         Assert.Equal(ids, (await c.NodesAsync()).Select(static n => n.Id).Order(StringComparer.Ordinal));
     }

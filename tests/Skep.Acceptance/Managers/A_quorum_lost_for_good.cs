@@ -30,9 +30,9 @@ public sealed class A_quorum_lost_for_good
         Assert.All(
             lost,
             d => Assert.Contains(
-                $"Manager {NodeCertificate.MemberOf(d):x} at {d.Address} is given up", left.Log, StringComparison.Ordinal));
+                $"Manager {NodeCertificate.MemberOf(d):x} at {d.Address} is evicted", left.Log, StringComparison.Ordinal));
         Assert.Matches(
-            "This manager goes on alone with its [0-9]+ entries. [0-9]+ are known to be committed; the [0-9]+ behind them are kept",
+            "This manager continues alone with [0-9]+ log entries. [0-9]+ are known to be committed; the [0-9]+ after them are kept",
             left.Log);
         await Wait.Until(
             "the nodes of the lost managers are gone", async () => (await c.NodesAsync()).Select(n => n.Id).SequenceEqual([own.Id]));

@@ -30,7 +30,7 @@ public sealed partial class Locked_managers
         await WaitsAsync(c, second);
         Said wrong = await OnAsync(c, second, "SWMKEY-1-AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8\n", "cluster", "unlock");
         Assert.NotEqual(0, wrong.Exit);
-        Assert.Contains("does not unlock this manager", wrong.Errors, StringComparison.Ordinal);
+        Assert.Contains("wrong unlock key", wrong.Errors, StringComparison.Ordinal);
         await WaitsAsync(c, second);
         await Wait.Until("node-2 takes the right key", async () => (await OnAsync(c, second, key, "cluster", "unlock")).Exit == 0);
         await Wait.Until("node-2 answers", async () => (await OnAsync(c, second, null, "cluster", "ls")).Exit == 0, c.LogsAsync);

@@ -66,8 +66,8 @@ public sealed class Managers_that_return
         {
             await c.OkAsync("node", "promote", "node-2");
             await Wait.Until(
-                "it says why it does not manage", () => joiner.Log.Contains("is to manage and cannot", StringComparison.Ordinal));
-            Assert.Matches("is to manage and cannot: .*" + Regex.Escape(joiner.Address), joiner.Log);
+                "it says why it does not manage", () => joiner.Log.Contains("Failed to start the manager", StringComparison.Ordinal));
+            Assert.Matches("Failed to start the manager: .*" + Regex.Escape(joiner.Address), joiner.Log);
             string why = "is not a manager yet: .*" + Regex.Escape(joiner.Address);
             await Wait.Until(
                 "the cluster says why too",

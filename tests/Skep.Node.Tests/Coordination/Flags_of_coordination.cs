@@ -55,8 +55,8 @@ public sealed class Flags_of_coordination : IDisposable
     [InlineData("bee", "line 1: expected name:password")]
     [InlineData("a:b\n:honey", "line 2: expected name:password")]
     [InlineData("a:b\nbee:", "line 2: expected name:password")]
-    [InlineData("bee:honey\nbee:wax", "line 2: bee is there twice")]
-    [InlineData("# none\n", "there is no user in it; expected name:password a line")]
+    [InlineData("bee:honey\nbee:wax", "line 2: duplicate user bee")]
+    [InlineData("# none\n", "the file contains no users; expected one name:password per line")]
     public void Lines_that_are_no_users_are_named_without_their_passwords(string lines, string why)
     {
         string file = Users(lines);
@@ -113,7 +113,7 @@ public sealed class Flags_of_coordination : IDisposable
     {
         string message = Assert.Throws<NodeStartException>(
             () => Read("--coordination", "2181", "--coordination-words", "ruok,dirs")).Message;
-        Assert.StartsWith("--coordination-words ruok,dirs: \"dirs\" is none of conf, cons, ", message, StringComparison.Ordinal);
+        Assert.StartsWith("--coordination-words ruok,dirs: \"dirs\" is not one of conf, cons, ", message, StringComparison.Ordinal);
         Assert.EndsWith("wchs, or * for all", message, StringComparison.Ordinal);
     }
 
@@ -137,7 +137,7 @@ public sealed class Flags_of_coordination : IDisposable
         (string certificate, _) = WriteCertificate("own");
         (_, string key) = WriteCertificate("other");
         Assert.StartsWith(
-            $"--coordination-tls-key {key}: it is not the private key of {certificate}",
+            $"--coordination-tls-key {key}: expected the private key of {certificate}",
             Assert.Throws<NodeStartException>(
                 () => Read("--coordination", "2181", "--coordination-tls-cert", certificate, "--coordination-tls-key", key)).Message,
             StringComparison.Ordinal);

@@ -46,7 +46,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
         await HaveAsync(Engine("one", One), Engine("two", Two));
         using Socket ownEar = Listen(One);
         using Socket otherEar = Listen(Two);
-        await _said.NextAsync("find each other");
+        await _said.NextAsync("Relaying gossip between");
 
         for (int i = 0; i < 5; i++)
         {
@@ -68,7 +68,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
         await HaveAsync(Engine("one", One), Skep("skep", Two));
         using Socket ownEar = Listen(One);
         using Socket otherEar = Listen(Two);
-        await _said.NextAsync("find each other");
+        await _said.NextAsync("Relaying gossip between");
 
         using Socket stranger = await CallAsync(Two);
         Assert.Equal("", await ReadAsync(stranger));
@@ -81,10 +81,10 @@ public sealed class Engines_find_each_other : IAsyncDisposable
     public async Task The_port_is_the_engines_that_is_on_the_same_machine()
     {
         await HaveAsync(Engine("one", One));
-        await _said.NextAsync("find each other");
+        await _said.NextAsync("Relaying gossip between");
 
         await HaveAsync(Engine("here", Manager));
-        await _said.NextAsync("free again");
+        await _said.NextAsync("Stopped relaying");
 
         Listen(Manager).Dispose();
         await _store.UpdateAsync(tx =>
@@ -94,7 +94,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
             gone.Meta = tx.Get<Docker.Swarmkit.V1.Node>("here")!.Meta;
             tx.Update(gone);
         });
-        await _said.NextAsync("find each other");
+        await _said.NextAsync("Relaying gossip between");
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
         using (Socket taken = Listen(Manager))
         {
             await HaveAsync(Engine("one", One));
-            await _said.NextAsync("cannot listen");
+            await _said.NextAsync("failed to listen");
             await HaveAsync(Engine("two", Two));
         }
         while (!_said.Any)
@@ -111,7 +111,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
             _time.Advance(TimeSpan.FromSeconds(30));
             await Task.Yield();
         }
-        await _said.NextAsync("find each other");
+        await _said.NextAsync("Relaying gossip between");
     }
 
     [Fact]

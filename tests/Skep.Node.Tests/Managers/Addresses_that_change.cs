@@ -50,11 +50,11 @@ public sealed class Addresses_that_change : IDisposable
         string next = "10.0.0.5:4242";
         using var own = new OwnAddress(() => next, NullLogger<OwnAddress>.Instance);
         CancellationToken moved = own.Moved;
-        own.LookAgain();
+        own.Refresh();
         Assert.False(moved.IsCancellationRequested);
 
         next = "10.0.0.9:4242";
-        own.LookAgain();
+        own.Refresh();
         Assert.True(moved.IsCancellationRequested);
         Assert.False(own.Moved.IsCancellationRequested);
         Assert.Equal(next, own.Current);

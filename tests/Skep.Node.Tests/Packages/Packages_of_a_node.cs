@@ -25,9 +25,9 @@ public sealed class Packages_of_a_node : IDisposable
     [Fact]
     public async Task The_same_programs_give_the_same_package_on_every_machine()
     {
-        KeptPackage one = await StoreOf(Programs("one", DateTime.UnixEpoch.AddYears(40))).OwnAsync(Cancelled);
+        StoredPackage one = await StoreOf(Programs("one", DateTime.UnixEpoch.AddYears(40))).OwnAsync(Cancelled);
         byte[] first = await File.ReadAllBytesAsync(one.Path, Cancelled);
-        KeptPackage two = await StoreOf(Programs("two", DateTime.UnixEpoch.AddYears(50))).OwnAsync(Cancelled);
+        StoredPackage two = await StoreOf(Programs("two", DateTime.UnixEpoch.AddYears(50))).OwnAsync(Cancelled);
 
         Assert.Equal(one.Description, two.Description);
         Assert.Equal(first, await File.ReadAllBytesAsync(two.Path, Cancelled));
@@ -39,7 +39,7 @@ public sealed class Packages_of_a_node : IDisposable
     [Fact]
     public async Task A_package_unpacks_to_one_folder_with_the_programs()
     {
-        KeptPackage own = await StoreOf(Programs("one", DateTime.UnixEpoch)).OwnAsync(Cancelled);
+        StoredPackage own = await StoreOf(Programs("one", DateTime.UnixEpoch)).OwnAsync(Cancelled);
         string to = Directory.CreateDirectory(Path.Combine(_directory, "to")).FullName;
         await using var plain = new GZipStream(File.OpenRead(own.Path), CompressionMode.Decompress);
         await TarFile.ExtractToDirectoryAsync(plain, to, overwriteFiles: false, Cancelled);
@@ -82,7 +82,7 @@ public sealed class Packages_of_a_node : IDisposable
         var digests = new List<string>();
         for (int i = 0; i < 5; i++)
         {
-            KeptPackage kept = await AddAsync(store, Archive($"{i}"), new() { Version = $"0.{i}" });
+            StoredPackage kept = await AddAsync(store, Archive($"{i}"), new() { Version = $"0.{i}" });
             File.SetLastWriteTimeUtc(kept.Path, DateTime.UnixEpoch.AddDays(i));
             digests.Add(kept.Description.Digest);
         }
@@ -103,14 +103,14 @@ public sealed class Packages_of_a_node : IDisposable
         byte[] archive = Archive("");
         await RefusedAsync("hello"u8.ToArray(), new(), "neither a .tar.gz nor a .deb");
         await RefusedAsync([], new(), "neither a .tar.gz nor a .deb");
-        await RefusedAsync(archive[..^20], new(), "damaged or cut off");
-        await RefusedAsync(archive[..^5], new(), "damaged or cut off");
-        await RefusedAsync(Archive("", "swarmctl", "swarmd"), new(), "no swarmd-supervisor in a folder bin");
-        await RefusedAsync([.. "!<arch>\ndebian-binary   "u8, .. new byte[99]], new(), "the .deb is damaged or cut off");
-        await RefusedAsync(archive, new() { Digest = new string('0', 64) }, "another file");
-        await RefusedAsync(archive, new() { SizeBytes = archive.Length + 1 }, "cut off on its way");
-        await RefusedAsync(archive, new() { Architecture = "aarch64" }, "programs for x86_64, and aarch64 was expected");
-        await RefusedAsync(archive, new() { SizeBytes = PackageFile.MaxBytes + 1 }, "at most 512 MiB");
+        await RefusedAsync(archive[..^20], new(), "corrupt or truncated");
+        await RefusedAsync(archive[..^5], new(), "corrupt or truncated");
+        await RefusedAsync(Archive("", "swarmctl", "swarmd"), new(), "no swarmd-supervisor in a bin directory");
+        await RefusedAsync([.. "!<arch>\ndebian-binary   "u8, .. new byte[99]], new(), "the .deb is corrupt or truncated");
+        await RefusedAsync(archive, new() { Digest = new string('0', 64) }, "the file is different");
+        await RefusedAsync(archive, new() { SizeBytes = archive.Length + 1 }, "the upload was truncated");
+        await RefusedAsync(archive, new() { Architecture = "aarch64" }, "binaries for x86_64, not for aarch64");
+        await RefusedAsync(archive, new() { SizeBytes = PackageFile.MaxBytes + 1 }, "the limit of 512 MiB");
 
         Assert.Empty(Directory.GetFiles(Kept));
     }
@@ -123,7 +123,7 @@ public sealed class Packages_of_a_node : IDisposable
             .. "!<arch>\n"u8, .. Member("debian-binary", "2.0\n"), .. Member("control.tar.xz", "odd"), .. Member("data.tar.xz", "x"),
         ];
 
-        KeptPackage kept = await AddAsync(StoreOf("nowhere"), deb, new() { Version = "0.2.0", Architecture = "x86_64" });
+        StoredPackage kept = await AddAsync(StoreOf("nowhere"), deb, new() { Version = "0.2.0", Architecture = "x86_64" });
 
         Assert.Equal((deb.Length, "0.2.0", "x86_64"), (
             kept.Description.SizeBytes, kept.Description.Version, kept.Description.Architecture));
@@ -136,7 +136,7 @@ public sealed class Packages_of_a_node : IDisposable
         Assert.Contains(why, refused.Message, StringComparison.Ordinal);
     }
 
-    private static Task<KeptPackage> AddAsync(PackageStore store, byte[] file, PackageDescription said) =>
+    private static Task<StoredPackage> AddAsync(PackageStore store, byte[] file, PackageDescription said) =>
         store.WriteAsync(kept => kept.WriteAsync(file, Cancelled).AsTask(), said, Cancelled);
 
     private PackageStore StoreOf(string programs) => new(Kept, programs);

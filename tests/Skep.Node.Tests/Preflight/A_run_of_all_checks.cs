@@ -35,12 +35,12 @@ public sealed class A_run_of_all_checks : IDisposable
             Options with { RemoteApi = "192.0.2.250:4242" }, ["address"], TestContext.Current.CancellationToken);
 
         Assert.Equal(
-            "ok    address: not checked, as --ignore-check asks", results.Single(static result => result.Name == "address").ToLine());
+            "ok    address: skipped (--ignore-check)", results.Single(static result => result.Name == "address").ToLine());
     }
 
     [Fact]
     public async Task Refuses_to_ignore_what_there_is_not() => Assert.Equal(
-        "--ignore-check prot: there is no such check; there are cluster, address, port, join, clock, rights, engine, resources, space, "
+        "--ignore-check prot: no such check; expected one of cluster, address, port, join, clock, rights, engine, resources, space, "
         + "disk, cgroup, dns",
         (await Assert.ThrowsAsync<NodeStartException>(
             () => PreflightRun.RunAsync(Options, ["port", "prot"], TestContext.Current.CancellationToken))).Message);

@@ -15,31 +15,31 @@ public sealed class What_checks_say
 
     [Fact]
     public void Of_an_address_that_is_leased() => Says(
-        "warn  address: 192.168.56.12 (eth1) is leased and may change. Make it fixed, or advertise a name: "
+        "warn  address: 192.168.56.12 (eth1) is a DHCP lease and may change. Use a static address, or advertise a host name: "
         + "--advertise-remote-api node-1.lan:4242",
         AddressCheck.Decide(Address("192.168.56.12", Device("eth1", "192.168.56.12", isLeased: true))));
 
     [Fact]
     public void Of_the_address_that_every_VirtualBox_machine_has()
     {
-        AddressFacts facts = Address("10.0.2.15", Nat, Device("eth1", "192.168.33.11")) with { Translator = "VirtualBox" };
+        AddressFacts facts = Address("10.0.2.15", Nat, Device("eth1", "192.168.33.11")) with { NatProvider = "VirtualBox" };
 
         Says(
-            "ERROR address: 10.0.2.15 is the same on every VirtualBox machine. Others reach this one at 192.168.33.11 (eth1): "
+            "ERROR address: 10.0.2.15 is the same on every VirtualBox machine. Other nodes can reach this machine at 192.168.33.11 (eth1): "
             + "--listen-remote-api 192.168.33.11:4242",
             AddressCheck.Decide(facts));
         Says(
-            "warn  address: 10.0.2.15 is the same on every VirtualBox machine. This one has no other, so it can only run alone. Give it a "
-            + "second network that the machines share",
+            "warn  address: 10.0.2.15 is the same on every VirtualBox machine. This machine has no other address, so it can only run "
+            + "alone. Add a network that all machines share",
             AddressCheck.Decide(facts with { Devices = [Nat] }));
-        Says("ok    address: others reach this machine at 10.0.2.15 (eth0)", AddressCheck.Decide(facts with { Translator = null }));
-        Says("ok    address: this node is a worker, which nobody connects to", AddressCheck.Decide(facts with { Manages = false }));
+        Says("ok    address: other nodes reach this machine at 10.0.2.15 (eth0)", AddressCheck.Decide(facts with { NatProvider = null }));
+        Says("ok    address: this node is a worker and needs no advertised address", AddressCheck.Decide(facts with { Manages = false }));
     }
 
     [Fact]
     public void Of_the_address_that_the_joined_manager_has() => Says(
-        "ERROR address: 10.0.2.15 is this machine's, and the address of the manager that is joined. Others reach this one at 192.168.33.11 "
-        + "(eth1): --listen-remote-api 192.168.33.11:4242",
+        "ERROR address: 10.0.2.15 is the address of both this machine and the manager to join. Other nodes can reach this machine "
+        + "at 192.168.33.11 (eth1): --listen-remote-api 192.168.33.11:4242",
         AddressCheck.Decide(Address("10.0.2.15", Nat, Device("eth1", "192.168.33.11")) with { Manager = Nat.Address }));
 
     [Fact]
@@ -48,10 +48,10 @@ public sealed class What_checks_say
         AddressFacts facts = Address("10.132.0.5", Device("docker0", "172.17.0.1", 16), Device("ens4", "10.140.0.3", 20));
 
         Says(
-            "ERROR address: 10.132.0.5 is not this machine's. It has 10.140.0.3/20 (ens4): --listen-remote-api 10.140.0.3:4242",
+            "ERROR address: 10.132.0.5 is not a local address. It has 10.140.0.3/20 (ens4): --listen-remote-api 10.140.0.3:4242",
             AddressCheck.Decide(facts with { Listen = new(IPAddress.Parse("10.132.0.5"), 4242) }));
         Says(
-            "warn  address: 10.132.0.5 is not this machine's, so others need a translation to reach it. It has 10.140.0.3/20 (ens4): "
+            "warn  address: 10.132.0.5 is not a local address, so other nodes need NAT to reach it. It has 10.140.0.3/20 (ens4): "
             + "--advertise-remote-api 10.140.0.3:4242",
             AddressCheck.Decide(facts));
     }
@@ -67,79 +67,78 @@ public sealed class What_checks_say
     }
 
     [Theory]
-    [InlineData("node-1.lan", "ok    address: others are told to reach this machine at node-1.lan")]
-    [InlineData("127.0.0.1", "ok    address: 127.0.0.1: only this machine reaches the node")]
-    public void Of_addresses_that_are_meant_so(string told, string line) =>
-        Says(line, AddressCheck.Decide(Address(told, Device("eth0", "10.0.0.1"))));
+    [InlineData("node-1.lan", "ok    address: this machine is advertised as node-1.lan")]
+    [InlineData("127.0.0.1", "ok    address: 127.0.0.1: the node is reachable only from this machine")]
+    public void Of_addresses_that_are_meant_so(string advertised, string line) =>
+        Says(line, AddressCheck.Decide(Address(advertised, Device("eth0", "10.0.0.1"))));
 
     [Theory]
     [InlineData(
-        ManagerAnswerKind.Refused,
-        "ERROR join: 10.140.0.2:4242 refuses connections. Is swarmd running there, and does it manage? swarmctl node ls on that machine "
-        + "shows it")]
+        ManagerResponseKind.Refused,
+        "ERROR join: 10.140.0.2:4242 refuses connections. Check that swarmd runs there as a manager: run swarmctl node ls on that "
+        + "machine")]
     [InlineData(
-        ManagerAnswerKind.NoRoute,
-        "ERROR join: there is no route to 10.140.0.2:4242. Is the address right, and is this machine in the manager's network? ip route "
-        + "shows its own")]
+        ManagerResponseKind.NoRoute,
+        "ERROR join: no route to 10.140.0.2:4242. Check the address, and that this machine is on the manager's network (see ip route)")]
     [InlineData(
-        ManagerAnswerKind.NoAnswer,
-        "ERROR join: 10.140.0.2:4242 does not answer. Is that machine up, and does its firewall let TCP port 4242 through?")]
+        ManagerResponseKind.NoResponse,
+        "ERROR join: 10.140.0.2:4242 does not respond. Check that the machine is up and that its firewall allows TCP port 4242")]
     [InlineData(
-        ManagerAnswerKind.AnotherProgram,
-        "ERROR join: another program than swarmd answers at 10.140.0.2:4242. swarmctl node ls on that machine shows where its managers "
+        ManagerResponseKind.AnotherProgram,
+        "ERROR join: the server at 10.140.0.2:4242 is not swarmd. swarmctl node ls on that machine shows where its managers "
         + "listen")]
     [InlineData(
-        ManagerAnswerKind.Silent,
-        "warn  join: 10.140.0.2:4242 accepts connections and says nothing. Another program may listen there: swarmctl node ls on that "
+        ManagerResponseKind.Silent,
+        "warn  join: 10.140.0.2:4242 accepts connections but does not respond. It may not be swarmd: swarmctl node ls on that "
         + "machine shows where its managers listen")]
     [InlineData(
-        ManagerAnswerKind.UnknownName, "ERROR join: no machine is known as 10.140.0.2. Is the name right? An address does as well")]
-    internal void Of_a_manager_that_is_not_reached(ManagerAnswerKind found, string line) =>
-        Says(line, JoinChecks.Join("10.140.0.2:4242", new ManagerAnswer(found), null, isMember: false));
+        ManagerResponseKind.UnknownName, "ERROR join: cannot resolve 10.140.0.2. Check the name, or use an IP address")]
+    internal void Of_a_manager_that_is_not_reached(ManagerResponseKind found, string line) =>
+        Says(line, JoinChecks.Join("10.140.0.2:4242", new ManagerResponse(found), null, isMember: false));
 
     [Fact]
     public void Of_a_manager_of_another_cluster_than_the_tokens()
     {
-        var manager = new ManagerAnswer(ManagerAnswerKind.Manager, Root.Digest);
+        var manager = new ManagerResponse(ManagerResponseKind.Manager, Root.Digest);
 
         Says(
-            "ERROR join: 10.140.0.2:4242 is of another cluster than the token. swarmctl cluster inspect default on that machine shows its "
+            "ERROR join: 10.140.0.2:4242 is not in the token's cluster. swarmctl cluster inspect default on that machine shows its "
             + "tokens",
             JoinChecks.Join("10.140.0.2:4242", manager, JoinToken.Generate(RootCa.Create(TimeProvider.System)), isMember: false));
         Says(
-            "ok    join: a manager answers at 10.140.0.2:4242, of the token's cluster",
+            "ok    join: a manager responds at 10.140.0.2:4242, and the token matches its cluster",
             JoinChecks.Join("10.140.0.2:4242", manager, JoinToken.Generate(Root), isMember: false));
         Says(
-            "ok    join: not needed: this machine is in a cluster already",
+            "ok    join: not needed: already in a cluster",
             JoinChecks.Join("10.140.0.2:4242", manager, JoinToken.Generate(Root), isMember: true));
     }
 
     [Theory]
     [InlineData(
         -5,
-        "warn  clock: this machine's clock is 5 minutes behind the manager's, so that certificates count as not yet valid. To set it: "
+        "warn  clock: this machine's clock is 5 minutes behind the manager's, so certificates appear not yet valid. To fix it: "
         + "sudo timedatectl set-ntp true")]
     [InlineData(
         3 * 24 * 60,
-        "warn  clock: this machine's clock is 3 days ahead of the manager's, so that certificates count as expired. To set it: "
+        "warn  clock: this machine's clock is 3 days ahead of the manager's, so certificates appear expired. To fix it: "
         + "sudo timedatectl set-ntp true")]
-    [InlineData(0, "ok    clock: as the manager's")]
-    [InlineData(null, "ok    clock: cannot tell: no manager has said its time")]
-    public void Of_a_clock(int? minutesAhead, string line) => Says(line, JoinChecks.Clock(new ManagerAnswer(
-        ManagerAnswerKind.Manager, ClockDifference: minutesAhead is { } minutes ? TimeSpan.FromMinutes(minutes) : null)));
+    [InlineData(0, "ok    clock: in sync with the manager")]
+    [InlineData(null, "ok    clock: unknown: no manager reported its time")]
+    public void Of_a_clock(int? minutesAhead, string line) => Says(line, JoinChecks.Clock(new ManagerResponse(
+        ManagerResponseKind.Manager, ClockDifference: minutesAhead is { } minutes ? TimeSpan.FromMinutes(minutes) : null)));
 
     [Fact]
     public void Of_a_machine_that_is_in_a_cluster_already()
     {
         var state = new StateFacts("/var/lib/swarmd", "ann", IsReadable: true, new NodeSubject("n1", NodeRole.Manager, "ncqk…"));
 
-        Says("ok    cluster: this machine is in cluster ncqk… already (manager); nothing to do", ClusterCheck.Decide(state, false));
+        Says("ok    cluster: this machine is already in cluster ncqk… (manager); nothing to do", ClusterCheck.Decide(state, false));
         Says(
-            "warn  cluster: this machine is in cluster ncqk… already, and --join-token is of another. To join that one, give an empty "
+            "warn  cluster: this machine is already in cluster ncqk…, but --join-token is for another cluster. To join it, use an empty "
             + "--state-dir",
             ClusterCheck.Decide(state, joinsAnother: true));
         Says(
-            "ok    cluster: cannot tell: user ann may not read /var/lib/swarmd",
+            "ok    cluster: unknown: user ann cannot read /var/lib/swarmd",
             ClusterCheck.Decide(state with { IsReadable = false, Member = null }, false));
     }
 
@@ -152,34 +151,34 @@ public sealed class What_checks_say
             "--coordination", new(IPAddress.Loopback, 2181), ByManagersOnly: true, new("java", 900, "zoo", IsThisNode: false));
 
         Says(
-            "ERROR port: 4242 is taken by swarmd (pid 812). Stop it, or choose another port: --listen-remote-api 0.0.0.0:4252",
+            "ERROR port: 4242 is in use by swarmd (pid 812). Stop it, or choose another port: --listen-remote-api 0.0.0.0:4252",
             PortCheck.Decide([Wanted(holder)], NodePart.Manager));
         Says(
-            "ERROR port: 4242 is taken by swarmd (pid 812), 2181 is taken by java (pid 900). Stop it, or choose another port: "
+            "ERROR port: 4242 is in use by swarmd (pid 812), 2181 is in use by java (pid 900). Stop it, or choose another port: "
             + "--listen-remote-api 0.0.0.0:4252 --coordination 127.0.0.1:2191",
             PortCheck.Decide([Wanted(holder), coordination], NodePart.Manager));
         Says(
-            "warn  port: 4242 is taken by swarmd (pid 812). A worker does not need it; for a manager choose another port: "
+            "warn  port: 4242 is in use by swarmd (pid 812). A worker does not need it; for a manager choose another port: "
             + "--listen-remote-api 0.0.0.0:4252",
             PortCheck.Decide([Wanted(holder)], NodePart.Either));
         Says(
-            "ERROR port: 4242 is taken by a program of user root. Stop it, or choose another port: --listen-remote-api 0.0.0.0:4252",
+            "ERROR port: 4242 is in use by a process of user root. Stop it, or choose another port: --listen-remote-api 0.0.0.0:4252",
             PortCheck.Decide([Wanted(holder with { Program = null, Pid = null })], NodePart.Manager));
         Says(
             "ok    port: this node's own swarmd (pid 812) serves 4242",
             PortCheck.Decide([Wanted(holder with { IsThisNode = true })], NodePart.Manager));
-        Says("ok    port: nobody listens on 4242 yet", PortCheck.Decide([Wanted(null)], NodePart.Manager));
-        Says("ok    port: none is needed: this node is a worker", PortCheck.Decide([Wanted(holder)], NodePart.Worker));
+        Says("ok    port: available: 4242", PortCheck.Decide([Wanted(null)], NodePart.Manager));
+        Says("ok    port: not needed: this node is a worker", PortCheck.Decide([Wanted(holder)], NodePart.Worker));
     }
 
     [Fact]
-    public void Of_folders_that_the_user_may_not_write()
+    public void Of_directories_that_the_user_may_not_write()
     {
         Says(
-            "ERROR rights: /var/lib/swarmd cannot be written by user ann. Run with sudo, or choose --state-dir ~/.local/share/swarmd",
+            "ERROR rights: user ann cannot write to /var/lib/swarmd. Run with sudo, or choose --state-dir ~/.local/share/swarmd",
             PermissionsCheck.Decide(("/var/lib/swarmd", false), ("/run/user/1/s.sock", true), "ann", NodePart.Manager));
         Says(
-            "ERROR rights: /var/lib/swarmd and /var/run/swarmd.sock cannot be written by user ann. Run with sudo, or choose --state-dir "
+            "ERROR rights: user ann cannot write to /var/lib/swarmd and /var/run/swarmd.sock. Run with sudo, or choose --state-dir "
             + "~/.local/share/swarmd --listen-control-api ~/.local/share/swarmd/swarm.sock",
             PermissionsCheck.Decide(("/var/lib/swarmd", false), ("/var/run/swarmd.sock", false), "ann", NodePart.Either));
         Assert.Equal(
@@ -188,30 +187,30 @@ public sealed class What_checks_say
     }
 
     [Theory]
-    [InlineData(EngineAnswer.Nothing, true, "nothing answers at", "To start it: sudo systemctl start docker")]
-    [InlineData(EngineAnswer.Nothing, false, "nothing answers at", "To have both, install Docker Engine or Podman")]
-    internal void Of_an_engine_that_does_not_answer(EngineAnswer answer, bool isInstalled, string what, string mend) => Says(
-        $"warn  engine: {what} /var/run/docker.sock. Containers will not run here, processes will. {mend}",
-        EngineCheck.Decide("/var/run/docker.sock", answer, isInstalled, "ann"));
+    [InlineData(EngineResponse.Nothing, true, "no container engine is running at", "To start it: sudo systemctl start docker")]
+    [InlineData(EngineResponse.Nothing, false, "no container engine is running at", "To run containers, install Docker Engine or Podman")]
+    internal void Of_an_engine_that_does_not_answer(EngineResponse response, bool isInstalled, string what, string fix) => Says(
+        $"warn  engine: {what} /var/run/docker.sock. This node can run processes, but not containers. {fix}",
+        EngineCheck.Decide("/var/run/docker.sock", response, isInstalled, "ann"));
 
     [Fact]
     public void Of_an_engine_that_the_user_may_not_ask() => Says(
-        "warn  engine: user ann may not open /var/run/docker.sock. Containers will not run here, processes will. To allow it: sudo usermod "
-        + "-aG docker ann, and log in again",
-        EngineCheck.Decide("/var/run/docker.sock", EngineAnswer.NotAllowed, isInstalled: true, "ann"));
+        "warn  engine: user ann cannot access /var/run/docker.sock. This node can run processes, but not containers. To allow it: "
+        + "sudo usermod -aG docker ann, and log in again",
+        EngineCheck.Decide("/var/run/docker.sock", EngineResponse.NotAllowed, isInstalled: true, "ann"));
 
     [Fact]
     public void Of_a_machine_without_room()
     {
         Says(
-            "ok    resources: 1.5 of 2 processors and 21 GiB of 24 GiB of memory are free",
+            "ok    resources: 1.5 of 2 CPUs and 21 GiB of 24 GiB of memory are free",
             CapacityChecks.Resources(2, 0.5, 21L << 30, 24L << 30));
         Says(
-            "warn  resources: 100 MiB of 1.0 GiB of memory are free, and swarmd itself takes some 100 MiB. Tasks will not fit: end other "
-            + "programs, or add memory",
+            "warn  resources: 100 MiB of 1.0 GiB of memory are free, and swarmd itself uses about 100 MiB. Tasks will not fit: stop other "
+            + "processes, or add memory",
             CapacityChecks.Resources(2, 0.5, 100L << 20, 1L << 30));
         Says(
-            "warn  resources: no processor is free: 9 programs want 2. Tasks will be slow; top shows who is busy",
+            "warn  resources: all CPUs are busy: the load is 9 on 2. Tasks will be slow; top shows what uses them",
             CapacityChecks.Resources(2, 9.1, 21L << 30, 24L << 30));
     }
 
@@ -221,14 +220,14 @@ public sealed class What_checks_say
         Says("ok    space: 71 GiB are free under /data", CapacityChecks.Space("/data", 71L << 30));
         Says(
             "warn  space: 1.0 GiB are free under /data, and a node stops when its disk is full. Free 2.0 GiB, or choose another disk: "
-            + "--state-dir FOLDER",
+            + "--state-dir DIRECTORY",
             CapacityChecks.Space("/data", 1L << 30));
         Assert.Equal(CheckLevel.Error, CapacityChecks.Space("/data", 1L << 20).Level);
         Says(
-            "warn  disk: a write to /data is on the disk after 85 ms, and managers wait for each. Choose a disk that takes less than "
-            + "50 ms: --state-dir FOLDER",
+            "warn  disk: a synced write to /data takes 85 ms, and managers sync every commit. Choose a disk that takes less than "
+            + "50 ms: --state-dir DIRECTORY",
             CapacityChecks.Disk("/data", TimeSpan.FromMilliseconds(85), ""));
-        Says("ok    disk: cannot tell: /data is not there yet", CapacityChecks.Disk("/data", null, "/data is not there yet"));
+        Says("ok    disk: unknown: /data does not exist yet", CapacityChecks.Disk("/data", null, "/data does not exist yet"));
     }
 
     [Fact]
@@ -236,7 +235,7 @@ public sealed class What_checks_say
     {
         Says("ok    cgroup: version 2, with cpu, memory, pids", SystemChecks.Cgroup(2, ["cpuset", "cpu", "io", "memory", "pids"]));
         Says(
-            "warn  cgroup: cgroups cannot limit memory here, and tasks that ask for it are refused. Add to the kernel's command line: "
+            "warn  cgroup: cgroups cannot limit memory here, so tasks with such limits are rejected. Add to the kernel's command line: "
             + "cgroup_enable=memory",
             SystemChecks.Cgroup(2, ["cpu", "pids"]));
         Assert.Equal(CheckLevel.Warning, SystemChecks.Cgroup(0, []).Level);
@@ -246,10 +245,10 @@ public sealed class What_checks_say
     public void Of_a_name_server_that_knows_every_name()
     {
         Says(
-            "warn  dns: the name nobody resolves to 192.0.2.7, though no machine has it. A mistyped name would lead to a stranger: give "
+            "warn  dns: the nonexistent name nobody resolves to 192.0.2.7, so a mistyped name would reach an unknown host. Use IP "
             + "addresses, or choose another name server in /etc/resolv.conf",
             SystemChecks.Names("nobody", [IPAddress.Parse("192.0.2.7")]));
-        Says("ok    dns: not needed: the flags name machines by address", SystemChecks.Names(null, []));
+        Says("ok    dns: not needed: the flags use IP addresses", SystemChecks.Names(null, []));
     }
 
     private static void Says(string line, CheckResult result) => Assert.Equal(line, result.ToLine());
@@ -257,6 +256,6 @@ public sealed class What_checks_say
     private static DeviceAddress Device(string name, string address, int prefixLength = 24, bool isLeased = false) =>
         new(name, IPAddress.Parse(address), prefixLength, isLeased);
 
-    private static AddressFacts Address(string told, params DeviceAddress[] devices) =>
-        new() { Listen = Everywhere, ToldHost = told, Devices = devices, Hostname = "node-1.lan" };
+    private static AddressFacts Address(string advertised, params DeviceAddress[] devices) =>
+        new() { Listen = Everywhere, AdvertisedHost = advertised, Devices = devices, Hostname = "node-1.lan" };
 }

@@ -23,7 +23,7 @@ public sealed class The_console_of_a_manager
     [InlineData("--console 80 --console-url https://skep.test/console", "without a path")]
     [InlineData("--console 80 --console-tls-cert cert.pem", "needs --console-tls-key")]
     [InlineData("--console 80 --console-openid-issuer https://login.test", "needs --console-openid-client")]
-    [InlineData("--console 80 --console-openid-issuer http://login.test --console-openid-client skep", "expected a URL with https")]
+    [InlineData("--console 80 --console-openid-issuer http://login.test --console-openid-client skep", "expected an https URL")]
     public void Refuses(string flags, string words) =>
         Assert.Contains(words, Assert.Throws<NodeStartException>(() => NodeServices.Check(NodeServices.Parse(flags.Split(' ')))).Message);
 

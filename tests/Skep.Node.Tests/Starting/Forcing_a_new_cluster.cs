@@ -18,7 +18,7 @@ public sealed class Forcing_a_new_cluster : IDisposable
     [Fact]
     public async Task Without_a_state_directory_none_is_made()
     {
-        Assert.StartsWith($"--force-new-cluster: there is no manager in {_directory};", await RefusalAsync(), StringComparison.Ordinal);
+        Assert.StartsWith($"--force-new-cluster: no manager state in {_directory};", await RefusalAsync(), StringComparison.Ordinal);
         Assert.False(Directory.Exists(_directory));
     }
 
@@ -40,7 +40,7 @@ public sealed class Forcing_a_new_cluster : IDisposable
                 TimeProvider.System.GetUtcNow()), keyPem);
 
         Assert.StartsWith(
-            $"--force-new-cluster: {_directory} is a worker's, which holds nothing", await RefusalAsync(), StringComparison.Ordinal);
+            $"--force-new-cluster: {_directory} belongs to a worker and has no", await RefusalAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class Forcing_a_new_cluster : IDisposable
         ClusterBootstrap.Found(state, new NodeKeyFile(state, TimeProvider.System), TimeProvider.System);
 
         Assert.StartsWith(
-            $"--force-new-cluster: there is no log in {Path.Combine(_directory, "raft")}", await RefusalAsync(), StringComparison.Ordinal);
+            $"--force-new-cluster: no Raft log in {Path.Combine(_directory, "raft")}", await RefusalAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

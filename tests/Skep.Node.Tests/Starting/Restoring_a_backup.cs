@@ -96,7 +96,7 @@ public sealed class Restoring_a_backup : IDisposable
         await System.IO.File.WriteAllTextAsync(ofAService, "kept", Cancelled);
 
         Assert.StartsWith(
-            $"a restore into {State.Root} was cut short", Refusal(Options() with { RestoreFrom = null }), StringComparison.Ordinal);
+            $"a restore into {State.Root} was interrupted", Refusal(Options() with { RestoreFrom = null }), StringComparison.Ordinal);
 
         await RestoreAsync(Options());
         Assert.False(System.IO.File.Exists(Path.Combine(State.Root, "restoring")));
@@ -130,7 +130,7 @@ public sealed class Restoring_a_backup : IDisposable
 
         Write(File, BackupSecret.UnlockKey(Key));
         await RefusedAsync("this is not the cluster's unlock key", Options() with { UnlockKey = UnlockKey.Format(new byte[32]) });
-        await RefusedAsync("give it with --unlock-key", Options() with { UnlockKey = null });
+        await RefusedAsync("pass --unlock-key", Options() with { UnlockKey = null });
 
         Write(File, BackupSecret.Passphrase("correct horse"));
         await RefusedAsync("--restore-passphrase-file", Options());
@@ -154,12 +154,12 @@ public sealed class Restoring_a_backup : IDisposable
             Flags(Options() with { RestoreFrom = null, RestorePassphraseFile = "x" }),
             StringComparison.Ordinal);
         Assert.StartsWith(
-            "--restore and --join-addr do not go together", Flags(Options() with { JoinAddress = "a:1" }), StringComparison.Ordinal);
+            "--restore and --join-addr cannot be combined", Flags(Options() with { JoinAddress = "a:1" }), StringComparison.Ordinal);
         Assert.StartsWith(
-            "--restore and --force-new-cluster do not go together",
+            "--restore and --force-new-cluster cannot be combined",
             Flags(Options() with { ForceNewCluster = true }),
             StringComparison.Ordinal);
-        Assert.Contains("there is no such file", Refusal(Options() with { RestoreFrom = File + "x" }), StringComparison.Ordinal);
+        Assert.Contains("no such file", Refusal(Options() with { RestoreFrom = File + "x" }), StringComparison.Ordinal);
     }
 
     public void Dispose()

@@ -56,7 +56,7 @@ public sealed class Wrong_options_change_nothing
             With("--coordination", "2181", "--coordination-tls", "--coordination-tls-ca", "/none")
         },
         {
-            "--coordination-words srvr,status: \"status\" is none of conf, cons",
+            "--coordination-words srvr,status: \"status\" is not one of conf, cons",
             With("--coordination", "2181", "--coordination-words", "srvr,status")
         },
         {

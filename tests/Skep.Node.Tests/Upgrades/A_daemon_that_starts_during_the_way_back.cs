@@ -22,7 +22,7 @@ public sealed class A_daemon_that_starts_during_the_way_back : IDisposable
         await using (new FileStream(directory.WatchLock, FileMode.Create, FileAccess.ReadWrite, FileShare.None))
         {
             Assert.True(UpgradeWatch.WaitForReturnAsync(directory, time, default).IsCompletedSuccessfully, "a trial must not wait");
-            directory.Explain("its swarmd ended without saying why");
+            directory.Explain("its swarmd exited without an error message");
             waiting = UpgradeWatch.WaitForReturnAsync(directory, time, default);
             Assert.False(waiting.IsCompleted);
         }
@@ -41,11 +41,11 @@ public sealed class A_daemon_that_starts_during_the_way_back : IDisposable
         await Copy();
         using Process former = Start();
 
-        Assert.Equal((true, false), (DaemonProcess.RunsReplacedProgram(failed.Id), DaemonProcess.RunsReplacedProgram(former.Id)));
+        Assert.Equal((true, false), (DaemonProcess.RunsReplacedBinary(failed.Id), DaemonProcess.RunsReplacedBinary(former.Id)));
         failed.StandardInput.Close();
         former.StandardInput.Close();
         await Task.WhenAll(failed.WaitForExitAsync(), former.WaitForExitAsync());
-        Assert.False(DaemonProcess.RunsReplacedProgram(failed.Id));
+        Assert.False(DaemonProcess.RunsReplacedBinary(failed.Id));
 
         // By another process: a child that this one forks meanwhile would hold the file open for writing.
         async Task Copy()

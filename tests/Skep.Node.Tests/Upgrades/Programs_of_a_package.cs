@@ -19,7 +19,7 @@ public sealed class Programs_of_a_package : IDisposable
     {
         string package = Pack(isDeb, directory + "swarmd", directory + "swarmctl", directory + "swarmd-supervisor", "./usr/share/swarmd");
 
-        await PackageBinaries.UnpackAsync(package, _directory, TestContext.Current.CancellationToken);
+        await PackageBinaries.ExtractAsync(package, _directory, TestContext.Current.CancellationToken);
 
         Assert.Equal(directory + "swarmd", File.ReadAllText(Path.Combine(_directory, "swarmd")));
         Assert.True(File.GetUnixFileMode(Path.Combine(_directory, "swarmctl")).HasFlag(UnixFileMode.OtherExecute));
@@ -32,7 +32,7 @@ public sealed class Programs_of_a_package : IDisposable
         string package = Pack(isDeb: true, "./usr/bin/swarmd");
 
         InvalidDataException e = await Assert.ThrowsAsync<InvalidDataException>(
-            () => PackageBinaries.UnpackAsync(package, _directory, TestContext.Current.CancellationToken));
+            () => PackageBinaries.ExtractAsync(package, _directory, TestContext.Current.CancellationToken));
 
         Assert.Equal("the package has no swarmctl and no swarmd-supervisor", e.Message);
     }

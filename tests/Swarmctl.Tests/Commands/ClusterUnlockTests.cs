@@ -49,7 +49,7 @@ public sealed class ClusterUnlockTests
         await using FakeManager manager = await new FakeManager().StartAsync();
         manager.Unlocking.Refusal = new(Grpc.Core.StatusCode.Unimplemented, "Service is unimplemented.");
         (await manager.RunAsync(Key, ["cluster", "unlock"])).Fails("this manager is not locked");
-        manager.Unlocking.Refusal = new(Grpc.Core.StatusCode.PermissionDenied, "this key does not unlock this manager");
-        (await manager.RunAsync(Key, ["cluster", "unlock"])).Fails("this key does not unlock this manager");
+        manager.Unlocking.Refusal = new(Grpc.Core.StatusCode.PermissionDenied, "wrong unlock key");
+        (await manager.RunAsync(Key, ["cluster", "unlock"])).Fails("wrong unlock key");
     }
 }

@@ -3,14 +3,14 @@ using Skep.Linux;
 
 namespace Skep.Node.Preflight.Facts;
 
-/// <summary>Asks the container engine's API whether it is there.</summary>
+/// <summary>Pings the container engine's API.</summary>
 internal static class EngineProbe
 {
-    private static readonly string[] Programs = ["/usr/bin/dockerd", "/usr/local/bin/dockerd", "/usr/sbin/dockerd", "/snap/bin/dockerd"];
+    private static readonly string[] Binaries = ["/usr/bin/dockerd", "/usr/local/bin/dockerd", "/usr/sbin/dockerd", "/snap/bin/dockerd"];
 
-    public static bool IsInstalled => Programs.Any(File.Exists);
+    public static bool IsInstalled => Binaries.Any(File.Exists);
 
-    public static async Task<EngineAnswer> AskAsync(string socket, CancellationToken ct)
+    public static async Task<EngineResponse> ProbeAsync(string socket, CancellationToken ct)
     {
         try
         {
@@ -20,23 +20,25 @@ internal static class EngineProbe
                 ConnectCallback = async (_, token) => new NetworkStream(
                     await UnixSocket.ConnectAsync(socket, token), ownsSocket: true),
             });
-            using HttpResponseMessage answer = await http.GetAsync(new Uri("http://engine/_ping"), ct);
+            using HttpResponseMessage response = await http.GetAsync(new Uri("http://engine/_ping"), ct);
             // Every engine names its API's version there, Podman too.
-            return answer.IsSuccessStatusCode && answer.Headers.Contains("Api-Version") ? EngineAnswer.Engine : EngineAnswer.AnotherProgram;
+            return response.IsSuccessStatusCode && response.Headers.Contains("Api-Version")
+                ? EngineResponse.Engine
+                : EngineResponse.AnotherProgram;
         }
         catch (HttpRequestException e)
         {
             return e.GetBaseException() switch
             {
-                SocketException { SocketErrorCode: SocketError.AccessDenied } => EngineAnswer.NotAllowed,
-                SocketException => EngineAnswer.Nothing,
-                _ => EngineAnswer.AnotherProgram,
+                SocketException { SocketErrorCode: SocketError.AccessDenied } => EngineResponse.NotAllowed,
+                SocketException => EngineResponse.Nothing,
+                _ => EngineResponse.AnotherProgram,
             };
         }
         catch (ArgumentException)
         {
-            // No socket has so long a path.
-            return EngineAnswer.Nothing;
+            // The path is too long for a socket.
+            return EngineResponse.Nothing;
         }
     }
 }

@@ -7,8 +7,8 @@ namespace Skep.Node.Preflight.Facts;
 /// <summary>The machine's addresses, and which of them are leased.</summary>
 internal static class MachineAddresses
 {
-    // The gateway of VirtualBox's and of QEMU's own translation.
-    private static readonly IPAddress TranslatorsGateway = IPAddress.Parse("10.0.2.2");
+    // The gateway of VirtualBox's and QEMU's NAT.
+    private static readonly IPAddress NatGateway = IPAddress.Parse("10.0.2.2");
 
     /// <summary>The addresses of all devices that are up, without the loopback.</summary>
     public static IReadOnlyList<DeviceAddress> All()
@@ -29,9 +29,9 @@ internal static class MachineAddresses
             .SelectMany(static device => device.GetIPProperties().UnicastAddresses).Select(static unicast => unicast.Address),
     ];
 
-    /// <summary>VirtualBox or QEMU, where the machine is behind a translation that gives each machine the same address.</summary>
-    public static string? Translator() => !Devices().Any(static device => device.GetIPProperties().GatewayAddresses.Any(
-        static gateway => gateway.Address.Equals(TranslatorsGateway)))
+    /// <summary>VirtualBox or QEMU, if the machine is behind their NAT, which gives every machine the same address.</summary>
+    public static string? NatProvider() => !Devices().Any(static device => device.GetIPProperties().GatewayAddresses.Any(
+        static gateway => gateway.Address.Equals(NatGateway)))
         ? null
         : Text("/sys/class/dmi/id/product_name").Contains("VirtualBox", StringComparison.OrdinalIgnoreCase) ? "VirtualBox"
         : Text("/sys/class/dmi/id/sys_vendor").Contains("QEMU", StringComparison.OrdinalIgnoreCase) ? "QEMU"

@@ -6,44 +6,43 @@ using Skep.Linux;
 
 namespace Skep.Node.Preflight.Facts;
 
-/// <summary>What the machine has to spare.</summary>
+/// <summary>Measures the machine's free capacity.</summary>
 internal static class MachineCapacity
 {
     private const int Syncs = 5;
     private const int SyncSizeBytes = 4096;
 
-    /// <summary>How many processes wanted a processor on average, over the last quarter of an hour.</summary>
+    /// <summary>The 15-minute load average.</summary>
     public static double Load() => double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[2], CultureInfo.InvariantCulture);
 
-    /// <summary>A figure of /proc/meminfo, in bytes.</summary>
+    /// <summary>A value from /proc/meminfo, in bytes.</summary>
     public static long MemoryBytes(string figure) => 1024 * long.Parse(
         File.ReadLines("/proc/meminfo").First(line => line.StartsWith(figure + ":", StringComparison.Ordinal))
             .Split(' ', StringSplitOptions.RemoveEmptyEntries)[1],
         CultureInfo.InvariantCulture);
 
-    /// <summary>What the disk of a folder, or of the one that it will be made in, has left.</summary>
+    /// <summary>The free space of a directory, or of its nearest existing parent.</summary>
     public static long FreeBytes(string directory) => new DriveInfo(StateProbe.ExistingParent(directory)).AvailableFreeSpace;
 
     /// <summary>
-    /// How long it takes until a write is on the folder's disk: the middle one of several. They go to a file without a name, which is gone
-    /// with this call, or with the process.
+    /// The median latency of several synced writes in the directory. They go to an unnamed file that leaves nothing behind.
     /// </summary>
     /// <returns>The time, or why there is none.</returns>
     public static (TimeSpan? Time, string Why) SyncTime(string directory, CancellationToken ct)
     {
         if (!Directory.Exists(directory))
         {
-            return (null, $"{directory} is not there yet");
+            return (null, $"{directory} does not exist yet");
         }
         using var file = new SafeFileHandle(Libc.Open(directory, Libc.OpenNamelessCloseOnExec, Libc.ModeOwnerOnly), ownsHandle: true);
         if (file.IsInvalid)
         {
-            return (null, $"no file can be made in {directory}: {Marshal.GetLastPInvokeErrorMessage()}");
+            return (null, $"cannot create a file in {directory}: {Marshal.GetLastPInvokeErrorMessage()}");
         }
         byte[] data = new byte[SyncSizeBytes];
         var times = new List<TimeSpan>();
 
-        // The first also makes room for the file, as the log does long before it writes.
+        // The first write also allocates space, which the log does in advance.
         for (int i = 0; i <= Syncs && !ct.IsCancellationRequested; i++)
         {
             long began = Stopwatch.GetTimestamp();

@@ -14,7 +14,7 @@ internal static class MachineCgroups
             return (2, File.ReadAllText(unified).Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
         }
 
-        // Version 1 has a folder for each.
+        // Version 1 has a directory for each.
         string[] controllers = Directory.Exists(Root)
             ? [.. Directory.EnumerateDirectories(Root).Select(static directory => Path.GetFileName(directory))]
             : [];

@@ -3,7 +3,7 @@ namespace Skep.Node.Preflight.Facts;
 /// <summary>The names of this machine's users.</summary>
 internal static class MachineUsers
 {
-    /// <summary>The name for a number; the number where /etc/passwd has none.</summary>
+    /// <summary>The name for a UID; the UID itself if /etc/passwd lacks it.</summary>
     public static string NameOf(string uid)
     {
         try

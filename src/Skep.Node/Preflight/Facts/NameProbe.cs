@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Skep.Node.Preflight.Facts;
 
-/// <summary>Asks the machine's name servers for a name that nobody has.</summary>
+/// <summary>Resolves a name that does not exist.</summary>
 internal static class NameProbe
 {
     public const string Nobody = "skep-no-such-machine";

@@ -3,7 +3,7 @@ using System.Net;
 
 namespace Skep.Node.Preflight.Facts;
 
-/// <summary>Finds who listens on a TCP port, without opening it.</summary>
+/// <summary>Finds the process that listens on a TCP port, without binding it.</summary>
 internal static class PortHolders
 {
     private const string Listening = "0A";
@@ -27,7 +27,7 @@ internal static class PortHolders
         return null;
     }
 
-    /// <summary>Reads what the kernel writes for 127.0.0.1:4242: 0100007F:1092, each four bytes as one number of this machine.</summary>
+    /// <summary>Parses the kernel's notation: 127.0.0.1:4242 is 0100007F:1092, in 32-bit words of host byte order.</summary>
     internal static IPEndPoint ParseEndpoint(string text)
     {
         int colon = text.IndexOf(':', StringComparison.Ordinal);
@@ -71,7 +71,7 @@ internal static class PortHolders
         }
         catch (IOException)
         {
-            return "a program that has just ended";
+            return "a process that has just exited";
         }
     }
 

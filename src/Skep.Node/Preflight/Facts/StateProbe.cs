@@ -5,7 +5,7 @@ using Skep.Linux;
 
 namespace Skep.Node.Preflight.Facts;
 
-/// <summary>Looks at the state directory without touching it.</summary>
+/// <summary>Inspects the state directory without modifying it.</summary>
 internal static class StateProbe
 {
     private const int Exists = 0;
@@ -23,10 +23,10 @@ internal static class StateProbe
         return new StateFacts(state.Root, user, isReadable, isReadable ? Member(state) : null);
     }
 
-    /// <summary>Whether this user could make a file or folder, or write the folder that is there.</summary>
+    /// <summary>Whether this user can create the path, or write to it if it is a directory.</summary>
     public static bool CanWrite(string path) => Libc.Access(ExistingParent(path), MayEnter | MayWrite) == 0;
 
-    /// <summary>The path itself where it is a folder, else the nearest folder above it.</summary>
+    /// <summary>The path itself if it is a directory, otherwise its nearest existing parent.</summary>
     public static string ExistingParent(string path)
     {
         string directory = Path.GetFullPath(path);
@@ -37,7 +37,7 @@ internal static class StateProbe
         return directory;
     }
 
-    // The certificate's own words: whether it is good is the daemon's matter, which may need an unlock key for that.
+    // The certificate is not verified here: the daemon does that, and may need an unlock key.
     private static NodeSubject? Member(StateDirectory state)
     {
         try

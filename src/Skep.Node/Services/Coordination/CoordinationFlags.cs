@@ -36,7 +36,7 @@ internal static class CoordinationFlags
         "--coordination-sasl-users", "File with SASL (DIGEST-MD5) users, one name:password per line. Use the same file on all managers");
 
     public static readonly ServiceDefinition Service = new(
-        "Coordination (ZooKeeper API)",
+        "Coordination (ZooKeeper)",
         [.. Listener.All, Reads, Words, MaxConnectionsPerAddress, MaxBufferBytes, EnforceQuotas, SaslUsers, Audit],
         static flags => Read(flags),
         static flags => Listener.Ports(flags, isForManagersOnly: true));
@@ -106,7 +106,7 @@ internal static class CoordinationFlags
         if (Array.Find(words, static w => w != All && !CoordinationOptions.AllWords.Contains(w)) is { } wrong)
         {
             throw new NodeStartException(
-                $"--coordination-words {text}: \"{wrong}\" is none of "
+                $"--coordination-words {text}: \"{wrong}\" is not one of "
                 + $"{string.Join(", ", CoordinationOptions.AllWords.Order(StringComparer.Ordinal))}, or * for all");
         }
         return words.Contains(All) ? CoordinationOptions.AllWords : words.ToHashSet(StringComparer.Ordinal);

@@ -7,7 +7,7 @@ using Skep.V1;
 
 namespace Skep.Node.Services.Coordination;
 
-/// <summary>Shows coordination's figures, sessions and znodes in pages.</summary>
+/// <summary>Shows coordination's statistics, sessions and znodes in pages.</summary>
 internal sealed class CoordinationOverviewService(Inspector inspector) : CoordinationOverview.CoordinationOverviewBase
 {
     private const int MaxPathChars = 4096;
@@ -54,7 +54,7 @@ internal sealed class CoordinationOverviewService(Inspector inspector) : Coordin
         string path = request.Path.Length == 0 ? "/" : request.Path;
         if (path[0] != '/' || path.Length > MaxPathChars)
         {
-            throw new RpcException(new(StatusCode.InvalidArgument, $"a path must begin with / and have at most {MaxPathChars} characters"));
+            throw new RpcException(new(StatusCode.InvalidArgument, $"a path must start with / and have at most {MaxPathChars} characters"));
         }
         ZnodeSummary znode = inspector.Znode(path, MaxDataBytes)
             ?? throw new RpcException(new(StatusCode.NotFound, "there is no znode at this path"));
@@ -83,7 +83,7 @@ internal sealed class CoordinationOverviewService(Inspector inspector) : Coordin
         return row;
     }
 
-    // The znodes that are always there have no time.
+    // Built-in znodes have no timestamps.
     private static Timestamp? TimeOf(long ms) => ms == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms).ToTimestamp();
 
     private static string Hex(long sessionId) => $"0x{sessionId:x}";

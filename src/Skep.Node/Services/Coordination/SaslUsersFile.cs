@@ -1,17 +1,15 @@
 namespace Skep.Node.Services.Coordination;
 
-/// <summary>
-/// The file of users who may prove by SASL who they are: <c>name:password</c> a line; empty ones and those after # count for
-/// nothing.
-/// </summary>
+/// <summary>The file of SASL users: one <c>name:password</c> per line. Empty lines and lines that start with # are ignored.</summary>
 internal static class SaslUsersFile
 {
     private const string Flag = "--coordination-sasl-users";
     private const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
 
-    /// <summary>Reads it, once.</summary>
-    /// <exception cref="NodeStartException">It cannot be read, is open to others, or a line is no user; the message never shows
-    /// a password.</exception>
+    /// <summary>Reads the file.</summary>
+    /// <exception cref="NodeStartException">
+    /// It is unreadable, accessible to others, or has an invalid line. The message never contains a password.
+    /// </exception>
     public static IReadOnlyDictionary<string, string> Read(string file)
     {
         string[] lines;
@@ -19,7 +17,7 @@ internal static class SaslUsersFile
         {
             if ((File.GetUnixFileMode(file) & Others) != 0)
             {
-                throw new NodeStartException($"{Flag} {file}: others can read or write it, and it holds passwords: chmod 600 {file}");
+                throw new NodeStartException($"{Flag} {file}: other users can access this password file; run chmod 600 {file}");
             }
             lines = File.ReadAllLines(file);
         }
@@ -37,12 +35,12 @@ internal static class SaslUsersFile
             string[] parts = lines[i].Split(':', 2);
             if (parts is not [{ Length: > 0 } name, { Length: > 0 } password] || !users.TryAdd(name, password))
             {
-                string what = parts is [{ Length: > 0 } known, { Length: > 0 }] ? $"{known} is there twice" : "expected name:password";
+                string what = parts is [{ Length: > 0 } known, { Length: > 0 }] ? $"duplicate user {known}" : "expected name:password";
                 throw new NodeStartException($"{Flag} {file}, line {i + 1}: {what}");
             }
         }
         return users.Count > 0
             ? users
-            : throw new NodeStartException($"{Flag} {file}: there is no user in it; expected name:password a line");
+            : throw new NodeStartException($"{Flag} {file}: the file contains no users; expected one name:password per line");
     }
 }

@@ -16,7 +16,7 @@ internal static class OffersFlags
         tlsHelp: "Use TLS with a certificate from the cluster CA");
 
     public static readonly ServiceDefinition Service = new(
-        "Offers (Mesos API)", [.. Listener.All], static f => Listener.Check(f), static f => Listener.Ports(f, isForManagersOnly: true))
+        "Offers (Mesos)", [.. Listener.All], static f => Listener.Check(f), static f => Listener.Ports(f, isForManagersOnly: true))
     {
         Labels = static node => Listener.Listen(node.ServiceFlags) is { } listen && HostOf(listen, node) is var host
             ? [KeyValuePair.Create(Label, $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{listen.Port}")]

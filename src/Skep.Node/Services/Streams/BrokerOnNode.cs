@@ -135,6 +135,6 @@ internal sealed partial class BrokerOnNode(NodeContext node, IPEndPoint listen) 
     [LoggerMessage(EventId = 2632, Level = LogLevel.Error, Message = "The broker cannot start in {Directory}: {Reason}. {Advice}")]
     private static partial void LogNotStarted(ILogger logger, string directory, string reason, string advice);
 
-    [LoggerMessage(EventId = 2631, Level = LogLevel.Information, Message = "Kafka clients are served on {Address}; {Advertised}")]
+    [LoggerMessage(EventId = 2631, Level = LogLevel.Information, Message = "Serving Kafka clients on {Address}; {Advertised}")]
     private static partial void LogServes(ILogger logger, IPEndPoint address, string advertised);
 }

@@ -38,7 +38,7 @@ internal static class StreamsFlags
         "--streams-replace-after", "Re-replicate an unreachable broker's partitions after this time. Set it on all managers", "10m");
 
     public static readonly ServiceDefinition Service = new(
-        "Streams (Kafka API)", [.. Listener.All, Login, Advertise, Peers, Directory, Rack, MoveRate, ScrubRate, ReplaceAfter], Check, Ports)
+        "Streams (Kafka)", [.. Listener.All, Login, Advertise, Peers, Directory, Rack, MoveRate, ScrubRate, ReplaceAfter], Check, Ports)
     {
         Labels = Labels,
         TaskEnvironment = static flags => Listener.Listen(flags) is { } listen ? [$"{StreamsLabel.Variable}={FromHere(listen)}"] : [],
@@ -49,8 +49,8 @@ internal static class StreamsFlags
     /// <exception cref="NodeStartException">It is invalid.</exception>
     public static IPEndPoint ListenPeers(ParseResult flags) => ListenAddress.Parse(flags.GetValue(Peers)!, Peers.Name);
 
-    /// <summary>The host and port that clients are told; null for each that is not given.</summary>
-    /// <exception cref="NodeStartException">It is wrong.</exception>
+    /// <summary>The advertised host and port; each is null if it is not set.</summary>
+    /// <exception cref="NodeStartException">It is invalid.</exception>
     public static (string? Host, int? Port) Advertised(ParseResult flags)
     {
         if (flags.GetValue(Advertise) is not { Length: > 0 } text)
@@ -67,36 +67,36 @@ internal static class StreamsFlags
             && (!hasPort || (ushort.TryParse(text.AsSpan(colon + 1), CultureInfo.InvariantCulture, out port) && port > 0))
             ? (host, hasPort ? port : null)
             : throw new NodeStartException(
-                $"--streams-advertise {text}: expected a host or host:port, for instance kafka.example.com:9092");
+                $"--streams-advertise {text}: expected a host or host:port, for example kafka.example.com:9092");
     }
 
-    /// <summary>The bytes a second at which partitions that move here are copied.</summary>
-    /// <exception cref="NodeStartException">It is wrong.</exception>
+    /// <summary>The rate limit for partitions that are reassigned to this broker.</summary>
+    /// <exception cref="NodeStartException">It is invalid.</exception>
     public static long MoveBytesPerSecond(ParseResult flags) =>
         ByteSizes.TryParse(flags.GetValue(MoveRate)!, out long bytes) && bytes > 0
             ? bytes
             : throw new NodeStartException(
-                $"--streams-move-rate {flags.GetValue(MoveRate)}: expected the bytes of a second, for instance 50MiB");
+                $"--streams-move-rate {flags.GetValue(MoveRate)}: expected bytes per second, for example 50MiB");
 
     /// <summary>The bytes per second at which the logs are verified.</summary>
-    /// <exception cref="NodeStartException">It is wrong.</exception>
+    /// <exception cref="NodeStartException">It is invalid.</exception>
     public static long ScrubBytesPerSecond(ParseResult flags) =>
         ByteSizes.TryParse(flags.GetValue(ScrubRate)!, out long bytes) && bytes >= 0
         ? bytes
-        : throw new NodeStartException($"--streams-scrub-rate {flags.GetValue(ScrubRate)}: expected bytes per second, for instance 16MiB");
+        : throw new NodeStartException($"--streams-scrub-rate {flags.GetValue(ScrubRate)}: expected bytes per second, for example 16MiB");
 
-    /// <summary>The time after which lost copies are replaced.</summary>
-    /// <exception cref="NodeStartException">It is wrong.</exception>
+    /// <summary>The time after which lost replicas are replaced.</summary>
+    /// <exception cref="NodeStartException">It is invalid.</exception>
     public static TimeSpan TimeToReplace(ParseResult flags)
     {
         string text = flags.GetValue(ReplaceAfter)!;
         try
         {
-            return GoDuration.Parse(text).ToTimeSpan() is { Ticks: > 0 } time ? time : throw new FormatException("it must be above zero");
+            return GoDuration.Parse(text).ToTimeSpan() is { Ticks: > 0 } time ? time : throw new FormatException("it must be positive");
         }
         catch (FormatException e)
         {
-            throw new NodeStartException($"--streams-replace-after {text}: {e.Message}; expected a time, for instance 10m");
+            throw new NodeStartException($"--streams-replace-after {text}: {e.Message}; expected a duration, for example 10m");
         }
     }
 

@@ -70,12 +70,12 @@ internal static class ConsoleFlags
     }
 
     private static string Origin(string url) => OtherConsoles.OriginOf(url)
-        ?? throw new NodeStartException($"{Url.Name} {url}: expected a URL without a path, for instance https://skep.example.com:8443");
+        ?? throw new NodeStartException($"{Url.Name} {url}: expected a URL without a path, for example https://skep.example.com:8443");
 
     private static OpenIdOptions? OpenId(ParseResult flags) => flags.GetValue(Issuer) is not { } issuer ? null
         : OpenIdOptions.IsSafe(issuer)
             ? new(issuer, flags.GetValue(Client)!, flags.GetValue(SecretFile) is { } file ? ReadSecret(file) : null, flags.GetValue(Claim)!)
-        : throw new NodeStartException($"{Issuer.Name} {issuer}: expected a URL with https, for instance https://login.example.com");
+        : throw new NodeStartException($"{Issuer.Name} {issuer}: expected an https URL, for example https://login.example.com");
 
     private static string ReadSecret(string file)
     {
@@ -87,7 +87,7 @@ internal static class ConsoleFlags
             string secret = new string(text, 0, length).Trim();
             return secret.Length > 0 && length <= MaxSecretLength && !secret.Any(char.IsControl)
                 ? secret
-                : throw new IOException($"expected the secret alone, in one line of at most {MaxSecretLength} characters");
+                : throw new IOException($"expected only the secret, on one line of at most {MaxSecretLength} characters");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

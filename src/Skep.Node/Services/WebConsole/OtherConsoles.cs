@@ -4,14 +4,12 @@ using Skep.Store.Members;
 
 namespace Skep.Node.Services.WebConsole;
 
-/// <summary>Finds the consoles of the other managers. Each node tells its URL in an engine label.</summary>
-/// <param name="store">Has the nodes.</param>
-/// <param name="members">Tells the managers.</param>
+/// <summary>Finds the consoles of the other managers. Each node publishes its URL in an engine label.</summary>
 internal sealed class OtherConsoles(ClusterStore store, Func<MembersView> members, TimeProvider time)
 {
     public const string Label = "skep.console";
 
-    // Finding them looks at all nodes, and any request may ask.
+    // Cached: finding them scans all nodes, and any request may need them.
     private static readonly TimeSpan Freshness = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -36,7 +34,7 @@ internal sealed class OtherConsoles(ClusterStore store, Func<MembersView> member
         }
     }
 
-    // Pages send their token to these URLs. So no worker may name one, and another machine's loopback is not this one's.
+    // Pages send their token to these URLs, so ignore those of workers, and loopback URLs of other machines.
     private static string[] Find(IStoreView view, MembersView managers) =>
     [
         .. from node in view.List<Docker.Swarmkit.V1.Node>()

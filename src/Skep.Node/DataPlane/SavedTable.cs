@@ -9,11 +9,10 @@ using Skep.V1;
 namespace Skep.Node.DataPlane;
 
 /// <summary>
-/// The table that was put in force last, kept so that a restarted data plane begins with it. It is written to two files in
-/// turn, so that one is whole whatever stops the machine. Both are opened while the process is still root's, since the user
-/// that it becomes need not reach the folder.
+/// Persists the active table for a restart. Writes alternate between two files, so that one is always intact after a crash. Both are opened
+/// as root, because the unprivileged user may have no access to the directory.
 /// </summary>
-internal sealed partial class KeptTable : IDisposable
+internal sealed partial class SavedTable : IDisposable
 {
     private static readonly JsonFormatter Formatter = new(
         new JsonFormatter.Settings(formatDefaultValues: false).WithPreserveProtoFieldNames(true).WithIndentation());
@@ -22,12 +21,12 @@ internal sealed partial class KeptTable : IDisposable
     private readonly ILogger _logger;
     private readonly FileStream?[] _files = new FileStream?[2];
 
-    // How often a table was written. Writes take turns: an even one went to the first file, an odd one to the second.
+    // The number of writes. Even ones go to the first file, odd ones to the second.
     private long _written;
 
-    /// <summary>Opens the folder, and makes it where it is missing.</summary>
-    /// <param name="logger">Told what goes wrong: a table that cannot be kept is in force all the same.</param>
-    public KeptTable(string directory, ILogger logger)
+    /// <summary>Opens the directory, and creates it if needed.</summary>
+    /// <param name="logger">Receives errors. A table that cannot be saved still applies.</param>
+    public SavedTable(string directory, ILogger logger)
     {
         (_directory, _logger) = (directory, logger);
         try
@@ -52,15 +51,13 @@ internal sealed partial class KeptTable : IDisposable
         }
     }
 
-    /// <summary>The table that was kept last; null where there is none.</summary>
+    /// <summary>The last saved table; null if there is none.</summary>
     public DataPlaneTable? Table { get; private set; }
 
-    /// <summary>The digest of the file that the data plane was last started with; empty where it was none.</summary>
+    /// <summary>The digest of the --table file at the last start; empty if there was none.</summary>
     public string FileDigest { get; set; } = "";
 
-    /// <summary>
-    /// Keeps the table that is in force when its turn comes, so that of two writers the later one leaves the newer table.
-    /// </summary>
+    /// <summary>Saves the table that is active when the write starts, so that the later of two writers saves the newer table.</summary>
     public void Save(Func<DataPlaneTable> inForce)
     {
         lock (_gate)
@@ -93,7 +90,7 @@ internal sealed partial class KeptTable : IDisposable
         }
     }
 
-    // A file that was being written when the machine stopped is passed over: the other one is whole.
+    // Skip a file torn by a crash: the other one is intact.
     private void Read(FileStream file)
     {
         using var reader = new StreamReader(file, leaveOpen: true);
@@ -117,12 +114,12 @@ internal sealed partial class KeptTable : IDisposable
     [LoggerMessage(
         EventId = 6102,
         Level = LogLevel.Warning,
-        Message = "The table in force is not kept for the next start: {Reason}. --state-dir names the folder, which is {Directory}")]
+        Message = "Failed to save the active table in {Directory} (--state-dir); it will be lost on restart: {Reason}")]
     private static partial void LogNotKept(ILogger logger, string directory, string reason);
 
     [LoggerMessage(
         EventId = 6103,
         Level = LogLevel.Warning,
-        Message = "The kept table {File} cannot be read; the one kept before it is used: {Reason}")]
+        Message = "Cannot read the saved table {File}; using the previous one: {Reason}")]
     private static partial void LogNotRead(ILogger logger, string file, string reason);
 }

@@ -7,10 +7,8 @@ using Skep.Node.StateFiles;
 
 namespace Swarmd.Install;
 
-/// <summary>
-/// The daemon on a machine without systemd, such as a container: a process with a log of its own, which nobody starts again.
-/// </summary>
-internal sealed class LooseDaemon(string stateDirectory) : DaemonService
+/// <summary>The daemon on a machine without systemd, such as a container: an unsupervised process with its own log file.</summary>
+internal sealed class UnsupervisedDaemon(string stateDirectory) : DaemonService
 {
     private const string LogFile = "/var/log/swarmd.log";
     private const int LastLines = 20;
@@ -20,13 +18,13 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     public override string Name =>
-        "swarmd (there is no systemd: start it yourself after a restart of the machine, with sudo swarmd install)";
+        "swarmd (no systemd: after a reboot, start it with sudo swarmd install)";
 
-    public override Task<bool> DefineAsync(string programs, CancellationToken ct) => Task.FromResult(false);
+    public override Task<bool> DefineAsync(string binaries, CancellationToken ct) => Task.FromResult(false);
 
     public override Task<bool> RunsAsync(CancellationToken ct) => Task.FromResult(DaemonProcess.Find(stateDirectory) is not null);
 
-    public override async Task StartAsync(string programs, CancellationToken ct)
+    public override async Task StartAsync(string binaries, CancellationToken ct)
     {
         await StopAsync(ct);
         string directory = Directory.CreateTempSubdirectory("swarmd-start-").FullName;
@@ -42,7 +40,7 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
                     "/bin/sh",
                     "-c",
                     $"exec \"$0\" --config {SettingsFile.FilePath} </dev/null >>{LogFile} 2>&1",
-                    $"{programs}/swarmd",
+                    $"{binaries}/swarmd",
                 ])
             {
                 WorkingDirectory = "/",
@@ -69,7 +67,7 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
             if (Stopwatch.GetElapsedTime(began) > StopWithin)
             {
                 throw new NodeStartException(
-                    $"swarmd (process {still}) has not ended within {StopWithin.TotalSeconds:0} s after SIGTERM; {LogFile} may say why");
+                    $"swarmd (process {still}) did not exit within {StopWithin.TotalSeconds:0} s after SIGTERM; {LogFile} may show why");
             }
             await Task.Delay(Pause, ct);
         }
@@ -98,18 +96,18 @@ internal sealed class LooseDaemon(string stateDirectory) : DaemonService
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            // It still runs, and does not serve.
+            // It is running, but not ready.
         }
         ct.ThrowIfCancellationRequested();
-        string said = string.Join('\n', Said(logBefore));
+        string output = string.Join('\n', LastLogLines(logBefore));
         throw new NodeStartException(
             daemon.HasExited
-                ? $"swarmd has ended. It said last:\n{said}"
-                : $"swarmd runs and does not serve yet after {StartWithin.TotalMinutes:0} minutes. It said last:\n{said}\nAll of "
-                    + $"it: {LogFile}");
+                ? $"swarmd exited. Its last log lines:\n{output}"
+                : $"swarmd is running but not ready after {StartWithin.TotalMinutes:0} minutes. Its last log lines:\n{output}\nFull "
+                    + $"log: {LogFile}");
     }
 
-    private static IEnumerable<string> Said(long from)
+    private static IEnumerable<string> LastLogLines(long from)
     {
         using FileStream log = new(LogFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         log.Position = Math.Min(from, log.Length);

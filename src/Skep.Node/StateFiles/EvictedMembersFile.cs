@@ -5,15 +5,15 @@ using Skep.Linux;
 namespace Skep.Node.StateFiles;
 
 /// <summary>
-/// The file <c>managers-given-up</c>: members of the group that this manager went on without, hexadecimal, one a line. It is there from
-/// before the log says so until the store says so too, whatever stops the machine in between.
+/// The file <c>managers-given-up</c>: the members that --force-new-cluster evicted, one hexadecimal ID per line. It is written before the
+/// log records the eviction and removed after the store does, so a crash in between loses nothing.
 /// </summary>
-internal static class GivenUpFile
+internal static class EvictedMembersFile
 {
     private const int MaxSizeBytes = 64 * 1024;
 
     /// <summary>The members; none where there is no file.</summary>
-    /// <exception cref="NodeStartException">The file is damaged.</exception>
+    /// <exception cref="NodeStartException">The file is corrupt.</exception>
     public static IReadOnlyList<ulong>? Read(StateDirectory state)
     {
         string path = PathIn(state);
@@ -28,13 +28,13 @@ internal static class GivenUpFile
             members.Add(ulong.TryParse(line, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out ulong id)
                 ? id
                 : throw new NodeStartException(
-                    $"{path} is damaged: expected members' ids in hexadecimal, one a line; start swarmd with --force-new-cluster again, "
+                    $"{path} is corrupt: expected one hexadecimal member ID per line; start swarmd with --force-new-cluster again, "
                     + "or remove the file and the nodes of the lost managers (swarmctl node rm --force)"));
         }
         return members;
     }
 
-    /// <summary>Notes members; those of an earlier, unfinished recovery stay.</summary>
+    /// <summary>Records members; those of an earlier, unfinished recovery stay.</summary>
     public static void Add(StateDirectory state, IEnumerable<ulong> members) =>
         WholeFile.Write(
             PathIn(state),

@@ -16,7 +16,7 @@ internal static class LogBench
         if (!File.Exists(swarmctl))
         {
             Console.WriteLine(
-                $"coreutils comparison: skipped, there is no swarmctl in {directory} (./run --build makes it; or set SKEP_BIN)");
+                $"coreutils comparison: skipped, there is no swarmctl in {directory} (run ./run --build, or set SKEP_BIN)");
             return;
         }
         string log = Path.Combine(Path.GetTempPath(), $"skep-sketches-{Environment.ProcessId}.log");

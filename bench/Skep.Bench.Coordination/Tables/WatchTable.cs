@@ -9,8 +9,8 @@ internal static class WatchTable
     {
         int count = rig.Options.Sessions;
         Console.WriteLine(
-            $"{count:N0} sessions on 3 servers, each with a watch on one node, which is written; {rig.Options.Rounds} rounds after one "
-            + $"that does not count; load {Machine.Load} at start");
+            $"{count:N0} sessions on 3 servers, each with a watch on one node, which is written; {rig.Options.Rounds} rounds "
+            + $"after a warm-up; load {Machine.Load} at start");
         await using Contenders contenders = await rig.StartAsync(3);
         var clients = new List<LoadClient>();
         try

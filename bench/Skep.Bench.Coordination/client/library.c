@@ -107,7 +107,7 @@ static void wait_connected(zhandle_t *handle, const char *hosts)
     int64_t patience = now_ns() + 30000000000;
     while (zoo_state(handle) != ZOO_CONNECTED_STATE) {
         if (now_ns() > patience) {
-            die("waited 30 s in vain for a session with %s", hosts);
+            die("timed out after 30 s waiting for a session with %s", hosts);
         }
         usleep(1000);
     }
@@ -117,7 +117,7 @@ static void make(zhandle_t *handle, const char *path)
 {
     int result = zoo_create(handle, path, data, DATA_BYTES, &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0);
     if (result != ZOK && result != ZNODEEXISTS) {
-        die("%s cannot be made: %s", path, zerror(result));
+        die("%s cannot be created: %s", path, zerror(result));
     }
 }
 

@@ -136,7 +136,7 @@ static void serve_until(const char *phase, const int *number, int wanted)
             die("%d sessions were lost while %s", lost, phase);
         }
         if (now_ns() > patience) {
-            die("waited 120 s in vain while %s: %d of %d", phase, *number, wanted);
+            die("timed out after 120 s waiting while %s: %d of %d", phase, *number, wanted);
         }
     }
 }
@@ -150,7 +150,7 @@ static int open_writer(const struct options *o)
     make_create(&f, 1, WATCHED, PERSISTENT);
     int error = fd < 0 ? 0 : ask_once(fd, &f, reply, sizeof reply);
     if (fd < 0 || (error && error != NODE_EXISTS)) {
-        die("%s does not take %s", o->servers[0], WATCHED);
+        die("%s rejected %s", o->servers[0], WATCHED);
     }
     return fd;
 }

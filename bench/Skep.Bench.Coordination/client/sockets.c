@@ -136,7 +136,7 @@ static void prepare(int aside)
         make_create(&f, 1, i == -2 ? "/bench" : i == -1 ? QUEUE : path, PERSISTENT);
         int error = ask_once(aside, &f, reply, sizeof reply);
         if (error && error != NODE_EXISTS) {
-            die("the nodes cannot be made: %d", error);
+            die("the nodes cannot be created: %d", error);
         }
         if (i >= 0) {
             make_get(&templates[0][i], 1, path, 0);

@@ -59,8 +59,10 @@ internal static class ArgumentNormalizer
             }
             else
             {
+                // The parser reads "--tty false" as one flag.
+                bool isValue = words.EndsWithSwitch && bool.TryParse(word, out _);
                 words.Add(word);
-                if (TakesCommandLine(command))
+                if (TakesCommandLine(command) && !isValue)
                 {
                     // What follows the task or image is another program's command line, whatever it begins with.
                     words.Add("--");
@@ -87,6 +89,7 @@ internal static class ArgumentNormalizer
     }
 
     private static bool TakesCommandLine(Command command) => command.Name == Tasks.ExecCommand.Name
+        || (command.Name == "create" && command.Parents.Any(static p => p.Name == "service"))
         || (command.Name == Gui.RunCommand.Name && command.Parents.Any(static p => p.Name == Gui.GuiCommands.Name));
 
     // -aq is -a -q, and -s/run/x is -s /run/x.

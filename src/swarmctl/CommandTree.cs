@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.Reflection;
 using Skep.CommandLine;
+using Skep.Specs.Flags;
 using Swarmctl.Clusters;
 using Swarmctl.Connection;
 using Swarmctl.Coordination;
@@ -131,7 +132,7 @@ internal static class CommandTree
             }
             return await parsed.InvokeAsync(around);
         }
-        catch (UserException e)
+        catch (Exception e) when (e is UserException or FlagException)
         {
             around.Error.WriteLine("Error: " + e.Message);
             return CommandFactory.FailureExitCode;

@@ -13,7 +13,7 @@ internal static class HelpDetails
     {
         foreach (Command command in Find(root, "service").Subcommands.Where(c => c.Name is "create" or "update"))
         {
-            foreach (IGrouping<string, Option> group in command.Options.ToLookup(ServiceFlags.TitleOf).Where(g => g.Key != ""))
+            foreach (IGrouping<string, Option> group in command.Options.ToLookup(ServiceOptions.TitleOf).Where(g => g.Key != ""))
             {
                 command.FlagGroup(group.Key, group);
             }

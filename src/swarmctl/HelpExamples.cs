@@ -45,7 +45,7 @@ internal static class HelpExamples
         ["service"] = ["swarmctl service create --name web --image nginx", "swarmctl service ps web", "swarmctl service rm web"],
         ["service create"] =
         [
-            "swarmctl service create --name web --image nginx --replicas 3 --publish 8080:80",
+            "swarmctl service create --name web --replicas 3 --publish 8080:80 nginx",
             "swarmctl service create --name db --image postgres --secret db-password \\",
             "  --mount type=volume,source=db,target=/var/lib/postgresql",
             "# A process on the host instead of a container",

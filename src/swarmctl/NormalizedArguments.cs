@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Skep.Specs.Notations;
+using Swarmctl.Flags;
 
 namespace Swarmctl;
 
@@ -12,6 +14,9 @@ internal sealed class NormalizedArguments
 
     public static bool TakesValue(Option option) => option.ValueType != typeof(bool) && option.Arity.MaximumNumberOfValues > 0;
 
+    /// <summary>Whether the last argument is a boolean flag without a value.</summary>
+    public bool EndsWithSwitch => _words is [.., [['-', '-', _, ..] last]] && !last.Contains('=');
+
     public void Add(string word) => _words.Add([word]);
 
     /// <summary>Adds a flag with the value after <c>=</c>; without one, a flag that needs a value takes the next argument.</summary>
@@ -23,7 +28,7 @@ internal sealed class NormalizedArguments
         }
         else if (value is not null)
         {
-            value = Truth(option, value);
+            value = Settings.Parse(value, option.Name, Scalars.ParseBoolean) ? "true" : "false";
         }
         if (option.Arity.MaximumNumberOfValues <= 1)
         {
@@ -39,11 +44,4 @@ internal sealed class NormalizedArguments
     }
 
     public string[] ToArray() => [.. _words.SelectMany(w => w)];
-
-    private static string Truth(Option option, string value) => value.ToUpperInvariant() switch
-    {
-        "1" or "T" or "TRUE" => "true",
-        "0" or "F" or "FALSE" => "false",
-        _ => throw new UserException($"invalid argument \"{value}\" for {option.Name}: expected true or false"),
-    };
 }

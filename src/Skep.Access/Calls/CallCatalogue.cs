@@ -70,6 +70,7 @@ public static class CallCatalogue
                 static r => r.Fixes, static (_, fix) => fix.UpdateNode is null))),
             ("ClusterStatus", Read(Everywhere(View)))),
         .. Own(nameof(Plans), static () => Plans.Descriptor, ("Plan", AtLeader(Checked<PlanRequest>(Reach, ServiceChecks.Plan)))),
+        .. Own(nameof(SpecEditor), static () => SpecEditor.Descriptor, ("Translate", Local with { Users = Somewhere(View) })),
         .. SwarmKit(
             nameof(Logs), static () => Logs.Descriptor,
             ("SubscribeLogs", AtLeader(Checked<SubscribeLogsRequest>(View.Name, RequestChecks.Logs)))),

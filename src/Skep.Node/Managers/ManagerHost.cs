@@ -248,6 +248,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<ExpiredCertificateService>();
         routes.MapGrpcService<ControlService>();
         routes.MapGrpcService<Skep.Manager.Why.WhyExplainer>();
+        routes.MapGrpcService<SpecEditorService>();
         routes.MapGrpcService<Skep.Manager.Shares.SharesService>();
         routes.MapGrpcService<Skep.Manager.Volumes.VolumesService>();
         routes.MapGrpcService<Skep.Manager.Listing.ListsService>();

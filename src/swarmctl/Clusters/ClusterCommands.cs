@@ -3,6 +3,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Specs.Flags;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Output;
@@ -22,14 +23,14 @@ internal static class ClusterCommands
     private static readonly Option<string> CertExpiry = CommonFlags.Text(
         "--certexpiry", "Duration node certificates will be valid for (default 2160h0m0s)", "duration");
     private static readonly ListFlags ExternalCa = new(
-        CommonFlags.List("--external-ca", "Specifications of one or more certificate signing endpoints", "external-ca"),
+        Flag.List("--external-ca", "Specifications of one or more certificate signing endpoints", "external-ca"),
         "--external-ca",
         "a certificate signing endpoint",
         "URL");
     private static readonly Option<string> HeartbeatPeriod = CommonFlags.Text(
         "--heartbeatperiod", "Period when heartbeat is expected to receive from agent", "duration");
-    private static readonly Option<string> LogDriver = CommonFlags.Text("--log-driver", "Set default log driver for cluster");
-    private static readonly Option<string[]> LogOpt = CommonFlags.List("--log-opt", "Set options for default log driver");
+    private static readonly Flag LogDriver = Flag.Text("--log-driver", "Set default log driver for cluster");
+    private static readonly Flag LogOpt = Flag.List("--log-opt", "Set options for default log driver");
     private static readonly Option<string> RotateJoinToken = CommonFlags.Text(
         "--rotate-join-token", "Rotate join token for worker or manager");
     private static readonly Option<bool> RotateUnlockKey = new("--rotate-unlock-key") { Description = "Rotate manager unlock key" };
@@ -54,11 +55,9 @@ internal static class ClusterCommands
                 Words,
                 Autolock,
                 CertExpiry,
-                ExternalCa.All,
-                .. ExternalCa.Single,
+                .. SpecOptions.Of([ExternalCa.All, .. ExternalCa.PerEntry]),
                 HeartbeatPeriod,
-                LogDriver,
-                LogOpt,
+                .. SpecOptions.Of(LogDriver, LogOpt),
                 RotateJoinToken,
                 RotateUnlockKey,
                 Silence,
@@ -157,12 +156,13 @@ internal static class ClusterCommands
         {
             (spec.CaConfig ??= new()).NodeCertExpiry = CommonFlags.Duration(s, CertExpiry);
         }
-        if (ExternalCa.Single.Append(ExternalCa.All).Any(s.Has))
+        GivenFlags flags = s.ReadFlags();
+        if (ExternalCa.PerEntry.Append(ExternalCa.All).Any(flags.Has))
         {
             ExternalCa.Merge(
-                s,
+                flags,
                 (spec.CaConfig ??= new()).ExternalCas,
-                flag => ExternalCaFlag.Parse(s.Given(flag).Where(v => v.Length > 0)),
+                flag => ExternalCaFlag.Parse(flags.Given(flag).Where(v => v.Length > 0)),
                 ca => ca.Url);
         }
         if (s.Has(TaskHistory))
@@ -181,9 +181,9 @@ internal static class ClusterCommands
         {
             (spec.EncryptionConfig ??= new()).AutoLockManagers = s.Flags.GetValue(Autolock);
         }
-        if (s.Has(LogDriver) || s.Has(LogOpt))
+        if (flags.Has(LogDriver) || flags.Has(LogOpt))
         {
-            (spec.TaskDefaults ??= new()).LogDriver = CommonFlags.LogDriver(s, LogDriver, LogOpt, spec.TaskDefaults.LogDriver);
+            (spec.TaskDefaults ??= new()).LogDriver = LogDriverFlags.Merge(flags, LogDriver, LogOpt, spec.TaskDefaults.LogDriver);
         }
     }
 }

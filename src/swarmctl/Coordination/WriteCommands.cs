@@ -5,6 +5,7 @@ using Skep.Api;
 using Skep.Coordination.Client;
 using Skep.Coordination.Migration;
 using Skep.Jute;
+using Skep.Specs.Notations;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 
@@ -105,7 +106,8 @@ internal static class WriteCommands
             (_, _, null) => CreateMode.Persistent,
             _ => CreateMode.PersistentWithTtl,
         };
-        Acl[] acl = [.. (run.Flags.GetValue(AclFlag) ?? []).SelectMany(given => CsvLine.Split(given, AclFlag.Name)).Select(AclText.Parse)];
+        Acl[] acl = [.. (run.Flags.GetValue(AclFlag) ?? [])
+            .SelectMany(given => Settings.Parse(given, AclFlag.Name, CsvLine.Split)).Select(AclText.Parse)];
         byte[] data = words.Length == 2 ? await DataAsync(run, words[1], ct) : [];
         await using CoordinationClient client = await run.ConnectAsync(ct);
         if (run.Flags.GetValue(Parents))

@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.V1;
 using Swarmctl.Output;
 
@@ -19,7 +20,7 @@ internal static class StatsText
             {
                 table.Line(
                     $"{about}\t{At(b.Address, b.Port)}\t{b.State.ToString().ToUpperInvariant()}\t{b.Weight}\t{b.Packets:N0}\t"
-                    + $"{HumanSize.Of(b.Bytes)}\t{b.Flows:N0}\t{b.Why}");
+                    + $"{ByteSizes.Format((long)b.Bytes)}\t{b.Flows:N0}\t{b.Why}");
                 about = "\t\t\t";
             }
             if (s.Backends.Count == 0)

@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.V1;
 using Swarmctl.Output;
 
@@ -24,8 +25,8 @@ internal static class TopText
     public static string Summary(TopTalkers top, bool byBytes)
     {
         double seconds = Math.Max(top.Window.ToTimeSpan().TotalSeconds, 0.001);
-        return $"{top.Packets:N0} packets, {HumanSize.Of(top.Bytes)} from clients in {seconds:0} s: {top.Packets / seconds:N0} packets "
-            + $"and {HumanSize.Of(top.Bytes / seconds)} per second. "
+        return $"{top.Packets:N0} packets, {Amount(top.Bytes, bytes: true)} from clients in {seconds:0} s: "
+            + $"{top.Packets / seconds:N0} packets and {Amount(top.Bytes / seconds, bytes: true)} per second. "
             + $"No other client sent more than {Amount(byBytes ? top.OthersBytesAtMost : top.OthersPacketsAtMost, byBytes)}."
             + (top.SampledPackets == 0
                 ? ""
@@ -33,7 +34,7 @@ internal static class TopText
                 + "one in eight: the numbers are accurate for all but 3 of 1,000 clients.");
     }
 
-    private static string Amount(double amount, bool bytes) => bytes ? HumanSize.Of(amount) : $"{amount:N0}";
+    private static string Amount(double amount, bool bytes) => bytes ? ByteSizes.Format((long)amount) : $"{amount:N0}";
 
     private static string LowerBound(TopTalker t, bool bytes) => t.AtLeast == t.AtMost ? "" : $" (at least {Amount(t.AtLeast, bytes)})";
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Skep.Specs.Notations;
 using Swarmctl.Connection;
 
 namespace Swarmctl.Flags;
@@ -7,10 +8,6 @@ namespace Swarmctl.Flags;
 internal static class Choice
 {
     /// <exception cref="UserException">The value is not one of the words.</exception>
-    public static string Of(Session s, Option<string> option, params string[] words)
-    {
-        string given = s.Flags.GetValue(option) ?? "";
-        return words.FirstOrDefault(w => w.Equals(given, StringComparison.OrdinalIgnoreCase))
-            ?? throw new UserException($"invalid argument \"{given}\" for {option.Name}: expected {string.Join(" or ", words)}");
-    }
+    public static string Of(Session s, Option<string> option, params string[] words) =>
+        s.Parse(option, text => Scalars.ParseChoice(text, words));
 }

@@ -1,9 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
-using System.Numerics;
-using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs.Notations;
 using Swarmctl.Connection;
 using Duration = Google.Protobuf.WellKnownTypes.Duration;
 
@@ -22,15 +19,6 @@ internal static class CommonFlags
     public static Option<string[]> List(string name, string description, string help = "strings") =>
         new(name) { Description = description, HelpName = help, Arity = ArgumentArity.OneOrMore };
 
-    /// <summary>A flag with one text as its value that may be given several times; <see cref="Given"/> returns all values.</summary>
-    public static Option<string> Joined(string name, string description) => new(name)
-    {
-        Description = description,
-        HelpName = "string",
-        Arity = ArgumentArity.OneOrMore,
-        CustomParser = result => string.Join('\n', result.Tokens.Select(t => t.Value)),
-    };
-
     /// <summary>The labels of a new object.</summary>
     public static Option<string[]> NewLabel() => List("--label", "Label (key=value)").Alias("-l");
 
@@ -45,84 +33,39 @@ internal static class CommonFlags
     {
         Description = description,
         HelpName = "uint",
-        CustomParser = result => Number<ulong>(result, name, "a whole number that is not negative"),
+        CustomParser = result => Number(result, name, Scalars.ParseCount),
     };
 
     public static Option<long> Integer(string name, string description) => new(name)
     {
         Description = description,
         HelpName = "int",
-        CustomParser = result => Number<long>(result, name, "a whole number"),
+        CustomParser = result => Number(result, name, Scalars.ParseInteger),
     };
 
-    /// <summary>All values that the user gave for a flag.</summary>
-    public static IEnumerable<string> Given(this Session s, Option flag) => flag is Option<string[]> list
-        ? s.Flags.GetValue(list) ?? []
-        : s.Flags.GetValue((Option<string>)flag)?.Split('\n') ?? [];
+    /// <summary>The values of a list flag. Each occurrence may contain several, separated by commas and quoted as in CSV.</summary>
+    public static List<string> Values(this Session s, Option<string[]> flag) =>
+        [.. (s.Flags.GetValue(flag) ?? []).SelectMany(given => Settings.Parse(given, flag.Name, CsvLine.Split))];
 
-    /// <summary>The values of a list flag. Each occurrence may hold several, separated by commas and quoted as in CSV.</summary>
-    public static List<string> Values(this Session s, Option flag) =>
-        [.. s.Given(flag).SelectMany(given => CsvLine.Split(given, flag.Name))];
-
-    /// <summary>The values of a list flag whose entries are <c>name=value</c>.</summary>
-    public static List<string> Pairs(this Session s, Option flag, bool loneNames = false) =>
-        [.. s.Given(flag).SelectMany(given => PairList.Split(given, flag.Name, loneNames))];
-
-    /// <summary>The names with their values; spaces around both are removed.</summary>
-    public static Dictionary<string, string> Labels(this Session s, Option option)
-    {
-        var labels = new Dictionary<string, string>();
-        foreach (string label in s.Pairs(option))
-        {
-            string[] parts = label.Split('=', 2, StringSplitOptions.TrimEntries);
-            labels[parts[0]] = parts.Length == 2
-                ? parts[1]
-                : throw new UserException($"invalid argument \"{label}\" for {option.Name}: expected key=value");
-        }
-        return labels;
-    }
-
-    private static T Number<T>(ArgumentResult result, string name, string expected)
-        where T : struct, IBinaryInteger<T>
-    {
-        string text = result.Tokens[^1].Value;
-        if (!T.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out T value))
-        {
-            result.AddError($"invalid argument \"{text}\" for {name}: expected {expected}");
-        }
-        return value;
-    }
+    /// <summary>The <c>key=value</c> pairs of a list flag.</summary>
+    public static Dictionary<string, string> Labels(this Session s, Option<string[]> flag) => (s.Flags.GetValue(flag) ?? [])
+        .SelectMany(given => Settings.Parse(given, flag.Name, PairList.ParseLabels))
+        .GroupBy(label => label.Key).ToDictionary(same => same.Key, same => same.Last().Value);
 
     /// <exception cref="UserException">The flag's value is not a duration.</exception>
-    public static Duration Duration(Session s, Option<string> option) =>
-        Settings.ParseDuration(s.Flags.GetValue(option) ?? "", option.Name);
+    public static Duration Duration(Session s, Option<string> option) => s.Parse(option, Scalars.ParseDuration);
 
-    /// <summary>
-    /// The log driver after the flags are applied to the current one. An empty name removes the driver; options without a name replace only
-    /// the options.
-    /// </summary>
-    public static Driver? LogDriver(Session s, Option<string> driver, Option<string[]> options, Driver? present)
+    private static T Number<T>(ArgumentResult result, string name, Func<string, T> parse)
+        where T : struct
     {
-        if (!s.Has(driver) && !s.Has(options))
+        try
         {
-            return present;
+            return parse(result.Tokens[^1].Value);
         }
-        var wanted = new Driver { Name = s.Text(driver, present?.Name ?? "") };
-        foreach (string option in s.Pairs(options, loneNames: true))
+        catch (NotationException e)
         {
-            string[] parts = option.Split('=', 2);
-            wanted.Options[parts[0]] = parts.Length == 2 ? parts[1] : "";
+            result.AddError(e.MessageFor(name));
+            return default;
         }
-        string[] dropped = [.. (present?.Options ?? []).Where(o => !wanted.Options.ContainsKey(o.Key)).Select(o => o.Key)];
-        if (dropped.Length > 0)
-        {
-            string flag = s.Has(options) ? options.Name : driver.Name;
-            s.Around.Warn(
-                $"{flag} replaces all options of the log driver, which drops {string.Join(", ", dropped)}; to keep them, give them "
-                + $"again with {options.Name}");
-        }
-        return wanted.Name.Length > 0 ? wanted
-            : wanted.Options.Count == 0 ? null
-            : throw new UserException($"{options.Name} needs {driver.Name}: name the log driver that the options are for");
     }
 }

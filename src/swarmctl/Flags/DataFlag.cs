@@ -36,7 +36,7 @@ internal static class DataFlag
             bytes.Write(buffer, 0, n);
             if (bytes.Length > MaxBytes)
             {
-                throw new UserException($"the data is larger than {MaxBytes} bytes, more than any secret or config may have");
+                throw new UserException($"the data exceeds {MaxBytes} bytes, more than the limit for secrets and configs");
             }
         }
         return bytes.ToArray();

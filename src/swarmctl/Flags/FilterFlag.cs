@@ -13,7 +13,7 @@ internal sealed class FilterFlag : Option<string[]>
         : base("--filter", "-f")
     {
         _keys = keys;
-        Description = $"Show only objects that match key=value (keys: {string.Join(", ", keys)}; id and name may be the beginning)";
+        Description = $"Show only objects that match key=value (keys: {string.Join(", ", keys)}; id and name match by prefix)";
         HelpName = "strings";
         Arity = ArgumentArity.OneOrMore;
     }

@@ -9,14 +9,14 @@ namespace Swarmctl.Flags;
 /// </summary>
 internal sealed class Filters(params (string Key, string Value)[] given)
 {
-    /// <summary>Whether an object has the id, the name and the labels that the filters ask for.</summary>
+    /// <summary>Whether an object has the id, the name and the labels that the filters require.</summary>
     public bool Match(string id, Annotations? annotations) => Match(id, annotations?.Name) && Labels("label", annotations?.Labels);
 
-    /// <summary>Whether an object's id and name begin with what the filters ask for.</summary>
+    /// <summary>Whether an object's id and name start with the given prefixes.</summary>
     public bool Match(string id, string? name) =>
         AnyOf("id", id.StartsWith) && AnyOf("name", (name ?? "").StartsWith);
 
-    /// <summary>Whether an object has all the labels that the filters ask for, each as <c>key</c> or <c>key=value</c>.</summary>
+    /// <summary>Whether an object has all the labels that the filters require, each as <c>key</c> or <c>key=value</c>.</summary>
     public bool Labels(string key, IDictionary<string, string>? labels) => Of(key).Select(l => l.Split('=', 2))
         .All(l => labels is not null && labels.TryGetValue(l[0], out string? value) && (l.Length == 1 || l[1] == value));
 

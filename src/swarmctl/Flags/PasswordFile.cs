@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Swarmctl.Flags;
 
-/// <summary>Reads a password from a file, as people save it.</summary>
+/// <summary>Reads a password from a file, ignoring a trailing newline.</summary>
 internal static class PasswordFile
 {
     private const int MaxBytes = 64 * 1024;

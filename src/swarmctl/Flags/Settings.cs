@@ -1,35 +1,29 @@
 using System.CommandLine;
-using Skep.Api;
+using Skep.Specs.Notations;
 using Swarmctl.Connection;
-using Duration = Google.Protobuf.WellKnownTypes.Duration;
 
 namespace Swarmctl.Flags;
 
-/// <summary>
-/// Reads settings from flags. Each method returns the flag's value, or the current value if the user did not give the flag.
-/// </summary>
+/// <summary>Reads the values of flags.</summary>
 internal static class Settings
 {
+    /// <summary>The flag's value, or <paramref name="present"/> if the flag was not given.</summary>
     public static string Text(this Session s, Option<string> flag, string present) => s.Has(flag) ? s.Flags.GetValue(flag) ?? "" : present;
 
-    public static bool Switch(this Session s, Option<bool> flag, bool present) => s.Has(flag) ? s.Flags.GetValue(flag) : present;
+    /// <summary>Parses the flag's value, which is empty if the flag was not given.</summary>
+    public static T Parse<T>(this Session s, Option<string> flag, Func<string, T> parse) =>
+        Parse(s.Flags.GetValue(flag) ?? "", flag.Name, parse);
 
-    public static T Number<T>(this Session s, Option<T> flag, T present)
-        where T : struct => s.Has(flag) ? s.Flags.GetValue(flag) : present;
-
-    /// <summary>A duration; an empty value removes the setting, so that its default applies.</summary>
-    /// <exception cref="UserException">The flag's value is not a duration.</exception>
-    public static Duration? Time(this Session s, Option<string> flag, Duration? present)
+    /// <exception cref="UserException">The text does not follow the notation.</exception>
+    public static T Parse<T>(string text, string flag, Func<string, T> parse)
     {
-        if (!s.Has(flag))
+        try
         {
-            return present;
+            return parse(text);
         }
-        return s.Flags.GetValue(flag) is { Length: > 0 } text ? ParseDuration(text, flag.Name) : null;
+        catch (NotationException e)
+        {
+            throw new UserException(e.MessageFor(flag));
+        }
     }
-
-    /// <exception cref="UserException">The text is not a duration.</exception>
-    public static Duration ParseDuration(string text, string flag) => GoDuration.TryParse(text, out Duration? value)
-        ? value
-        : throw new UserException($"invalid argument \"{text}\" for {flag}: expected a duration such as 10s, 1m30s or 2h");
 }

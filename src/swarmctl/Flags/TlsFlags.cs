@@ -10,13 +10,13 @@ internal static class TlsFlags
 {
     private static readonly Option<bool> Tls = new("--tls") { Description = "Connect over TLS" };
     private static readonly Option<string> TlsCa = CommonFlags.Text(
-        "--tls-ca", "PEM file with the root certificates to check the server's certificate against (default: the system's)");
+        "--tls-ca", "PEM file with the CA certificates that verify the server (default: the system's)");
     private static readonly Option<string> TlsCert = CommonFlags.Text(
         "--tls-cert", "PEM file with the client certificate to send to the server");
     private static readonly Option<string> TlsKey = CommonFlags.Text("--tls-key", "PEM file with the client certificate's private key");
     private static readonly Option<string> TlsServerName = CommonFlags.Text(
         "--tls-server-name",
-        "Name that the server's certificate must have (default: the host's; certificates of swarmd have swarm-manager)");
+        "Name to verify in the server's certificate (default: the hostname; swarmd's certificates use swarm-manager)");
 
     public static Symbol[] All => [Tls, TlsCa, TlsCert, TlsKey, TlsServerName];
 
@@ -43,7 +43,7 @@ internal static class TlsFlags
         }
         if (cert is null != key is null)
         {
-            throw new UserException("--tls-cert and --tls-key need each other: give both or neither");
+            throw new UserException("--tls-cert and --tls-key must be used together");
         }
         var tls = new SslClientAuthenticationOptions { TargetHost = name };
         if (cert is not null)

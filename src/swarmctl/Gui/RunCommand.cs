@@ -4,12 +4,13 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Flags;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Services;
 using Swarmctl.Tasks;
-using F = Swarmctl.Services.ServiceFlags;
+using F = Skep.Specs.Flags.ServiceFlags;
 
 namespace Swarmctl.Gui;
 
@@ -38,9 +39,10 @@ internal static partial class RunCommand
         "Run a GUI application in the cluster and show it on this display. With --runtime process it needs no image",
         RunAsync,
         [
-            Words, Browser, .. ScreenFlags.All, F.Runtime, F.Name, F.Env.All, F.EnvFile, F.User, F.Dir, F.Mount.All, F.Bind, F.Volume,
-            F.Tmpfs,
-            F.Constraint.All, F.Network.All, F.CpuLimit, F.MemoryLimit, F.Secret, F.Config, F.WithRegistryAuth,
+            Words, Browser, .. ScreenFlags.All,
+            .. SpecOptions.Of(
+                F.Runtime, F.Name, F.Env.All, F.EnvFile, F.User, F.Dir, F.Mount.All, F.Bind, F.Volume, F.Tmpfs, F.Constraint.All,
+                F.Network.All, F.CpuLimit, F.MemoryLimit, F.Secret, F.Config, F.WithRegistryAuth),
         ]);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
@@ -72,18 +74,10 @@ internal static partial class RunCommand
     private static async Task<ServiceSpec> SpecAsync(Session s, string[] words, CancellationToken ct)
     {
         var spec = new ServiceSpec { Task = new() { Restart = new() { Condition = RestartPolicy.Types.RestartCondition.None } } };
-        await SpecMerge.MergeAsync(s, spec, ct);
-        if (ProcessRuntime.TryUnpack(spec.Task) is { } process)
-        {
-            process.Command.AddRange(words);
-            spec.Task.Generic = ProcessRuntime.Pack(process);
-        }
-        else
-        {
-            spec.Task.Container.Image = words[0];
-            spec.Task.Container.Args.AddRange(words[1..]);
-        }
-        if (!s.Has(F.Name))
+        GivenFlags flags = s.ReadFlags();
+        SpecBuilder.AddPositional(flags, words);
+        await SpecMerge.MergeAsync(s, flags, spec, ct);
+        if (!flags.Has(F.Name))
         {
             string program = NoNamePart().Replace(Path.GetFileName(words[0]).Split(':', '@')[0].ToLowerInvariant(), "-").Trim('-');
             spec.Annotations.Name = $"gui-{program[..Math.Min(program.Length, MaxNameLength)]}-{Ids.New()[^6..]}";

@@ -3,6 +3,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Specs.Flags;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -24,7 +25,7 @@ internal static class NodeCommands
     private static readonly FilterFlag Filter = new("id", "label", "membership", "name", "node.label", "role");
     private static readonly FilterFlag TaskFilter = new("desired-state", "id", "label", "name", "service");
     private static readonly Option<bool> Force = new("--force", "-f") { Description = "Force the removal of a node" };
-    private static readonly ListFlags Label = new(CommonFlags.List("--label", "node label (key=value)"), "--label", "a node label", "key");
+    private static readonly ListFlags Label = new(Flag.List("--label", "node label (key=value)"), "--label", "a node label", "key");
 
     public static Command All() => CommandFactory.Group(
         "node", "Node management",
@@ -47,7 +48,8 @@ internal static class NodeCommands
             "ps", "List the tasks of nodes (without arguments: of this node)", ListTasksAsync, Words, TaskFilter, TaskHistory.Quiet),
         RemoveCommand.Make("Remove a node", Words, "node ID missing", RemoveAsync, Force),
         CommandFactory.Make(
-            "update", "Update a node", (s, ct) => ChangeAsync(s, n => Relabel(s, n), ct), [Words, Label.All, .. Label.Single]));
+            "update", "Update a node", (s, ct) => ChangeAsync(s, n => Relabel(s, n), ct),
+            [Words, .. SpecOptions.Of([Label.All, .. Label.PerEntry])]));
 
     private static async Task ListAsync(Session s, CancellationToken ct)
     {
@@ -172,7 +174,7 @@ internal static class NodeCommands
                 change(spec);
                 if (spec.Equals(node.Spec))
                 {
-                    return Label.Single.Any(s.Has)
+                    return Label.PerEntry.Any(s.ReadFlags().Has)
                         ? node
                         : throw new UserException(AlreadySet);
                 }
@@ -189,7 +191,7 @@ internal static class NodeCommands
     private static void Relabel(Session s, NodeSpec spec)
     {
         spec.Annotations ??= new();
-        Label.Merge(s, spec.Annotations.Labels);
+        Label.Merge(s.ReadFlags(), spec.Annotations.Labels);
     }
 
     private static async Task<string> RemoveAsync(Session s, string name, CancellationToken ct)

@@ -8,9 +8,9 @@ using Skep.Kafka.Client;
 using Skep.Pipelines.Definition;
 using Skep.Pipelines.Running;
 using Skep.Specs;
+using Skep.Specs.Flags;
 using Skep.V1;
 using Swarmctl.Connection;
-using Swarmctl.Services;
 using Swarmctl.Streams;
 using Swarmctl.Tasks;
 
@@ -176,7 +176,7 @@ internal static class CreateCommand
             placement.Constraints.Add($"engine.labels.{SkepMark.EngineLabel}!=0.2.0");
         }
         await PipelineConnection.ConfigureTasksAsync(s, streams, definition.Name, definition.Group, process, placement, ct);
-        RestartPolicy restart = SpecMerge.NewRestartPolicy();
+        RestartPolicy restart = SpecBuilder.NewRestartPolicy();
         restart.Delay = Duration.FromTimeSpan(TimeSpan.FromSeconds(1));
         return new ServiceSpec
         {

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Specs.Flags;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Why;

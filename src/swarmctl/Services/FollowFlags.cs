@@ -18,12 +18,12 @@ internal static class FollowFlags
     /// <summary>The flag <c>--detach</c> of a command that can wait for something.</summary>
     public static Option<bool> DetachUntil(string what) => new("--detach")
     {
-        Description = $"return at once (the default); with --detach=false the command waits until {what}",
+        Description = $"return immediately (the default); --detach=false waits until {what}",
         DefaultValueFactory = _ => true,
     };
 
     /// <summary>
-    /// How long to wait; null to return at once. Call this before changing anything, so that a wrong flag changes nothing.
+    /// How long to wait; null to return immediately. Call this before changing anything, so that an invalid flag changes nothing.
     /// </summary>
     /// <exception cref="UserException">The time is not a duration, or is given without --detach=false.</exception>
     public static TimeSpan? Read(Session s, Option<bool>? detach = null)
@@ -35,7 +35,7 @@ internal static class FollowFlags
         }
         if (!waits)
         {
-            throw new UserException("--timeout needs --detach=false: a command that returns at once waits for nothing");
+            throw new UserException("--timeout requires --detach=false: without it, the command does not wait");
         }
         double milliseconds = GoDuration.ToNanoseconds(CommonFlags.Duration(s, Timeout)) / 1e6;
         return milliseconds is > 0 and <= int.MaxValue

@@ -37,7 +37,7 @@ internal static class HistoryCommand
         s.Output.Write(table);
         if (history.Rows is not [.., { Kind: HistoryRow.Types.Kind.ServiceCreated }])
         {
-            s.Output.WriteLine("The manager keeps no earlier changes.");
+            s.Output.WriteLine("Earlier changes are not retained.");
         }
     }
 
@@ -51,7 +51,7 @@ internal static class HistoryCommand
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
-            throw new UserException("the leader keeps no history: it is Docker's, or an earlier release of Skep; try swarmctl service ps");
+            throw new UserException("the leader keeps no history: it runs Docker or an earlier release of Skep; try swarmctl service ps");
         }
     }
 

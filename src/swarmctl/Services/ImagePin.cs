@@ -1,21 +1,21 @@
 using Docker.Swarmkit.V1;
 using Skep.Specs;
+using Skep.Specs.Flags;
 using Swarmctl.Connection;
-using Swarmctl.Flags;
 using Swarmctl.Registries;
 using Swarmctl.Sketches;
 
 namespace Swarmctl.Services;
 
 /// <summary>Pins the tag of <c>--image</c> to its digest, so that all tasks of a service run the same build.</summary>
-internal sealed class ImagePin(Session s)
+internal sealed class ImagePin(Session s, GivenFlags flags)
 {
     /// <summary>The environment variable that makes <c>--no-resolve-image</c> the default.</summary>
     public const string NoResolveVariable = "SWARM_NO_RESOLVE_IMAGE";
 
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    // A change may have to be sent again; the registry is asked once.
+    // A change may have to be sent again; the registry is queried once.
     private Task<string>? _digest;
 
     /// <summary>Adds the digest to the image if this command has set it. If the registry does not return one, warns instead.</summary>
@@ -25,7 +25,7 @@ internal sealed class ImagePin(Session s)
     public async Task ApplyAsync(ContainerSpec? container, string? present, CancellationToken ct)
     {
         bool skipsByDefault = s.Around.Variable(NoResolveVariable) is not (null or "" or "0" or "false");
-        if (!s.Has(ServiceFlags.Image) || s.Switch(ServiceFlags.NoResolveImage, skipsByDefault)
+        if (!flags.Has(ServiceFlags.Image) || flags.Switch(ServiceFlags.NoResolveImage, skipsByDefault)
             || !ImageReference.TryParse(container?.Image, out ImageReference? image) || image.Digest is not null)
         {
             return;
@@ -43,7 +43,7 @@ internal sealed class ImagePin(Session s)
             {
                 // Dropping the digest would replace all tasks while their registry is not available.
                 container.Image = present;
-                s.Around.Warn($"{problem}. The service keeps its present digest; --no-resolve-image removes it");
+                s.Around.Warn($"{problem}. The service keeps its current digest; --no-resolve-image removes it");
                 return;
             }
             s.Around.Warn(

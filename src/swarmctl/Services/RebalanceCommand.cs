@@ -13,12 +13,12 @@ namespace Swarmctl.Services;
 internal static class RebalanceCommand
 {
     private static readonly Argument<string[]> Words = CommandFactory.Words("service ID");
-    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "print the moves without making them" };
+    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "print the planned moves without applying them" };
     private static readonly Option<bool> Detach = FollowFlags.DetachUntil("the moved tasks run");
 
     public static Command Make() => CommandFactory.Make(
         "rebalance",
-        "Spread a service's tasks evenly over the nodes, by its update settings",
+        "Spread a service's tasks evenly over the nodes, using its update settings",
         RunAsync,
         Words,
         DryRun,
@@ -66,7 +66,7 @@ internal static class RebalanceCommand
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
             throw new UserException(
-                "the leading manager cannot rebalance: upgrade it, or replace all tasks with 'swarmctl service update --force'");
+                "the leader does not support rebalancing: upgrade it, or replace all tasks with 'swarmctl service update --force'");
         }
     }
 

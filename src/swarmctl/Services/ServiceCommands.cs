@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
+using Skep.Specs.Flags;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Output;
@@ -13,6 +14,7 @@ namespace Swarmctl.Services;
 internal static class ServiceCommands
 {
     private static readonly Argument<string[]> Words = CommandFactory.Words("service ID");
+    private static readonly Argument<string[]> ImageAndCommand = CommandFactory.Words("image [command] [arg...]");
     private static readonly Option<bool> Quiet = CommonFlags.Quiet("Only display IDs");
     private static readonly Option<bool> AllTasks = CommonFlags.AllTasks();
     private static readonly FilterFlag Filter = new("id", "label", "mode", "name");
@@ -20,7 +22,7 @@ internal static class ServiceCommands
 
     public static Command All() => CommandFactory.Group(
         "service", "Service management",
-        CommandFactory.Make("create", "Create a service", CreateAsync, ServiceFlags.ForCreate),
+        CommandFactory.Make("create", "Create a service", CreateAsync, [ImageAndCommand, .. ServiceOptions.ForCreate]),
         HistoryCommand.Make(),
         CommandFactory.Make("inspect", "Inspect a service", InspectAsync, Words, AllTasks),
         ServiceLogs.Command(),
@@ -31,27 +33,28 @@ internal static class ServiceCommands
         CommandFactory.Make(
             "rollback", "Restore the spec that a service had before its last update", RollBackAsync, [Words, .. FollowFlags.All]),
         ScaleCommand.Make(),
-        CommandFactory.Make("update", "Update a service", UpdateAsync, [Words, .. ServiceFlags.ForUpdate]),
+        CommandFactory.Make("update", "Update a service", UpdateAsync, [Words, .. ServiceOptions.ForUpdate]),
         CommandFactory.Make(
             "why", "Explain what a service is waiting for, and how to fix it", WhyCommands.ServiceAsync(Words), Words)).Alias("svc");
 
     private static async Task CreateAsync(Session s, CancellationToken ct)
     {
         TimeSpan? wait = FollowFlags.Read(s);
-        bool process = "process".Equals(s.Flags.GetValue(ServiceFlags.Runtime), StringComparison.OrdinalIgnoreCase);
-        if (!s.Has(ServiceFlags.Name) || !(process || s.Has(ServiceFlags.Image)))
+        GivenFlags flags = s.ReadFlags();
+        SpecBuilder.AddPositional(flags, s.Flags.GetValue(ImageAndCommand) ?? []);
+        bool process = SpecBuilder.IsProcess(flags);
+        if (!flags.Has(ServiceFlags.Name) || !(process || flags.Has(ServiceFlags.Image)))
         {
             throw new UserException("--name and --image are mandatory (or --name and --command with --runtime process)");
         }
-        if (process && !s.Has(ServiceFlags.Command) && !s.Has(ServiceFlags.Entrypoint))
+        if (process && !flags.Has(ServiceFlags.Command) && !flags.Has(ServiceFlags.Entrypoint))
         {
             throw new UserException("--command is mandatory with --runtime process");
         }
 
-        // SwarmKit's own command line always sends a restart policy, too.
-        var spec = new ServiceSpec { Task = new() { Restart = SpecMerge.NewRestartPolicy() } };
-        await SpecMerge.MergeAsync(s, spec, ct);
-        await new ImagePin(s).ApplyAsync(spec.Task.Container, present: null, ct);
+        ServiceSpec spec = SpecBuilder.NewSpec();
+        await SpecMerge.MergeAsync(s, flags, spec, ct);
+        await new ImagePin(s, flags).ApplyAsync(spec.Task.Container, present: null, ct);
         string? warning = await CapacityWarning.FindAsync(s, null, spec, ct);
         Service service = (await s.Control.CreateServiceAsync(new() { Spec = spec }, cancellationToken: ct)).Service;
         if (warning is not null)
@@ -66,17 +69,18 @@ internal static class ServiceCommands
     {
         TimeSpan? wait = FollowFlags.Read(s);
         string name = s.One(Words, "service ID missing");
-        bool rollback = s.Flags.GetValue(ServiceFlags.RollbackNow);
-        var pin = new ImagePin(s);
+        GivenFlags flags = s.ReadFlags();
+        bool rollback = flags.Switch(ServiceFlags.RollbackNow, false);
+        var pin = new ImagePin(s, flags);
         Service updated = await ServiceChange.MakeAsync(
             s,
             name,
             async spec =>
             {
                 ServiceSpec before = spec.Clone();
-                await SpecMerge.MergeAsync(s, spec, ct);
+                await SpecMerge.MergeAsync(s, flags, spec, ct);
                 await pin.ApplyAsync(spec.Task.Container, before.Task?.Container?.Image, ct);
-                if (!rollback && spec.Equals(before) && !ServiceFlags.ChangesEntries(s))
+                if (!rollback && spec.Equals(before) && !ServiceFlags.ChangesEntries(flags))
                 {
                     throw new UserException("no changes detected");
                 }

@@ -21,13 +21,13 @@ internal static class ServiceLogs
     private static readonly Argument<string[]> TaskWords = CommandFactory.Words("task ID...");
     private static readonly Option<bool> Follow = new("--follow", "-f") { Description = "Follow log output" };
     private static readonly Option<long> Tail = CommonFlags.Integer(
-        "--tail", "Show only this many of the newest lines of each task (default all)");
+        "--tail", "Number of lines to show from the end of each task's log (default all)");
     private static readonly Option<string> Since = CommonFlags.Text(
-        "--since", "Show only lines after a time (2026-01-31T12:00:00Z), or from this long ago on (42m)");
-    private static readonly Option<bool> Timestamps = new("--timestamps", "-t") { Description = "Show the time of each line" };
+        "--since", "Show logs since a timestamp (2026-01-31T12:00:00Z) or a relative time (42m)");
+    private static readonly Option<bool> Timestamps = new("--timestamps", "-t") { Description = "Show timestamps" };
     private static readonly Option<bool> Raw = new("--raw")
     {
-        Description = "Write the log's bytes unchanged, without names of tasks and nodes",
+        Description = "Write raw log output, without task and node names",
     };
 
     public static Command Command() => Command("Obtain log output from a service", Words, async (s, ct) =>
@@ -91,7 +91,7 @@ internal static class ServiceLogs
         }
         finally
         {
-            // The connection broke off: the lines received until then are still printed.
+            // The connection failed: the lines received until then are still printed.
             await WriteAsync(s, ct.IsCancellationRequested ? [] : lines.TakeAll(), CancellationToken.None);
         }
     }
@@ -113,7 +113,7 @@ internal static class ServiceLogs
             && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out DateTimeOffset time)
             ? Timestamp.FromDateTimeOffset(time)
             : throw new UserException(
-                $"invalid argument \"{text}\" for --since: expected a time such as 2026-01-31T12:00:00Z, or how long ago, such as 42m");
+                $"invalid argument \"{text}\" for --since: expected a timestamp (2026-01-31T12:00:00Z) or a relative time (42m)");
     }
 
     /// <summary>Reads the log until it ends.</summary>

@@ -1,28 +1,26 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Flags;
 using Swarmctl.Connection;
-using Swarmctl.Flags;
 using Swarmctl.Registries;
 using Swarmctl.Volumes;
-using F = Swarmctl.Services.ServiceFlags;
+using F = Skep.Specs.Flags.ServiceFlags;
 
 namespace Swarmctl.Services;
 
-/// <summary>Applies the flags to a service's spec; settings without a flag keep their values.</summary>
+/// <summary>The I/O around <see cref="SpecBuilder"/>: resolves what the flags refer to, applies them, and prints warnings.</summary>
 internal static class SpecMerge
 {
-    public static async Task MergeAsync(Session s, ServiceSpec spec, CancellationToken ct)
+    private const int MaxEnvFileBytes = 1024 * 1024;
+
+    public static async Task MergeAsync(Session s, GivenFlags flags, ServiceSpec spec, CancellationToken ct)
     {
         ServiceSpec before = spec.Clone();
-        TaskSpec task = spec.Task ??= new();
-        spec.Annotations ??= new();
-        task.ForceUpdate += s.Flags.GetValue(F.Force) ? 1u : 0;
-        spec.Annotations.Name = s.Text(F.Name, spec.Annotations.Name);
-        MergeLabels(s, spec.Annotations);
-        ModeMerge.Merge(s, spec);
-        await ProgramMerge.MergeAsync(s, task, ct);
-        if (s.Flags.GetValue(F.WithRegistryAuth))
+        await ResolveAsync(s, flags, spec, ct);
+        SpecBuilder.Apply(flags, spec);
+        TaskSpec task = spec.Task;
+        if (flags.Switch(F.WithRegistryAuth, false))
         {
             await AddLoginAsync(s, task.Container, ct);
         }
@@ -32,66 +30,48 @@ internal static class SpecMerge
             // One registry's login must not be sent to another.
             task.Container!.PullOptions = null;
         }
-        task.Resources = ResourceFlags.Merge(s, task.Resources);
-        spec.Endpoint = PortMerge.Merge(s, spec.Endpoint);
-        await NetworkFlags.MergeAsync(s, task.Networks, ct);
-        MergeRestart(s, spec);
-        spec.Update = F.Update.Merge(s, spec.Update);
-        spec.Rollback = F.Rollback.Merge(s, spec.Rollback);
-        task.Placement = PlacementMerge.Merge(s, task.Placement);
-        GuiFlag.Merge(s, spec);
-        task.LogDriver = CommonFlags.LogDriver(s, F.LogDriver, F.LogOpt, task.LogDriver);
         await WarnAsync(s, before, spec, ct);
     }
 
-    /// <summary>A policy that always restarts. The default value on the wire would mean never.</summary>
-    public static RestartPolicy NewRestartPolicy() => new() { Condition = RestartPolicy.Types.RestartCondition.Any };
-
-    // Managers keep this label through every update, so a new list of labels does not drop it.
-    private static void MergeLabels(Session s, Annotations annotations)
+    private static async Task ResolveAsync(Session s, GivenFlags flags, ServiceSpec spec, CancellationToken ct)
     {
-        annotations.Labels.Remove(WorkdirLabel.Name, out string? workdir);
-        F.Label.Merge(s, annotations.Labels);
-        if (workdir is not null)
+        foreach (string path in flags.Given(F.EnvFile))
         {
-            annotations.Labels.TryAdd(WorkdirLabel.Name, workdir);
-        }
-    }
-
-    private static void MergeRestart(Session s, ServiceSpec spec)
-    {
-        if (s.Has(F.RestartCondition))
-        {
-            // Docker's word for "failure" is on-failure.
-            string condition = s.Flags.GetValue(F.RestartCondition) == "on-failure"
-                ? "failure"
-                : Choice.Of(s, F.RestartCondition, "any", "failure", "none");
-            RestartOf(spec.Task).Condition = condition switch
+            try
             {
-                "none" => RestartPolicy.Types.RestartCondition.None,
-                "failure" => RestartPolicy.Types.RestartCondition.OnFailure,
-                _ => RestartPolicy.Types.RestartCondition.Any,
-            };
+                flags.EnvFiles.Add(s.Around.ReadText(path, MaxEnvFileBytes));
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                throw new UserException($"invalid argument \"{path}\" for {F.EnvFile.Name}: {e.Message}");
+            }
         }
-        else if (s.Has(F.Mode) && ModeMerge.IsJob(spec))
+        foreach (string name in SpecBuilder.SecretNames(flags))
         {
-            RestartOf(spec.Task).Condition = RestartPolicy.Types.RestartCondition.OnFailure;
+            ListSecretsResponse found = await s.Control.ListSecretsAsync(
+                new() { Filters = new() { Names = { name } } }, cancellationToken: ct);
+            flags.Secrets.Add(found.Secrets.FirstOrDefault()?.Id ?? throw new UserException($"secret not found: {name}"), name);
         }
-        if (s.Has(F.RestartDelay))
+        foreach (string name in SpecBuilder.ConfigNames(flags))
         {
-            RestartOf(spec.Task).Delay = s.Time(F.RestartDelay, null);
+            ListConfigsResponse found = await s.Control.ListConfigsAsync(
+                new() { Filters = new() { Names = { name } } }, cancellationToken: ct);
+            flags.Configs.Add(found.Configs.FirstOrDefault()?.Id ?? throw new UserException($"config not found: {name}"), name);
         }
-        if (s.Has(F.RestartMaxAttempts))
+        if (SpecBuilder.CredentialConfig(flags) is { } key)
         {
-            RestartOf(spec.Task).MaxAttempts = s.Flags.GetValue(F.RestartMaxAttempts);
+            Config config = await s.ConfigAsync(key, ct);
+            flags.Configs.Add(config.Id, config.Spec.Annotations.Name, key);
         }
-        if (s.Has(F.RestartWindow))
+        foreach (NetworkAttachmentConfig present in flags.Has(F.Network.All) ? spec.Task?.Networks ?? [] : [])
         {
-            RestartOf(spec.Task).Window = s.Time(F.RestartWindow, null);
+            flags.Networks.Add(present.Target, await s.Names.NetworkAsync(present.Target, ct));
+        }
+        foreach (string name in SpecBuilder.NetworkNames(flags))
+        {
+            flags.Networks.Add((await s.NetworkAsync(name, ct)).Id, name);
         }
     }
-
-    private static RestartPolicy RestartOf(TaskSpec task) => task.Restart ??= NewRestartPolicy();
 
     private static async Task AddLoginAsync(Session s, ContainerSpec container, CancellationToken ct)
     {
@@ -107,14 +87,15 @@ internal static class SpecMerge
         else
         {
             s.Around.Warn(
-                $"{logins.Path} has no login for {image.Domain}, so the nodes cannot log in there: run docker login {image.Domain} first");
+                $"{logins.Path} has no credentials for {image.Domain}, so the nodes cannot authenticate: run docker "
+                + $"login {image.Domain} first");
         }
     }
 
     // For an update, only warnings that the change causes are printed.
     private static async Task WarnAsync(Session s, ServiceSpec before, ServiceSpec after, CancellationToken ct)
     {
-        // An update that replaces tasks meets the problem at once, and RoomWarning reports it.
+        // An update that replaces tasks meets the problem immediately, and CapacityWarning reports it.
         bool isNewOrKeepsTasks = before.ModeCase == ServiceSpec.ModeOneofCase.None || Equals(before.Task, after.Task);
         IReadOnlyList<Node> nodes = ServiceAdvice.DependsOnNodes(after) && !after.Equals(before) && isNewOrKeepsTasks
             ? (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes

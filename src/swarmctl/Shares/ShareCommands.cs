@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Notations;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -40,9 +41,9 @@ internal static class ShareCommands
         {
             Name = s.One(Name, "expected the name of a share"),
             Weight = s.Has(Weight) ? WeightOf(s.Flags.GetValue(Weight)!) : null,
-            LimitNanoCpus = Amount(s, LimitCpu, ResourceAmounts.Cpu, none: -1),
+            LimitNanoCpus = Amount(s, LimitCpu, Cpus, none: -1),
             LimitMemoryBytes = Amount(s, LimitMemory, Memory, none: -1),
-            KeepNanoCpus = Amount(s, KeepCpu, ResourceAmounts.Cpu, none: 0),
+            KeepNanoCpus = Amount(s, KeepCpu, Cpus, none: 0),
             KeepMemoryBytes = Amount(s, KeepMemory, Memory, none: 0),
         };
         if (request.Equals(new() { Name = request.Name }))
@@ -96,8 +97,10 @@ internal static class ShareCommands
             ? weight
             : throw new UserException($"invalid argument \"{text}\" for --weight: expected a number such as 0.5 or 2");
 
+    private static long Cpus(Session s, Option<string> flag) => s.Parse(flag, ResourceSyntax.ParseCpus);
+
     // Less than 1 MiB means a forgotten unit. As a limit, it would silently hold back every task of the share.
-    private static long Memory(Session s, Option<string> flag) => ResourceAmounts.Memory(s, flag) switch
+    private static long Memory(Session s, Option<string> flag) => s.Parse(flag, ResourceSyntax.ParseSize) switch
     {
         > 0 and < 1 << 20 => throw new UserException(
             $"invalid argument \"{s.Flags.GetValue(flag)}\" for {flag.Name}: that is less than 1 MiB; expected a size such as 512m or 32g"),

@@ -43,5 +43,5 @@ internal static class UsageTable
 
     private static string Cores(double cores) => double.IsNaN(cores) ? Absent : cores.ToString("0.00", CultureInfo.InvariantCulture);
 
-    private static string Bytes(double bytes) => double.IsNaN(bytes) ? Absent : HumanSize.Of(bytes);
+    private static string Bytes(double bytes) => double.IsNaN(bytes) ? Absent : ByteSizes.Format((long)bytes);
 }

@@ -15,7 +15,7 @@ public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixtu
     private static readonly JsonParser Json = new(
         JsonParser.Settings.Default.WithTypeRegistry(TypeRegistry.FromMessages(ProcessSpec.Descriptor)));
 
-    // Together they use each flag that the editor knows.
+    // Together they use each field of the form.
     private static readonly (string Name, string Create, string Update)[] Services =
     [
         ("box",
@@ -64,7 +64,7 @@ public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixtu
         await tab.ShowsAsync("The line does not set task.container.tty");
         await tab.Field("Memory limit").FillAsync("much");
         await tab.Field("Image").FillAsync("b");
-        await tab.ShowsAsync("\"much\" is not a size");
+        await tab.ShowsAsync("expected a size such as 512m");
         await Expect(tab.Button("Deploy")).ToBeDisabledAsync();
         await tab.Field("Memory limit").FillAsync("1g");
         await tab.Button("Deploy").ClickAsync();
@@ -89,11 +89,31 @@ public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixtu
         Assert.Equal("theirs", (await c.ServiceAsync("shared")).Spec.Task.Container.Image);
     }
 
+    [Fact]
+    public async Task Shows_all_errors_and_the_changes_of_a_pasted_Docker_line_before_it_is_deployed()
+    {
+        SkepCluster c = await console.GetAsync();
+        await c.OkAsync("service", "create", "--name", "planned", "--replicas", "0", "first");
+        await using ConsoleTab tab = await console.OpenAsync();
+        await tab.FollowAsync("Services", "planned", "Edit");
+        ILocator plan = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Plan", Exact = true });
+
+        await tab.Field("swarmctl line").FillAsync("docker service update --image UPPER --mount-add type=tmpfs,target=here planned");
+        await Expect(plan.Locator("p .bad")).ToHaveCountAsync(2);
+        await tab.Field("swarmctl line").FillAsync("docker service update --image second planned");
+
+        await Expect(plan).ToContainTextAsync("task.container.image: first → second");
+        await Expect(plan).ToContainTextAsync("would fit");
+        Assert.Equal("first", (await c.ServiceAsync("planned")).Spec.Task.Container.Image);
+    }
+
     // The typed line makes the file, and the file makes the line that runs.
     private static async Task CompareAsync(ConsoleTab tab, SkepCluster c, string name, string typed)
     {
         await Expect(tab.Page.Locator("datalist option[value=key]")).ToBeAttachedAsync();
+        string before = await tab.Field("Spec as JSON").InputValueAsync();
         await tab.Field("swarmctl line").FillAsync(typed);
+        await Expect(tab.Field("Spec as JSON")).Not.ToHaveValueAsync(before);
         await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToHaveCountAsync(0);
         string file = await tab.Field("Spec as JSON").InputValueAsync();
         await tab.Field("Spec as JSON").FillAsync(file + " ");

@@ -169,7 +169,7 @@ public sealed class CreateFlagTests : IAsyncLifetime
     [InlineData("--rollback-on-failure|rollback", "invalid argument \"rollback\" for --rollback-on-failure: expected pause or continue")]
     [InlineData("--update-order|any", "invalid argument \"any\" for --update-order: expected stop-first or start-first")]
     [InlineData("--label|nameless", "invalid argument \"nameless\" for --label: expected key=value")]
-    [InlineData("--env|\"A=1", "invalid argument \"\"A=1\" for --env: a quote is not closed")]
+    [InlineData("--label|\"A=1", "invalid argument \"\"A=1\" for --label: a quote is not closed")]
     [InlineData("--secret|:x", "invalid argument \":x\" for --secret: expected name[:target]")]
     [InlineData("--secret|nosuch", "secret not found: nosuch")]
     [InlineData("--config|nosuch", "config not found: nosuch")]

@@ -244,7 +244,7 @@ public sealed class Flags_of_Docker : IAsyncLifetime
         Assert.Equal(
             (
                 0,
-                $"Warning: {_directory}/config.json has no login for docker.io, so the nodes cannot log in there: run docker "
+                $"Warning: {_directory}/config.json has no credentials for docker.io, so the nodes cannot authenticate: run docker "
                 + "login docker.io first\n"),
             (result.ExitCode, result.Errors));
         Assert.Null(Sent().Task.Container.PullOptions);

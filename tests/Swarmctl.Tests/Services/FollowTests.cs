@@ -163,7 +163,7 @@ public sealed class FollowTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("--timeout 10s", "--timeout needs --detach=false: a command that returns at once waits for nothing")]
+    [InlineData("--timeout 10s", "--timeout requires --detach=false: without it, the command does not wait")]
     [InlineData("--detach=false --timeout soon", "invalid argument \"soon\" for --timeout: expected a duration such as 10s, 1m30s or 2h")]
     [InlineData("--detach=false --timeout -1s", "invalid argument \"-1s\" for --timeout: expected a duration above 0 and up to 596h")]
     public async Task A_timeout_that_means_nothing_changes_nothing(string flags, string error)

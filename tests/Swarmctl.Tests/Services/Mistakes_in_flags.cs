@@ -15,11 +15,11 @@ public sealed class Mistakes_in_flags : IAsyncLifetime
     public ValueTask DisposeAsync() => _manager.DisposeAsync();
 
     [Theory]
-    [InlineData("--env", "NO_PROXY=localhost,10.0.0.1", "10.0.0.1", "'\"NO_PROXY=localhost,10.0.0.1\"'")]
-    [InlineData("--env", "A=1,NO_PROXY=x,y,z,B=2", "y", "'A=1,\"NO_PROXY=x,y,z\",B=2'")]
-    [InlineData("--env", "JAVA_OPTS=-Xmx1g,-Da=b", "-Da=b", "'\"JAVA_OPTS=-Xmx1g,-Da=b\"'")]
-    [InlineData("--env", "SAY=it's,so", "so", "'\"SAY=it'\\''s,so\"'")]
-    [InlineData("--env", "A=1,FOO", "FOO", "'\"A=1,FOO\"'")]
+    [InlineData("--label", "NO_PROXY=localhost,10.0.0.1", "10.0.0.1", "'\"NO_PROXY=localhost,10.0.0.1\"'")]
+    [InlineData("--label", "A=1,NO_PROXY=x,y,z,B=2", "y", "'A=1,\"NO_PROXY=x,y,z\",B=2'")]
+    [InlineData("--label", "JAVA_OPTS=-Xmx1g,-Da=b", "-Da=b", "'\"JAVA_OPTS=-Xmx1g,-Da=b\"'")]
+    [InlineData("--label", "SAY=it's,so", "so", "'\"SAY=it'\\''s,so\"'")]
+    [InlineData("--label", "A=1,FOO", "FOO", "'\"A=1,FOO\"'")]
     [InlineData("--label", "note=one, two", " two", "'\"note=one, two\"'")]
     [InlineData("--log-opt", "labels=a,b", "b", "'\"labels=a,b\"'")]
     public async Task The_rest_of_a_value_behind_a_comma_is_not_lost(string flag, string value, string rest, string quoted) =>
@@ -27,6 +27,16 @@ public sealed class Mistakes_in_flags : IAsyncLifetime
             .Fails(
                 $"invalid argument \"{value}\" for {flag}: a comma separates name=value pairs, and \"{rest}\" is not one; quote a "
                 + $"value that contains commas: {flag} {quoted}");
+
+    [Theory]
+    [InlineData("PASSWORD=hunter,2", "PASSWORD=…")]
+    [InlineData("PASSWORD=hun,ter=2,-x=y", "PASSWORD=…")]
+    [InlineData("\"PASSWORD=hunter2", "PASSWORD=…")]
+    [InlineData("hunter,2", "…")]
+    public async Task The_error_about_a_variable_does_not_contain_its_value(string value, string shown) =>
+        (await CreateAsync("--env", value)).Fails(
+            $"invalid argument \"{shown}\" for --env: expected NAME=value pairs separated by commas, with every quote closed; quote a "
+            + "value that contains commas: --env '\"NAME=a,b\"'");
 
     [Fact]
     public async Task The_quoted_form_that_is_shown_is_the_one_that_works()
@@ -58,7 +68,7 @@ public sealed class Mistakes_in_flags : IAsyncLifetime
     [InlineData("--tmpfs", "/run,/tmp", "repeat the flag for each mount")]
     [InlineData("--placement-pref", "spread=node.label.zone", "such as spread=node.labels.zone")]
     [InlineData("--placement-pref", "node.labels.zone", "such as spread=node.labels.zone")]
-    [InlineData("--publish", "127.0.0.1:8080:80", "leave the address out")]
+    [InlineData("--publish", "127.0.0.1:8080:80", "omit the address")]
     [InlineData("--publish", "http:80", "\"http\" is not a port from 0 to 65535")]
     [InlineData("--publish", "80-90:80-85", "both sides must be ranges of the same length")]
     [InlineData("--publish", "published=80,port=80", "\"port\" is not one of the fields published, target, protocol, mode")]

@@ -170,7 +170,7 @@ public sealed class Tags_pinned_to_digests : IAsyncLifetime
 
         CommandResult result = await UpdateAsync("--image", App + ":1");
 
-        Assert.Contains("The service keeps its present digest", result.Errors, StringComparison.Ordinal);
+        Assert.Contains("The service keeps its current digest", result.Errors, StringComparison.Ordinal);
         Assert.EndsWith("Error: no changes detected\n", result.Errors, StringComparison.Ordinal);
         Assert.Equal($"{App}:1@{First}", Stored);
     }

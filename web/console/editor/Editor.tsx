@@ -1,59 +1,84 @@
 import type { ServiceSpec } from "@contracts";
-import { useState } from "preact/hooks";
+import { useEffect, useMemo, useRef } from "preact/hooks";
 import { decodeFile } from "../api/bytes";
+import { useCell } from "../api/cell";
+import { call } from "../api/client";
 import { pathTo } from "../frame/route";
 import { useAction } from "../parts/action";
 import { CopyButton } from "../parts/Command";
 import { FileButton, readFile, saveFile } from "../parts/Files";
 import { Card } from "../parts/Layout";
-import { ErrorNote, State } from "../parts/State";
-import type { Context } from "./access";
-import { edit, type Edit, type Editing, MAX_SPEC_BYTES } from "./editing";
-import { Fit, lackOf } from "./Fit";
-import { readLine } from "./readLine";
+import { ErrorNote, Pending, State } from "../parts/State";
+import { Editing, type EditorState, MAX_SPEC_BYTES } from "./editing";
+import { namesInText, useNames } from "./names";
+import { lackOf, Plan } from "./Plan";
 import { applies, SETTINGS } from "./settings";
-import { readSpecFile, writeSpecFile } from "./specFile";
+import { differences } from "./spec";
+import { writeSpecFile } from "./specFile";
 import { SpecForm } from "./SpecForm";
-import { writeLine } from "./writeLine";
 
 interface Props {
   initial: ServiceSpec;
-  context: Context;
+  /** The service to update, whose stored spec is `initial`; absent for a new service. */
   serviceId?: string;
   onDeploy: (spec: ServiceSpec) => Promise<void>;
 }
 
+interface ViewProps {
+  state: EditorState;
+  onType: (source: string, typed: string[]) => void;
+}
+
 /** Shows one spec as a form, a file and a swarmctl line. Each changes the others. */
-export function Editor({ initial, context, serviceId, onDeploy }: Props) {
-  const [editing, setEditing] = useState<Editing>({ spec: initial, drafts: {} });
+export function Editor({ initial, serviceId, onDeploy }: Props) {
+  const names = useNames();
+  const latestNames = useRef(names);
+  latestNames.current = names;
+  const editing = useMemo(
+    () =>
+      new Editing(initial, (edit) => {
+        const request = { ...edit, stored: serviceId ? initial : undefined };
+        return call("SpecEditor/Translate", { ...request, ...namesInText(JSON.stringify(request), latestNames.current) });
+      }),
+    [],
+  );
+  useEffect(() => editing.retry(), [names]); // they are loaded again after each reconnect
+  const state = useCell(editing.state);
   const deploying = useAction();
-  const onEdit: Edit = (...change) => {
+  if (!state.shown.fields) return <Pending error={state.drafts["spec"]?.error} />;
+
+  const { spec, warnings } = state.shown;
+  const invalid = firstInvalid(state);
+  function onType(source: string, typed: string[]) {
     deploying.forgetError();
-    setEditing((before) => edit(before, ...change));
-  };
-  const wrong = firstWrong(editing);
+    editing.type(source, typed);
+  }
+  async function deploy() {
+    const settled = await editing.settled();
+    if (!firstInvalid(settled)) await onDeploy(settled.shown.spec);
+  }
   return (
     <>
       <div class="editor">
         <Card title="Form">
-          <SpecForm editing={editing} context={context} onEdit={onEdit} />
+          <SpecForm state={state} names={names} isUpdate={serviceId !== undefined} onType={onType} />
         </Card>
-        <FileView editing={editing} onEdit={onEdit} />
-        <LineView editing={editing} context={context} onEdit={onEdit} />
+        <FileView state={state} onType={onType} />
+        <LineView state={state} onType={onType} />
       </div>
       <div class="card deploy">
         <ErrorNote error={deploying.error} />
         <div class="heading">
-          {wrong ? <State tone="bad">Correct {wrong} first.</State> : <Fit spec={editing.spec} serviceId={serviceId} />}
+          {invalid ? <State tone="bad">Correct {invalid} first.</State> : <Plan spec={spec} serviceId={serviceId} warnings={warnings} />}
           <div class="actions">
             <a class="button" href={pathTo("services", serviceId)}>
               Cancel
             </a>
             <button
               class="primary"
-              disabled={Boolean(wrong ?? lackOf(editing.spec))}
+              disabled={Boolean(invalid ?? lackOf(spec))}
               aria-disabled={deploying.isBusy}
-              onClick={() => deploying.run(() => onDeploy(editing.spec))}
+              onClick={() => deploying.run(deploy)}
             >
               Deploy
             </button>
@@ -64,21 +89,21 @@ export function Editor({ initial, context, serviceId, onDeploy }: Props) {
   );
 }
 
-function firstWrong({ spec, drafts }: Editing): string | undefined {
+function firstInvalid({ shown, drafts }: EditorState): string | undefined {
   const view = ["file", "line"].find((source) => drafts[source]?.error);
-  const field = SETTINGS.find((setting) => applies(setting, spec) && drafts[setting.flag]?.error);
+  const field = SETTINGS.find((setting) => applies(setting, shown.spec) && drafts[setting.flag]?.error);
   return view ? `the ${view}` : field && `the field "${field.label}"`;
 }
 
-function FileView({ editing: { spec, drafts }, onEdit }: { editing: Editing; onEdit: Edit }) {
+function FileView({ state: { shown, drafts }, onType }: ViewProps) {
   const loading = useAction();
-  const text = drafts["file"]?.typed[0] ?? writeSpecFile(spec);
-  const type = (typed: string) => onEdit("file", [typed], () => readSpecFile(typed));
+  const text = drafts["file"]?.typed[0] ?? writeSpecFile(shown.spec);
+  const type = (typed: string) => onType("file", [typed]);
   const load = async (file: File) => type(decodeFile(await readFile(file, MAX_SPEC_BYTES)));
   const actions = (
     <>
       <FileButton label="Load" onFile={(file) => loading.run(() => load(file))} />
-      <button onClick={() => saveFile(`${spec.annotations?.name ?? "service"}.json`, text)}>Save</button>
+      <button onClick={() => saveFile(`${shown.spec.annotations?.name ?? "service"}.json`, text)}>Save</button>
     </>
   );
   return (
@@ -89,13 +114,12 @@ function FileView({ editing: { spec, drafts }, onEdit }: { editing: Editing; onE
   );
 }
 
-function LineView({ editing: { spec, drafts }, context, onEdit }: { editing: Editing; context: Context; onEdit: Edit }) {
-  const { line, omitted } = writeLine(spec, context);
-  const text = drafts["line"]?.typed[0] ?? line;
-  const type = (typed: string) => onEdit("line", [typed], (base) => readLine(typed, base, context));
+function LineView({ state: { shown, drafts }, onType }: ViewProps) {
+  const omitted = differences(shown.command_line_spec, shown.spec);
+  const text = drafts["line"]?.typed[0] ?? shown.command_line ?? "";
   return (
     <Card title="Command line" actions={<CopyButton text={text} />}>
-      <Source label="swarmctl line" text={text} error={drafts["line"]?.error} onType={type} />
+      <Source label="swarmctl line" text={text} error={drafts["line"]?.error} onType={(typed) => onType("line", [typed])} />
       {omitted.length > 0 && (
         <p class="note warning">
           <State tone="warning">The line does not set {omitted.join(", ")} as the file does. Deploy sends the file.</State>

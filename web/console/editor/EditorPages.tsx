@@ -8,25 +8,21 @@ import { Page } from "../parts/Layout";
 import { Pending } from "../parts/State";
 import { useRights } from "../users/permissions";
 import { changeService } from "../services/change";
-import { labels } from "./access";
+import { labelsOf } from "../text/pairs";
 import { Editor } from "./Editor";
-import { useNames } from "./names";
 import { blankSpec, differences } from "./spec";
 
 export function NewServicePage() {
-  const context = { names: useNames() };
-  const initial = blankSpec();
-  labels.write(initial, useRights().neededLabels("OPERATOR"), context);
+  const initial = blankSpec(labelsOf(useRights().neededLabels("OPERATOR")));
   const create = async (spec: ServiceSpec) => goTo("services", (await call("Control/CreateService", { spec })).service?.id);
   return (
     <Page title="New service">
-      <Editor initial={initial} context={context} onDeploy={create} />
+      <Editor initial={initial} onDeploy={create} />
     </Page>
   );
 }
 
 export function EditServicePage({ id }: { id: string }) {
-  const names = useNames();
   const opened = useRef<ServiceSpec | undefined>(undefined);
   const { answer, error } = useWatch("Control/GetService", !opened.current && { service_id: id });
   const stored = (opened.current ??= answer?.service?.spec);
@@ -48,7 +44,7 @@ export function EditServicePage({ id }: { id: string }) {
   }
   return (
     <Page title={`Edit ${stored.annotations?.name ?? id}`}>
-      <Editor initial={stored} context={{ names, stored }} serviceId={id} onDeploy={update} />
+      <Editor initial={stored} serviceId={id} onDeploy={update} />
     </Page>
   );
 }

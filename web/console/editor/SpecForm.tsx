@@ -1,18 +1,19 @@
 import { useId, useMemo } from "preact/hooks";
 import { State } from "../parts/State";
-import { joinWords, splitWords } from "../text/shell";
-import type { Context } from "./access";
-import type { Edit, Editing } from "./editing";
+import type { EditorState } from "./editing";
+import type { Names } from "./names";
 import { applies, GROUPS, type Setting } from "./settings";
-import { blankSpec, isSame } from "./spec";
 
 const ALWAYS_OPEN_GROUPS = 2;
 
 interface Props {
-  editing: Editing;
-  context: Context;
-  onEdit: Edit;
+  state: EditorState;
+  names: Names;
+  isUpdate: boolean;
+  onType: (source: string, typed: string[]) => void;
 }
+
+const fieldOf = ({ shown }: EditorState, { flag }: Setting) => shown.fields?.find((field) => field.flag === flag) ?? {};
 
 export function SpecForm(props: Props) {
   return (
@@ -25,9 +26,8 @@ export function SpecForm(props: Props) {
 }
 
 function Group({ title, settings, isBasic, ...props }: Props & { title: string; settings: Setting[]; isBasic: boolean }) {
-  const { editing, context } = props;
-  const shown = settings.filter((setting) => applies(setting, editing.spec));
-  const used = shown.filter((setting) => !isSame(setting.read(editing.spec, context), setting.read(blankSpec(), context))).length;
+  const shown = settings.filter((setting) => applies(setting, props.state.shown.spec));
+  const used = shown.filter((setting) => fieldOf(props.state, setting).values).length;
   const startsOpen = useMemo(() => isBasic || used > 0, []);
   if (shown.length === 0) return null;
   return (
@@ -45,43 +45,36 @@ function Group({ title, settings, isBasic, ...props }: Props & { title: string; 
   );
 }
 
-function SettingField({ setting, editing, context, onEdit }: Props & { setting: Setting }) {
+function SettingField({ setting, state, names, isUpdate, onType }: Props & { setting: Setting }) {
   const id = useId();
-  const draft = editing.drafts[setting.flag];
-  const values = setting.read(editing.spec, context);
-  const typed = draft?.typed ?? (setting.isWords ? [joinWords(values)] : values);
+  const draft = state.drafts[setting.flag];
+  const { values, default_value: unset = "", choices } = fieldOf(state, setting);
+  // A limit of 0 means no limit, and is shown as an empty field.
+  const typed = draft?.typed ?? values ?? [unset === "0" ? "" : unset];
   // A list has a row for each entry, and an empty one for the next.
-  const rows = setting.isList && !setting.isWords && typed.at(-1) !== "" ? [...typed, ""] : typed;
-
-  function type(row: number, text: string) {
-    const texts = rows.with(row, text);
-    onEdit(setting.flag, texts, (spec) => {
-      setting.write(spec, setting.isWords ? splitWords(text) : texts.filter(Boolean), context);
-      return spec;
-    });
-  }
+  const rows = setting.isList && typed.at(-1) !== "" ? [...typed, ""] : typed;
 
   function control(value: string, row: number) {
     const common = {
       id: `${id}-${row}`,
       value,
-      disabled: setting.isFixed && context.stored !== undefined,
+      disabled: setting.isFixed && isUpdate,
       "aria-label": row > 0 ? `${setting.label} ${row + 1}` : undefined,
       "aria-invalid": draft?.error !== undefined,
       "aria-describedby": draft?.error && `${id}-error`,
-      onInput: (event: { currentTarget: { value: string } }) => type(row, event.currentTarget.value),
+      onInput: (event: { currentTarget: { value: string } }) => onType(setting.flag, rows.with(row, event.currentTarget.value)),
     };
-    if (setting.options)
+    if (choices)
       return (
         <select {...common}>
-          {setting.options.map((option) => (
+          {(unset ? choices : ["", ...choices]).map((option) => (
             <option key={option} value={option}>
               {option || "none"}
             </option>
           ))}
         </select>
       );
-    if (setting.isWords || value.includes("\n")) return <textarea {...common} rows={1} spellcheck={false} />;
+    if (setting.isCommand || value.includes("\n")) return <textarea {...common} rows={1} spellcheck={false} />;
     return (
       <input
         {...common}
@@ -95,12 +88,12 @@ function SettingField({ setting, editing, context, onEdit }: Props & { setting: 
   }
 
   return (
-    <div class={setting.isList || setting.flag === "--image" ? "field whole" : "field"}>
+    <div class={setting.isList || setting.isCommand || setting.flag === "--image" ? "field whole" : "field"}>
       <label for={`${id}-0`}>{setting.label}</label>
       {rows.map(control)}
       {setting.refersTo && (
         <datalist id={`${id}-names`}>
-          {context.names[setting.refersTo].map(({ name }) => (
+          {names[setting.refersTo].map(({ name }) => (
             <option key={name} value={name} />
           ))}
         </datalist>

@@ -19,7 +19,7 @@ export function readSpecFile(text: string): ServiceSpec {
 }
 
 function likelyCause(text: string): string | undefined {
-  if (!/^\s*[{[]/.test(text)) return "it must begin with {. The editor does not read YAML or Compose files.";
+  if (!/^\s*[{[]/.test(text)) return "it must start with {. The editor does not read YAML or Compose files.";
   if (/[\u201c\u201d\u201e]\s*:/.test(text)) return 'it has typographic quotes. Replace them with ".';
   return /^ *\u00a0/m.test(text) ? "it is indented with non-breaking spaces. Replace them with ordinary ones." : undefined;
 }

@@ -1,6 +1,6 @@
 import type { Service } from "@contracts";
 import { useState } from "preact/hooks";
-import { Fit } from "../editor/Fit";
+import { Plan } from "../editor/Plan";
 import { Command, swarmctl } from "../parts/Command";
 
 export function ScaleField({ service: { id, spec } }: { service: Service }) {
@@ -18,7 +18,7 @@ export function ScaleField({ service: { id, spec } }: { service: Service }) {
           onInput={(event) => setReplicas(event.currentTarget.value)}
         />
       </label>
-      {/^\d+$/.test(replicas) && <Fit spec={{ ...spec, replicated: { replicas: String(BigInt(replicas)) } }} serviceId={id} />}
+      {/^\d+$/.test(replicas) && <Plan spec={{ ...spec, replicated: { replicas: String(BigInt(replicas)) } }} serviceId={id} />}
       <Command line={swarmctl("service", "scale", `${spec?.annotations?.name ?? ""}=${replicas}`)} />
     </>
   );

@@ -1,6 +1,5 @@
 import type { Service } from "@contracts";
 import { call } from "../api/client";
-import { whole } from "../editor/notations";
 import { differences } from "../editor/spec";
 import { ask, askToRemove } from "../frame/Dialog";
 import { goTo, pathTo } from "../frame/route";
@@ -30,7 +29,7 @@ const scale = (service: Service) =>
     title: `Scale ${nameOf(service)}`,
     body: <ScaleField service={service} />,
     submit: "Scale",
-    run: (entries) => changeService(service.id, (spec) => ({ ...spec, replicated: { replicas: whole.parse(entries.text("replicas")) } })),
+    run: (entries) => changeService(service.id, (spec) => ({ ...spec, replicated: { replicas: entries.text("replicas") } })),
     done: `Scaled ${nameOf(service)}.`,
   });
 

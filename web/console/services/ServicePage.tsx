@@ -1,7 +1,7 @@
 import type { ServiceRow, ServiceSpec } from "@contracts";
 import type { ComponentChildren } from "preact";
 import { useWatch } from "../api/watch";
-import { GUI_LABEL } from "../editor/access";
+import { GUI_LABEL } from "../editor/spec";
 import { writeSpecFile } from "../editor/specFile";
 import { FileBrowser } from "../files/FileBrowser";
 import { pathTo } from "../frame/route";

@@ -1,5 +1,5 @@
 import { connection } from "../api/client";
-import { GUI_LABEL } from "../editor/access";
+import { GUI_LABEL } from "../editor/spec";
 import type { Libraries } from "../libraries/load";
 import { Command, swarmctl } from "../parts/Command";
 import { Attached } from "./Attached";

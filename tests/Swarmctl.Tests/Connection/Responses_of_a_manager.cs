@@ -83,7 +83,7 @@ public sealed class Responses_of_a_manager
     public async Task A_large_stale_response_is_returned_with_its_reason()
     {
         HttpResponseMessage response = Ok(Framed(new ListNodesResponse { Nodes = { new Node { Id = new string('n', 5 << 20) } } }));
-        response.Headers.Add(Skep.Api.Calls.CallRule.StaleHeader, "no leader");
+        response.Headers.Add(Skep.Api.Calls.ResponseHeader.Stale, "no leader");
         var server = new Server(response);
         Assert.Single((await server.Control.ListNodesAsync(new())).Nodes);
         Assert.Equal(["no leader"], server.Stale);

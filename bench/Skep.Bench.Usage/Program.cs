@@ -83,7 +83,7 @@ double RunPeriod()
     });
 }
 
-UsageFigures? NewFigures() => new Figures(random.NextDouble(), random.Next(), 1e3, 1e4, 1e5, 1e6).ToMessage();
+UsageFigures? NewFigures() => new UsageSample(random.NextDouble(), random.Next(), 1e3, 1e4, 1e5, 1e6).ToMessage();
 
 static string TaskId(int number) => $"{number:D25}";
 

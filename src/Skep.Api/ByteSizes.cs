@@ -34,7 +34,7 @@ public static class ByteSizes
     /// <exception cref="FormatException">The text is not a size; the message shows it and gives an example.</exception>
     public static long Parse(string text) =>
         TryParse(text, out long sizeBytes) ? sizeBytes : throw new FormatException(
-            $"invalid size \"{text}\": write a number with a unit, such as 512m, 2g or 1.5GiB");
+            $"invalid size \"{text}\": expected a number with a unit, such as 512m, 2g or 1.5GiB");
 
     /// <summary>
     /// Parses a size: a number of 0 or more, optionally followed by b, k, m, g, t or p, and that optionally by <c>b</c> or <c>ib</c>; case

@@ -2,13 +2,13 @@ using Skep.V1;
 
 namespace Skep.Api;
 
-/// <summary>What a check of a machine has found, as <c>swarmd preflight</c> and <c>swarmctl node inspect</c> write it.</summary>
+/// <summary>Formats the result of a machine check, for <c>swarmd preflight</c> and <c>swarmctl node inspect</c>.</summary>
 public static class CheckLine
 {
     /// <summary>The name of the finding with which a node reports a disk that is nearly full.</summary>
     public const string FullDisk = "full-disk";
 
-    /// <summary>The finding in one line: <c>warn  engine: nothing answers at …</c></summary>
+    /// <summary>The finding in one line: <c>warn  engine: …</c></summary>
     public static string Of(CheckFinding finding)
     {
         string level = finding.Level switch

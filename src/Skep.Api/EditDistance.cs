@@ -1,6 +1,6 @@
 namespace Skep.Api;
 
-/// <summary>Measures how different two words are, to find the right word for a misspelt one.</summary>
+/// <summary>Measures how different two words are, to find the right word for a misspelled one.</summary>
 public static class EditDistance
 {
     /// <summary>

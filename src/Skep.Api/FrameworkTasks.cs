@@ -2,7 +2,7 @@ using SwarmTask = Docker.Swarmkit.V1.Task;
 
 namespace Skep.Api;
 
-/// <summary>Recognises the tasks of frameworks. They have no service; their service annotations describe the framework instead.</summary>
+/// <summary>Recognizes the tasks of frameworks. They have no service; their service annotations describe the framework instead.</summary>
 public static class FrameworkTasks
 {
     /// <summary>The label with the framework's id.</summary>
@@ -17,7 +17,7 @@ public static class FrameworkTasks
     public static string? FrameworkOf(SwarmTask task) =>
         task.ServiceId.Length == 0 ? task.ServiceAnnotations?.Labels.GetValueOrDefault(FrameworkLabel) : null;
 
-    /// <summary>A framework's name as it stands in the names of its tasks, and so of their containers.</summary>
+    /// <summary>A framework's name as it appears in the names of its tasks, and so of their containers.</summary>
     public static string NameFor(string framework) =>
         string.Concat(framework.Take(MaxNameLength).Select(static c => char.IsAsciiLetterOrDigit(c) ? c : '-')).Trim('-')
             is { Length: > 0 } name

@@ -61,7 +61,7 @@ public static class GoDuration
     /// <exception cref="FormatException">The text is not a duration; the message shows it and gives an example.</exception>
     public static Duration Parse(string text) =>
         TryParse(text, out Duration? duration) ? duration : throw new FormatException(
-            $"invalid duration \"{text}\": write numbers with units, such as 10s, 1m30s or 500ms");
+            $"invalid duration \"{text}\": expected numbers with units, such as 10s, 1m30s or 500ms");
 
     /// <summary>Parses a duration: an optional sign, then numbers with units (ns, us, ms, s, m, h); or just 0.</summary>
     public static bool TryParse(string? text, [NotNullWhen(true)] out Duration? duration)

@@ -8,7 +8,7 @@ public static class GrantText
     /// <summary>All roles of a person.</summary>
     public static string Of(Person person) => person.Grants.Count == 0 ? "no role" : string.Join(", ", person.Grants.Select(Of));
 
-    /// <summary>For instance "operator+shell for team=shop".</summary>
+    /// <summary>For example "operator+shell for team=shop".</summary>
     public static string Of(Grant grant) => string.Concat(
         grant.Role.ToString().ToLowerInvariant(),
         grant.Shell ? "+shell" : "",

@@ -12,7 +12,7 @@ public static class Ids
 
     private const int EntropySizeBytes = 17;
 
-    /// <summary>Creates an id that nobody can guess.</summary>
+    /// <summary>Creates an id that cannot be guessed.</summary>
     public static string New()
     {
         Span<byte> entropy = stackalloc byte[EntropySizeBytes];

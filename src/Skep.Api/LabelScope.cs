@@ -3,10 +3,10 @@ using Grpc.Core;
 
 namespace Skep.Api;
 
-/// <summary>The field <c>any_label</c> of a request: only objects with one of these labels may show up in the answer.</summary>
+/// <summary>The field <c>any_label</c> of a request: only objects with one of these labels may appear in the response.</summary>
 public sealed class LabelScope
 {
-    /// <summary>The most labels of a request.</summary>
+    /// <summary>The maximum number of labels in a request.</summary>
     public const int MaxLabels = 100;
 
     private readonly (string Key, string Value)[] _labels;
@@ -20,10 +20,10 @@ public sealed class LabelScope
             : throw Invalid($"any_label has {anyLabel.Count} labels; at most {MaxLabels} are allowed");
     }
 
-    /// <summary>Whether the request names no label.</summary>
+    /// <summary>Whether the request specifies no label.</summary>
     public bool AllowsAll => _labels.Length == 0;
 
-    /// <summary>Whether an object may show up. Null stands for an object that is gone, which has no labels.</summary>
+    /// <summary>Whether an object may appear. Null means a removed object, which has no labels.</summary>
     public bool Allows(Annotations? annotations)
     {
         foreach ((string key, string value) in _labels)

@@ -1,15 +1,15 @@
 namespace Skep.Api;
 
 /// <summary>
-/// Slows down guessing. A user who has failed too often from an address is refused there for a while without a look at the password; so are
-/// all users of an address from which very many fail. It is pure; its owner tells it the time.
+/// Rate-limits password guessing. After too many failures from an address, that user is rejected there for a while without a password
+/// check; after very many, all users of the address are. Pure; the caller passes the time.
 /// </summary>
 public sealed class LoginLimit
 {
-    /// <summary>So many wrong passwords in a row are taken for mistakes.</summary>
+    /// <summary>This many consecutive failures are treated as typos.</summary>
     public const int MaxPerUser = 10;
 
-    /// <summary>So many for all users of an address. There may be many machines behind it.</summary>
+    /// <summary>The same for all users of an address, which may be shared by many machines.</summary>
     public const int MaxPerAddress = 1000;
 
     /// <summary>The time after which one of a user's failures is forgotten.</summary>
@@ -18,10 +18,10 @@ public sealed class LoginLimit
     private const int MaxEntries = 50_000;
     private static readonly TimeSpan AddressPause = TimeSpan.FromMilliseconds(100);
 
-    // Until when the wrong passwords of each reach, if each one counts for its pause.
+    // For each key, the time at which all of its failures will have expired.
     private readonly Dictionary<(string Address, string? User), TimeSpan> _owed = [];
 
-    /// <summary>How long a login is to wait; zero if it may be tried.</summary>
+    /// <summary>How long a login must wait; zero if it may be tried.</summary>
     public TimeSpan Wait(string address, string user, TimeSpan now)
     {
         TimeSpan forUser = _owed.GetValueOrDefault((address, user)) - (UserPause * (MaxPerUser - 1)) - now;
@@ -30,10 +30,10 @@ public sealed class LoginLimit
         return wait > TimeSpan.Zero ? wait : TimeSpan.Zero;
     }
 
-    /// <summary>A login has succeeded: the mistakes before it are forgotten.</summary>
+    /// <summary>Records a successful login, which clears earlier failures.</summary>
     public void Succeed(string address, string user) => _owed.Remove((address, user));
 
-    /// <summary>A password was wrong.</summary>
+    /// <summary>Records a wrong password.</summary>
     public void Fail(string address, string user, TimeSpan now)
     {
         if (_owed.Count >= MaxEntries)
@@ -53,7 +53,7 @@ public sealed class LoginLimit
         Add((address, null), AddressPause, MaxPerAddress, now);
     }
 
-    // Guesses that were under way together count for no more than one pause.
+    // Concurrent guesses add at most one delay.
     private void Add((string Address, string? User) key, TimeSpan pause, int max, TimeSpan now)
     {
         TimeSpan owed = _owed.GetValueOrDefault(key);

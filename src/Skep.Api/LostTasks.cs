@@ -4,7 +4,7 @@ using SwarmTask = Docker.Swarmkit.V1.Task;
 namespace Skep.Api;
 
 /// <summary>
-/// A task is lost while its node is down. The store keeps the state that the node last reported, but nobody knows whether it still holds.
+/// A task is lost while its node is down. The store keeps the state that the node last reported, but it may no longer be true.
 /// </summary>
 public static class LostTasks
 {

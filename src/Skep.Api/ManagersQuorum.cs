@@ -2,10 +2,10 @@ using Skep.V1;
 
 namespace Skep.Api;
 
-/// <summary>Derives from the managers that answer whether they have a quorum, and how many more may fail.</summary>
+/// <summary>Derives from the reachable managers whether they have a quorum, and how many more may fail.</summary>
 public static class ManagersQuorum
 {
-    /// <summary>The command for users who have lost the other managers for good.</summary>
+    /// <summary>The command for users who have permanently lost the other managers.</summary>
     public const string ForceFlag = "swarmd --force-new-cluster";
 
     /// <summary>The members that vote; during a change of the members also those that are leaving.</summary>
@@ -38,15 +38,15 @@ public static class ManagersQuorum
         if (all.Count == 0)
         {
             status.Why = "this manager has not joined the others yet";
-            status.Mend = "make sure that the manager it joins is running; this one tries again by itself";
+            status.Mend = "make sure that the manager it joins is running; this one retries automatically";
         }
         else if (!status.HasQuorum)
         {
             int up = all.Count(static m => m.Reachable);
-            status.Why = $"{up} of {all.Count} managers {(up == 1 ? "answers" : "answer")}, but {Majority(all.Count)} are needed";
+            status.Why = $"{up} of {all.Count} managers {(up == 1 ? "is" : "are")} reachable, but {Majority(all.Count)} are needed";
             status.Mend =
-                $"start {Wanted(status)} again; if addresses have changed, start each manager with {HintFlag}; if they are lost for "
-                + $"good, stop one manager that is left and start it as {ForceFlag}";
+                $"restart {Wanted(status)}; if addresses have changed, start each manager with {HintFlag}; if they are permanently "
+                + $"lost, stop one remaining manager and start it as {ForceFlag}";
         }
         return status;
     }

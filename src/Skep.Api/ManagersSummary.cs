@@ -5,7 +5,7 @@ namespace Skep.Api;
 /// <summary>Summarizes the state of the managers in one sentence.</summary>
 public static class ManagersSummary
 {
-    /// <summary>For instance "2 of 3 managers up: one more failure stops writes".</summary>
+    /// <summary>For example "2 of 3 managers up: one more failure stops writes".</summary>
     /// <param name="status">The status that a manager returned.</param>
     public static string Of(ManagersStatus status)
     {
@@ -25,19 +25,19 @@ public static class ManagersSummary
             return missing == 0
                 ? "no quorum yet, because the managers are changing"
                 : $"no quorum. Writes wait for {ManagersQuorum.Wanted(status)}; if addresses have changed, start each manager with "
-                + $"{ManagersQuorum.HintFlag}; if they are lost for good: {ManagersQuorum.ForceFlag} on this machine";
+                + $"{ManagersQuorum.HintFlag}; if they are permanently lost: {ManagersQuorum.ForceFlag} on this machine";
         }
         if (status.Leader.Length == 0)
         {
-            return "no leader yet, an election is under way";
+            return "no leader yet, an election is in progress";
         }
         string more = missing > 0 ? "more " : "";
         return status.FailuresSurvived switch
         {
-            0 when voters == 1 => "its failure stops writes; with three managers one failure is survived",
+            0 when voters == 1 => "its failure stops writes; three managers tolerate one failure",
             0 => $"one {more}failure stops writes",
-            1 => $"one {more}failure is survived",
-            var n => $"{ManagersQuorum.Number((int)n)} {more}failures are survived",
+            1 => $"can tolerate one {more}failure",
+            var n => $"can tolerate {ManagersQuorum.Number((int)n)} {more}failures",
         };
     }
 }

@@ -7,7 +7,7 @@ using Skep.V1;
 
 namespace Skep.Api;
 
-/// <summary>Protobuf messages as the JSON that people see, with the field names of the .proto files.</summary>
+/// <summary>Protobuf messages as the JSON that users see, with the field names of the .proto files.</summary>
 public static class MessageJson
 {
     private static readonly TypeRegistry Known = TypeRegistry.FromMessages(ProcessSpec.Descriptor, Struct.Descriptor);
@@ -15,7 +15,7 @@ public static class MessageJson
     private static readonly JsonFormatter Formatter = new(
         new JsonFormatter.Settings(formatDefaultValues: false, Known).WithPreserveProtoFieldNames(true));
 
-    /// <summary>Reads such JSON. It refuses unknown fields.</summary>
+    /// <summary>Reads such JSON. It rejects unknown fields.</summary>
     public static JsonParser Parser { get; } = new(JsonParser.Settings.Default.WithTypeRegistry(Known));
 
     /// <summary>Writes a message without the passwords of registries.</summary>

@@ -3,8 +3,8 @@ using Docker.Swarmkit.V1;
 namespace Skep.Api;
 
 /// <summary>
-/// How an agent tells in its node description which runtimes it has, so that it receives only tasks that it can run. An engine label marks
-/// Skep's own agents (SkepMark.EngineLabel).
+/// How an agent advertises in its node description which runtimes it has, so that it receives only tasks that it can run. An engine label
+/// marks Skep's own agents (SkepMark.EngineLabel).
 /// </summary>
 public static class NodeTraits
 {
@@ -17,7 +17,7 @@ public static class NodeTraits
     /// <summary>The label of a node, or else of its engine, with the size of the disk that frameworks are offered.</summary>
     public const string DiskLabel = "skep.offers.disk";
 
-    /// <summary>Creates the entry for EngineDescription.plugins that tells of the process runtime.</summary>
+    /// <summary>Creates the entry for EngineDescription.plugins that advertises the process runtime.</summary>
     public static PluginDescription NewProcessRuntimePlugin() => new() { Type = RuntimePluginType, Name = ProcessRuntime };
 
     /// <summary>Whether the node has a running container engine: only then does its description contain an engine version.</summary>

@@ -5,13 +5,13 @@ namespace Skep.Api;
 /// <summary>The fields <c>search</c>, <c>offset</c> and <c>limit</c> of a request for a list.</summary>
 public sealed class Paging
 {
-    /// <summary>The rows of a page if the request names no limit.</summary>
+    /// <summary>The page size if the request has no limit.</summary>
     public const int DefaultLimit = 50;
 
-    /// <summary>The most rows of a page.</summary>
+    /// <summary>The maximum page size.</summary>
     public const int MaxLimit = 500;
 
-    /// <summary>The most characters of a search.</summary>
+    /// <summary>The maximum length of a search.</summary>
     public const int MaxSearchLength = 256;
 
     private readonly string[] _words;
@@ -24,7 +24,7 @@ public sealed class Paging
     {
         if (limit > MaxLimit)
         {
-            throw Invalid($"limit is {limit}, but a page has at most {MaxLimit} rows; ask for further pages with offset");
+            throw Invalid($"limit is {limit}, but a page has at most {MaxLimit} rows; request further pages with offset");
         }
         if (search.Length > MaxSearchLength)
         {
@@ -35,7 +35,7 @@ public sealed class Paging
         _limit = limit == 0 ? DefaultLimit : (int)limit;
     }
 
-    /// <summary>Whether there is no search, so that nobody needs to build the texts of a row.</summary>
+    /// <summary>Whether there is no search, so that a row's texts need not be built.</summary>
     public bool MatchesAll => _words.Length == 0;
 
     /// <summary>Whether each word of the search occurs in one of a row's texts, in any case.</summary>

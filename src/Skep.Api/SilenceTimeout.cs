@@ -4,7 +4,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace Skep.Api;
 
 /// <summary>
-/// How long nodes that fell silent together keep their tasks. It is a label of the cluster's spec, which has no field for it.
+/// How long nodes that became unresponsive together keep their tasks. It is a label of the cluster's spec, which has no field for it.
 /// </summary>
 public static class SilenceTimeout
 {

@@ -16,7 +16,7 @@ public static class SkepMark
     /// <summary>The engine label in a node's description; its value is the node's version.</summary>
     public const string EngineLabel = "skep.version";
 
-    /// <summary>This program's version.</summary>
+    /// <summary>This binary's version.</summary>
     public static string Version { get; } =
         typeof(SkepMark).Assembly
             .GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0.0.0";

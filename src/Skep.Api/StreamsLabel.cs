@@ -1,6 +1,6 @@
 namespace Skep.Api;
 
-/// <summary>How a node says that it has a broker, and tells its tasks where. SwarmKit's messages have no field for either.</summary>
+/// <summary>How a node advertises its broker, and passes the address to its tasks. SwarmKit's messages have no field for either.</summary>
 public static class StreamsLabel
 {
     /// <summary>The engine label of a node with a broker; its value is "yes".</summary>

@@ -1,6 +1,6 @@
 namespace Skep.Api;
 
-/// <summary>Puts words of users, and numbers, into a message of one line.</summary>
+/// <summary>Formats user input and numbers for single-line messages.</summary>
 public static class UserText
 {
     private const int Longest = 80;

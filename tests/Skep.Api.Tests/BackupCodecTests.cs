@@ -66,11 +66,11 @@ public sealed class BackupCodecTests
         }, iter: 500);
 
     [Fact]
-    public void A_backup_cut_between_two_chunks_is_reported_as_cut_short()
+    public void A_backup_that_ends_between_two_chunks_is_reported_as_truncated()
     {
         byte[] file = Write(new byte[150_000], Key);
         Assert.StartsWith(
-            "this backup is damaged: it was cut short;",
+            "this backup is corrupt: it is truncated;",
             Refusal(file[..(file.Length - ChunkSize(150_000 - (2 * 65_536)))]),
             StringComparison.Ordinal);
     }
@@ -91,7 +91,7 @@ public sealed class BackupCodecTests
         Assert.True(IsRefused([.. file[..head], .. chunks[0], .. chunks[0], .. chunks[1], .. chunks[2]]));
         Assert.True(IsRefused([.. other[..head], .. chunks[0], .. chunks[1], .. chunks[2]]));
         Assert.Equal(
-            "this backup is damaged: more data follows after its end; use another copy, or an older backup", Refusal([.. file, 0]));
+            "this backup is corrupt: more data follows after its end; use another copy, or an older backup", Refusal([.. file, 0]));
 
         // The second chunk called the last one.
         byte[] marked = [.. chunks[1]];
@@ -100,7 +100,7 @@ public sealed class BackupCodecTests
     }
 
     [Fact]
-    public void A_wrong_key_a_key_of_the_wrong_kind_and_damage_have_different_errors()
+    public void A_wrong_key_a_key_of_the_wrong_kind_and_corruption_have_different_errors()
     {
         var passphrase = BackupSecret.Passphrase("correct horse");
         byte[] file = Write([1], passphrase);
@@ -110,14 +110,14 @@ public sealed class BackupCodecTests
             "this is not the passphrase that the backup was encrypted with",
             Refusal(file, BackupSecret.Passphrase("correct house")),
             StringComparison.Ordinal);
-        Assert.Equal("this backup was encrypted with the passphrase; give that, not the cluster's unlock key", Refusal(file, Key));
+        Assert.Equal("this backup was encrypted with the passphrase; provide that, not the cluster's unlock key", Refusal(file, Key));
         Assert.StartsWith(
             "this is not the cluster's unlock key that the backup was encrypted with",
             Refusal(Write([1], Key), BackupSecret.UnlockKey(new byte[] { 1 })),
             StringComparison.Ordinal);
         file[20] ^= 1;
         Assert.StartsWith(
-            "this backup is damaged: its header was changed", Refusal(file, passphrase), StringComparison.Ordinal);
+            "this backup is corrupt: its header was changed", Refusal(file, passphrase), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class BackupCodecTests
         byte[] file = Write([1], Key);
         BinaryPrimitives.WriteUInt32LittleEndian(file.AsSpan(8), 2);
         Assert.Equal(
-            "this backup has the format version 2, but this program only reads version 1; use the version of Skep that "
+            "this backup has format version 2, but this binary only reads version 1; use the version of Skep that "
             + "wrote it, or a newer one", Refusal(file));
     }
 
@@ -148,7 +148,7 @@ public sealed class BackupCodecTests
     [Fact]
     public void A_short_passphrase_is_refused() =>
         Assert.Equal(
-            "the passphrase has 7 characters; give one of at least 8",
+            "the passphrase has 7 characters; use at least 8",
             Assert.Throws<BackupException>(() => BackupSecret.Passphrase("1234567")).Message);
 
     private static int ChunkSize(int content) => 4 + content + 16;

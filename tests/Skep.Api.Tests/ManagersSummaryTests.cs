@@ -8,49 +8,49 @@ public sealed class ManagersSummaryTests
 {
     // One letter a member: u is up, d is down, l a learner, L a learner that is down, x leaves and is up.
     [Theory]
-    [InlineData("u", "1 of 1 managers up: its failure stops writes; with three managers one failure is survived")]
-    [InlineData("ul", "1 of 1 managers up: its failure stops writes; with three managers one failure is survived")]
+    [InlineData("u", "1 of 1 managers up: its failure stops writes; three managers tolerate one failure")]
+    [InlineData("ul", "1 of 1 managers up: its failure stops writes; three managers tolerate one failure")]
     [InlineData("uu", "2 of 2 managers up: one failure stops writes")]
-    [InlineData("uuu", "3 of 3 managers up: one failure is survived")]
-    [InlineData("uuuL", "3 of 3 managers up: one failure is survived")]
+    [InlineData("uuu", "3 of 3 managers up: can tolerate one failure")]
+    [InlineData("uuuL", "3 of 3 managers up: can tolerate one failure")]
     [InlineData("uud", "2 of 3 managers up: one more failure stops writes")]
-    [InlineData("uuuu", "4 of 4 managers up: one failure is survived")]
-    [InlineData("uuuud", "4 of 5 managers up: one more failure is survived")]
-    [InlineData("uuuuu", "5 of 5 managers up: two failures are survived")]
-    [InlineData("uuuuuuu", "7 of 7 managers up: three failures are survived")]
+    [InlineData("uuuu", "4 of 4 managers up: can tolerate one failure")]
+    [InlineData("uuuud", "4 of 5 managers up: can tolerate one more failure")]
+    [InlineData("uuuuu", "5 of 5 managers up: can tolerate two failures")]
+    [InlineData("uuuuuuu", "7 of 7 managers up: can tolerate three failures")]
     [InlineData(
         "uudd",
         "2 of 4 managers up: no quorum. Writes wait for node-3 (10.0.0.3:4242) or node-4 (10.0.0.4:4242); if addresses have changed, "
-        + "start each manager with --join-addr ADDRESS-OF-ANOTHER-MANAGER; if they are lost for good: swarmd "
+        + "start each manager with --join-addr ADDRESS-OF-ANOTHER-MANAGER; if they are permanently lost: swarmd "
         + "--force-new-cluster on this machine")]
     [InlineData(
         "udd",
         "1 of 3 managers up: no quorum. Writes wait for node-2 (10.0.0.2:4242) or node-3 (10.0.0.3:4242); if addresses have changed, "
-        + "start each manager with --join-addr ADDRESS-OF-ANOTHER-MANAGER; if they are lost for good: swarmd "
+        + "start each manager with --join-addr ADDRESS-OF-ANOTHER-MANAGER; if they are permanently lost: swarmd "
         + "--force-new-cluster on this machine")]
     [InlineData(
         "ud",
         "1 of 2 managers up: no quorum. Writes wait for node-2 (10.0.0.2:4242); if addresses have changed, start each manager with "
-        + "--join-addr ADDRESS-OF-ANOTHER-MANAGER; if they are lost for good: swarmd --force-new-cluster on this machine")]
+        + "--join-addr ADDRESS-OF-ANOTHER-MANAGER; if they are permanently lost: swarmd --force-new-cluster on this machine")]
     [InlineData(
         "udddd",
         "1 of 5 managers up: no quorum. Writes wait for two of node-2 (10.0.0.2:4242), node-3 (10.0.0.3:4242), node-4 (10.0.0.4:4242) "
         + "and node-5 (10.0.0.5:4242); if addresses have changed, start each manager with --join-addr ADDRESS-OF-ANOTHER-MANAGER; if "
-        + "they are lost for good: swarmd --force-new-cluster on this machine")]
+        + "they are permanently lost: swarmd --force-new-cluster on this machine")]
     [InlineData("", "No managers known: this manager has not joined the others yet")]
     public void The_sentence_says_what_the_next_failure_does(string members, string sentence) =>
         Assert.Equal(sentence, ManagersSummary.Of(ManagersQuorum.Conclude(Of(members))));
 
     [Fact]
-    public void Without_a_leader_a_majority_that_answers_is_electing_one()
+    public void Without_a_leader_a_reachable_majority_is_electing_one()
     {
         ManagersStatus status = Of("uuu");
         status.Leader = "";
-        Assert.Equal("3 of 3 managers up: no leader yet, an election is under way", ManagersSummary.Of(ManagersQuorum.Conclude(status)));
+        Assert.Equal("3 of 3 managers up: no leader yet, an election is in progress", ManagersSummary.Of(ManagersQuorum.Conclude(status)));
     }
 
     [Fact]
-    public void While_a_change_is_under_way_those_who_leave_are_needed_too()
+    public void While_a_change_is_in_progress_those_who_leave_are_needed_too()
     {
         // Of a and b, who stay, and c and d, who leave: a and b are a majority of the two, not of the four.
         ManagersStatus status = Of("uuxx");
@@ -66,9 +66,9 @@ public sealed class ManagersSummaryTests
     {
         Assert.Equal(("", "", 0), Facts(Of("uuu")));
         Assert.Equal(
-            ("1 of 3 managers answers, but 2 are needed",
-             "start node-2 (10.0.0.2:4242) or node-3 (10.0.0.3:4242) again; if addresses have changed, start each manager with "
-             + "--join-addr ADDRESS-OF-ANOTHER-MANAGER; if they are lost for good, stop one manager that is left and start it as "
+            ("1 of 3 managers is reachable, but 2 are needed",
+             "restart node-2 (10.0.0.2:4242) or node-3 (10.0.0.3:4242); if addresses have changed, start each manager with "
+             + "--join-addr ADDRESS-OF-ANOTHER-MANAGER; if they are permanently lost, stop one remaining manager and start it as "
              + "swarmd --force-new-cluster",
              2),
             Facts(Of("udd")));

@@ -123,7 +123,7 @@ public sealed class WireNamesTests
     [InlineData("on-failure")]
     [InlineData("ON_FAILURE")]
     [InlineData("onfailure")]
-    public void Names_are_read_however_people_write_them(string text)
+    public void Names_are_read_however_users_write_them(string text)
     {
         Assert.True(WireNames.TryParse(text, out RestartPolicy.Types.RestartCondition condition));
         Assert.Equal(RestartPolicy.Types.RestartCondition.OnFailure, condition);

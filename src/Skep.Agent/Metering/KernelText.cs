@@ -45,14 +45,14 @@ internal static class KernelText
     public static string[] Lines(string? text) => text?.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     /// <summary>The bytes of some interfaces in the text of <c>net/dev</c>. The loopback never counts.</summary>
-    public static Figures Traffic(string? text, Func<string, bool> counts)
+    public static UsageSample Traffic(string? text, Func<string, bool> counts)
     {
-        Figures sum = Figures.None;
+        UsageSample sum = UsageSample.None;
         foreach (string line in Lines(text))
         {
             if (line.Split(':', StringSplitOptions.TrimEntries) is [not "lo" and var name, var numbers] && counts(name))
             {
-                sum = sum.Plus(Figures.None with { Received = Column(numbers, 0), Transmitted = Column(numbers, TransmittedColumn) });
+                sum = sum.Plus(UsageSample.None with { Received = Column(numbers, 0), Transmitted = Column(numbers, TransmittedColumn) });
             }
         }
 

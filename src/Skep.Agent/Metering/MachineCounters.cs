@@ -31,11 +31,11 @@ internal static class MachineCounters
         return disks;
     }
 
-    public static Figures Read(KernelFiles files, Dictionary<string, string> disks)
+    public static UsageSample Read(KernelFiles files, Dictionary<string, string> disks)
     {
         string? cpu = files.Read("/proc/stat");
         string? memory = files.Read("/proc/meminfo");
-        Figures sum = Network(files) with
+        UsageSample sum = Network(files) with
         {
             Cpu = BusyColumns.Sum(column => Column(cpu, column)) / TicksPerSecond,
             Memory = (Field(memory, "MemTotal:") - Field(memory, "MemAvailable:")) * KiB,
@@ -43,7 +43,7 @@ internal static class MachineCounters
         foreach (string directory in disks.Values)
         {
             string? disk = files.Read(directory + "/stat");
-            sum = sum.Plus(Figures.None with
+            sum = sum.Plus(UsageSample.None with
             {
                 Read = Column(disk, SectorsReadColumn) * SectorBytes,
                 Written = Column(disk, SectorsWrittenColumn) * SectorBytes,
@@ -54,10 +54,10 @@ internal static class MachineCounters
     }
 
     // A node in a container has virtual interfaces only.
-    private static Figures Network(KernelFiles files)
+    private static UsageSample Network(KernelFiles files)
     {
         string? text = files.Read("/proc/net/dev");
-        Figures hardware = Traffic(text, name => files.Exists($"/sys/class/net/{name}/device"));
-        return hardware == Figures.None ? Traffic(text, static _ => true) : hardware;
+        UsageSample hardware = Traffic(text, name => files.Exists($"/sys/class/net/{name}/device"));
+        return hardware == UsageSample.None ? Traffic(text, static _ => true) : hardware;
     }
 }

@@ -35,14 +35,14 @@ internal static class ProcessCounters
     }
 
     /// <summary>Fills in the metrics that are not known yet.</summary>
-    public static Figures Complete(KernelFiles files, Figures known, IReadOnlyList<string> pids)
+    public static UsageSample Complete(KernelFiles files, UsageSample known, IReadOnlyList<string> pids)
     {
-        Figures sum = known;
+        UsageSample sum = known;
         foreach (string pid in pids.Count <= MaxProcesses ? pids : [])
         {
             string? status = double.IsNaN(known.Memory) ? files.Read($"/proc/{pid}/status") : null;
             string? io = double.IsNaN(known.Read) ? files.Read($"/proc/{pid}/io") : null;
-            sum = sum.Plus(Figures.None with
+            sum = sum.Plus(UsageSample.None with
             {
                 Cpu = double.IsNaN(known.Cpu) ? CpuSeconds(files.Read($"/proc/{pid}/stat") ?? "") : double.NaN,
                 Memory = (Field(AfterName(status), "RssAnon:") + Field(AfterName(status), "RssShmem:")) * KiB,

@@ -40,9 +40,9 @@ internal sealed class TaskCounters
     }
 
     /// <param name="disks">The disks that count, by their numbers.</param>
-    public Figures Read(Dictionary<string, string> disks)
+    public UsageSample Read(Dictionary<string, string> disks)
     {
-        Figures known = Disk(disks) with { Cpu = CpuSeconds(), Memory = Memory() };
+        UsageSample known = Disk(disks) with { Cpu = CpuSeconds(), Memory = Memory() };
         if (double.IsNaN(known.Cpu) || double.IsNaN(known.Memory) || double.IsNaN(known.Read))
         {
             known = ProcessCounters.Complete(_files, known, Processes());
@@ -90,16 +90,16 @@ internal sealed class TaskCounters
         : Column(Text("memory", "memory.usage_in_bytes"), 0) - Field(Text("memory", "memory.stat"), "total_inactive_file "));
 
     // Version 1 is of no use here: it misses all writes that go through the page cache.
-    private Figures Disk(Dictionary<string, string> disks)
+    private UsageSample Disk(Dictionary<string, string> disks)
     {
         if (disks.Count == 0 || Text(Version2, "io.stat") is not { } text)
         {
-            return Figures.None;
+            return UsageSample.None;
         }
 
         return Lines(text).Where(line => disks.ContainsKey(line.Split(' ', 2)[0])).Aggregate(
-            Figures.None with { Read = 0, Written = 0 },
-            static (sum, line) => sum.Plus(Figures.None with { Read = Field(line, "rbytes="), Written = Field(line, "wbytes=") }));
+            UsageSample.None with { Read = 0, Written = 0 },
+            static (sum, line) => sum.Plus(UsageSample.None with { Read = Field(line, "rbytes="), Written = Field(line, "wbytes=") }));
     }
 
     private IReadOnlyList<string> Processes() =>

@@ -7,8 +7,8 @@ namespace Skep.Agent.Metering;
 /// <summary>Turns the kernel's counters into rates. The first measurement of a task or of the machine has its memory only.</summary>
 internal sealed class UsageMeter(KernelFiles files, string stateDirectory, TimeProvider time)
 {
-    private Dictionary<string, (TaskCounters Counters, Figures Last)> _tasks = [];
-    private Figures _machine = Figures.None;
+    private Dictionary<string, (TaskCounters Counters, UsageSample Last)> _tasks = [];
+    private UsageSample _machine = UsageSample.None;
     private long _measuredAt;
 
     public UsageReport Measure(IEnumerable<SwarmTask> tasks)
@@ -16,17 +16,17 @@ internal sealed class UsageMeter(KernelFiles files, string stateDirectory, TimeP
         double seconds = time.GetElapsedTime(_measuredAt).TotalSeconds;
         _measuredAt = time.GetTimestamp();
         Dictionary<string, string> disks = MachineCounters.Disks(files);
-        Figures machine = MachineCounters.Read(files, disks);
+        UsageSample machine = MachineCounters.Read(files, disks);
         var report = new UsageReport { Machine = Rates(_machine, machine, seconds), DiskSpace = Space() };
-        var measured = new Dictionary<string, (TaskCounters, Figures)>(_tasks.Count, StringComparer.Ordinal);
+        var measured = new Dictionary<string, (TaskCounters, UsageSample)>(_tasks.Count, StringComparer.Ordinal);
         foreach (SwarmTask task in tasks.Where(static t => t.Status?.State == TaskState.Running).Take(UsageLimits.MaxTasks))
         {
-            bool isKnown = _tasks.TryGetValue(task.Id, out (TaskCounters Counters, Figures Last) known);
+            bool isKnown = _tasks.TryGetValue(task.Id, out (TaskCounters Counters, UsageSample Last) known);
             if ((isKnown ? known.Counters : TaskCounters.Find(files, task)) is { } counters)
             {
-                Figures now = counters.Read(disks);
+                UsageSample now = counters.Read(disks);
                 measured[task.Id] = (counters, now);
-                report.Tasks.Add(new TaskUsage { TaskId = task.Id, Used = Rates(isKnown ? known.Last : Figures.None, now, seconds) });
+                report.Tasks.Add(new TaskUsage { TaskId = task.Id, Used = Rates(isKnown ? known.Last : UsageSample.None, now, seconds) });
             }
         }
 
@@ -34,9 +34,9 @@ internal sealed class UsageMeter(KernelFiles files, string stateDirectory, TimeP
         return report;
     }
 
-    private static UsageFigures? Rates(Figures before, Figures now, double seconds)
+    private static UsageFigures? Rates(UsageSample before, UsageSample now, double seconds)
     {
-        return new Figures(
+        return new UsageSample(
             Rate(now.Cpu - before.Cpu),
             now.Memory,
             Rate(now.Read - before.Read),

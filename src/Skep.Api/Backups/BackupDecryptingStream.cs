@@ -34,7 +34,7 @@ public sealed class BackupDecryptingStream : Stream
     /// <param name="input">The file, at its beginning; it stays open.</param>
     /// <param name="secret">Returns the passphrase or unlock key, depending on the kind in the header.</param>
     /// <exception cref="BackupException">
-    /// The file is not a backup, has a newer format, is damaged, or needs another passphrase or key.
+    /// The file is not a backup, has a newer format, is corrupt, or needs another passphrase or key.
     /// </exception>
     public static BackupDecryptingStream Open(Stream input, Func<BackupHeader, BackupSecret> secret)
     {
@@ -43,13 +43,13 @@ public sealed class BackupDecryptingStream : Stream
         string kind = Name(head.Header.KeyKind);
         if (given.Kind != head.Header.KeyKind)
         {
-            throw new BackupException($"this backup was encrypted with {kind}; give that, not {Name(given.Kind)}");
+            throw new BackupException($"this backup was encrypted with {kind}; provide that, not {Name(given.Kind)}");
         }
         using var keys = BackupKeys.Derive(given, head.Header);
         return CryptographicOperations.FixedTimeEquals(keys.Sign(head.Bytes), head.Signature)
             ? new BackupDecryptingStream(input, head, keys.Cipher())
             : throw new BackupException(
-                $"this is not {kind} that the backup was encrypted with, or its header was changed; give the right one");
+                $"this is not {kind} that the backup was encrypted with, or its header was changed; provide the correct one");
     }
 
     /// <summary>The header, whose signature has been checked.</summary>
@@ -111,19 +111,19 @@ public sealed class BackupDecryptingStream : Stream
         Span<byte> first = _associated.AsSpan(SHA256.HashSizeInBytes);
         if (_input.ReadAtLeast(first, LengthSizeBytes, throwOnEndOfStream: false) < LengthSizeBytes)
         {
-            throw BackupFormat.Damaged("it was cut short");
+            throw BackupFormat.Corrupt("it is truncated");
         }
         uint word = BinaryPrimitives.ReadUInt32LittleEndian(first);
         bool isLast = (word & BackupFormat.LastMark) != 0;
         uint length = word & ~BackupFormat.LastMark;
         if (length > BackupFormat.ChunkSizeBytes)
         {
-            throw BackupFormat.Damaged($"chunk {_number} was changed");
+            throw BackupFormat.Corrupt($"chunk {_number} was changed");
         }
         int size = (int)length + BackupFormat.TagSizeBytes;
         if (_input.ReadAtLeast(_sealedChunk.AsSpan(0, size), size, throwOnEndOfStream: false) < size)
         {
-            throw BackupFormat.Damaged("it was cut short");
+            throw BackupFormat.Corrupt("it is truncated");
         }
         Span<byte> nonce = stackalloc byte[12];
         BackupFormat.Nonce(nonce, _number, isLast);
@@ -138,11 +138,11 @@ public sealed class BackupDecryptingStream : Stream
         }
         catch (AuthenticationTagMismatchException e)
         {
-            throw new BackupException(BackupFormat.Damaged($"chunk {_number} was changed").Message, e);
+            throw new BackupException(BackupFormat.Corrupt($"chunk {_number} was changed").Message, e);
         }
         if (isLast && _input.ReadByte() >= 0)
         {
-            throw BackupFormat.Damaged("more data follows after its end");
+            throw BackupFormat.Corrupt("more data follows after its end");
         }
         (_used, _taken, _isAtEnd) = ((int)length, 0, isLast);
         _number++;

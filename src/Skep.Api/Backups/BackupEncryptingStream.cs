@@ -28,7 +28,7 @@ public sealed class BackupEncryptingStream : Stream
         output.Write(head);
     }
 
-    /// <summary>Begins a file and writes its header.</summary>
+    /// <summary>Starts a file and writes its header.</summary>
     /// <param name="output">Receives the file; it stays open.</param>
     /// <param name="about">The header; this method fills in salt and key kind.</param>
     /// <param name="secret">The passphrase or unlock key to encrypt with.</param>

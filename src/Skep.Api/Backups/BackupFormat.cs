@@ -9,8 +9,8 @@ namespace Skep.Api.Backups;
 /// The format of backup files, version 1; numbers are little-endian. <c>SKEPBACK</c>, version (4 bytes), length of the header (4), the
 /// header (<see cref="BackupHeader"/>), its SHA-256, its HMAC-SHA-256 (both cover everything before), then chunks. A chunk has 4 bytes with
 /// its length (31 bits) and a highest bit that marks the last one, the ciphertext, and the tag. The cipher is AES-256-GCM. The nonce is the
-/// chunk's number and the mark of the last chunk; the associated data is the header's hash and the chunk's first 4 bytes. So nobody can
-/// exchange, remove or append chunks.
+/// chunk's number and the mark of the last chunk; the associated data is the header's hash and the chunk's first 4 bytes. So chunks cannot
+/// be swapped, removed or appended.
 /// </summary>
 public static class BackupFormat
 {
@@ -25,9 +25,9 @@ public static class BackupFormat
 
     private static ReadOnlySpan<byte> Magic => "SKEPBACK"u8;
 
-    /// <summary>Reads the header without a key. This detects accidental damage, but not forgery.</summary>
+    /// <summary>Reads the header without a key. This detects accidental corruption, but not forgery.</summary>
     /// <param name="file">The file, at its beginning; it is read up to the first chunk.</param>
-    /// <exception cref="BackupException">The file is not a backup, has a newer format, or is damaged.</exception>
+    /// <exception cref="BackupException">The file is not a backup, has a newer format, or is corrupt.</exception>
     public static BackupHeader ReadHeader(Stream file) => ReadHead(file).Header;
 
     /// <summary>Reads the chunks without a key. This detects a truncated file, but not changed content.</summary>
@@ -42,16 +42,16 @@ public static class BackupFormat
             word = BinaryPrimitives.ReadUInt32LittleEndian(Read(sizeof(uint)));
             _ = (word & ~LastMark) is <= ChunkSizeBytes and var length
                 ? Read((int)length + TagSizeBytes)
-                : throw Damaged("the length of a chunk was changed");
+                : throw Corrupt("the length of a chunk was changed");
         }
         while ((word & LastMark) == 0);
 
         Span<byte> Read(int size) => file.ReadAtLeast(buffer.AsSpan(0, size), size, throwOnEndOfStream: false) == size
             ? buffer.AsSpan(0, size)
-            : throw Damaged("it was cut short");
+            : throw Corrupt("it is truncated");
     }
 
-    /// <summary>Makes the beginning of a file: the header, its hash and its signature.</summary>
+    /// <summary>Builds the start of a file: the header, its hash and its signature.</summary>
     internal static byte[] WriteHead(BackupHeader header, BackupKeys keys)
     {
         byte[] body = header.ToByteArray();
@@ -63,36 +63,36 @@ public static class BackupFormat
         return [.. head, .. SHA256.HashData(head), .. keys.Sign(head)];
     }
 
-    /// <exception cref="BackupException">The file is not a backup, has a newer format, or is damaged.</exception>
+    /// <exception cref="BackupException">The file is not a backup, has a newer format, or is corrupt.</exception>
     internal static BackupHead ReadHead(Stream file)
     {
         Span<byte> prefix = stackalloc byte[PrefixSizeBytes];
         if (file.ReadAtLeast(prefix, prefix.Length, throwOnEndOfStream: false) < prefix.Length || !prefix[..8].SequenceEqual(Magic))
         {
-            throw new BackupException("this is not a backup of a Skep cluster; name a file that swarmctl cluster backup wrote");
+            throw new BackupException("this is not a backup of a Skep cluster; use a file written by swarmctl cluster backup");
         }
         uint version = BinaryPrimitives.ReadUInt32LittleEndian(prefix[8..]);
         if (version != Version)
         {
             throw new BackupException(
-                $"this backup has the format version {version}, but this program only reads version {Version}; use the version of Skep "
+                $"this backup has format version {version}, but this binary only reads version {Version}; use the version of Skep "
                 + "that wrote it, or a newer one");
         }
         int length = BinaryPrimitives.ReadInt32LittleEndian(prefix[12..]);
         if (length is < 0 or > MaxHeaderSizeBytes)
         {
-            throw Damaged("its header is invalid");
+            throw Corrupt("its header is invalid");
         }
         byte[] rest = new byte[length + (2 * SHA256.HashSizeInBytes)];
         if (file.ReadAtLeast(rest, rest.Length, throwOnEndOfStream: false) < rest.Length)
         {
-            throw Damaged("it ends inside its header");
+            throw Corrupt("it ends inside its header");
         }
         byte[] head = [.. prefix, .. rest.AsSpan(0, length)];
         byte[] hash = SHA256.HashData(head);
         if (!hash.AsSpan().SequenceEqual(rest.AsSpan(length, SHA256.HashSizeInBytes)))
         {
-            throw Damaged("its header was changed");
+            throw Corrupt("its header was changed");
         }
         return new BackupHead(Parse(rest.AsSpan(0, length)), head, hash, rest[(length + SHA256.HashSizeInBytes)..]);
     }
@@ -104,8 +104,8 @@ public static class BackupFormat
         nonce[8] = isLast ? (byte)1 : (byte)0;
     }
 
-    internal static BackupException Damaged(string how) =>
-        new($"this backup is damaged: {how}; use another copy, or an older backup");
+    internal static BackupException Corrupt(string how) =>
+        new($"this backup is corrupt: {how}; use another copy, or an older backup");
 
     private static BackupHeader Parse(ReadOnlySpan<byte> body)
     {
@@ -116,13 +116,13 @@ public static class BackupFormat
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new BackupException(Damaged("its header cannot be read").Message, e);
+            throw new BackupException(Corrupt("its header cannot be read").Message, e);
         }
         bool isKnown = header.Salt.Length == BackupKeys.SaltSizeBytes
             && (header.KeyKind == BackupHeader.Types.KeyKind.UnlockKey
                 || (header.KeyKind == BackupHeader.Types.KeyKind.Passphrase
                     && header.KdfIterations is > 0 and <= BackupKeys.MaxIterations));
-        return isKnown ? header : throw Damaged("its header names an unknown kind of key");
+        return isKnown ? header : throw Corrupt("its header specifies an unknown kind of key");
     }
 }
 

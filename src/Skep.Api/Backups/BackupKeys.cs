@@ -26,7 +26,7 @@ internal sealed class BackupKeys : IDisposable
         CryptographicOperations.ZeroMemory(master);
     }
 
-    /// <summary>Derives the keys with the settings in the header; for a passphrase this takes almost a second.</summary>
+    /// <summary>Derives the keys with the settings in the header; for a passphrase this takes almost 1 s.</summary>
     public static BackupKeys Derive(BackupSecret secret, BackupHeader of) => new(
         of.KeyKind == BackupHeader.Types.KeyKind.UnlockKey
             ? HKDF.Extract(HashAlgorithmName.SHA256, secret.Bytes, of.Salt.ToByteArray())
@@ -65,7 +65,7 @@ public sealed class BackupSecret
     public static BackupSecret Passphrase(string text)
     {
         return text.Length < MinPassphraseCharacters
-            ? throw new BackupException($"the passphrase has {text.Length} characters; give one of at least {MinPassphraseCharacters}")
+            ? throw new BackupException($"the passphrase has {text.Length} characters; use at least {MinPassphraseCharacters}")
             : new(BackupHeader.Types.KeyKind.Passphrase, Encoding.UTF8.GetBytes(text));
     }
 
@@ -77,7 +77,7 @@ public sealed class BackupSecret
         {
             string text = new FileInfo(path).Length > MaxPassphraseFileBytes
                 ? throw new BackupException(
-                    $"the passphrase file {path} has more than {MaxPassphraseFileBytes} bytes; name a file that contains only a passphrase")
+                    $"the passphrase file {path} has more than {MaxPassphraseFileBytes} bytes; use a file that contains only a passphrase")
                 : File.ReadAllText(path);
             return text.EndsWith("\r\n", StringComparison.Ordinal) ? text[..^2] : text.EndsWith('\n') ? text[..^1] : text;
         }

@@ -60,7 +60,7 @@ public static class BackupPieces
         throw Invalid();
     }
 
-    private static BackupException Invalid() => BackupFormat.Damaged("its coordination data is invalid");
+    private static BackupException Invalid() => BackupFormat.Corrupt("its coordination data is invalid");
 
     private sealed class Writer(Stream content) : OneWayStream
     {

@@ -172,7 +172,7 @@ public sealed class NodeCertificateClient(
     private async Task<RootCa> FetchRootAsync(string? address, JoinToken? token, CancellationToken ct)
     {
         using GrpcChannel channel = Open(ManagerChannel.Unverified, address);
-        (RootCa root, DateTimeOffset? managersTime) = await AskRootAsync(channel, ct);
+        (RootCa root, DateTimeOffset? managersTime) = await RequestRootAsync(channel, ct);
         DateTimeOffset own = time.GetUtcNow();
         if (managersTime is { } told && (own - told).Duration() > MaxClockDifference)
         {
@@ -191,7 +191,7 @@ public sealed class NodeCertificateClient(
     /// <summary>Requests the cluster's root CA from a manager. The call needs no authentication.</summary>
     /// <returns>The root CA, and the manager's time: Skep's managers send it, Docker's do not.</returns>
     /// <exception cref="JoinRefusedException">The response is not a root CA.</exception>
-    public static async Task<(RootCa Root, DateTimeOffset? ManagersTime)> AskRootAsync(GrpcChannel channel, CancellationToken ct)
+    public static async Task<(RootCa Root, DateTimeOffset? ManagersTime)> RequestRootAsync(GrpcChannel channel, CancellationToken ct)
     {
         var client = new CA.CAClient(channel);
         using AsyncUnaryCall<GetRootCACertificateResponse> call = client.GetRootCACertificateAsync(
@@ -289,7 +289,7 @@ public sealed class NodeCertificateClient(
             {
                 // The root may have been replaced since this node was last connected. The new one comes from a manager that has just
                 // authenticated with a certificate of the old root.
-                (RootCa fetched, _) = await AskRootAsync(channel, ct);
+                (RootCa fetched, _) = await RequestRootAsync(channel, ct);
                 return NodeIdentity.Create(certificate.Certificate_.Span, keyPem, fetched, time.GetUtcNow());
             }
         }

@@ -17,9 +17,9 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
     private readonly Dictionary<string, History> _histories = new(StringComparer.Ordinal);
     private int _detailed;
 
-    public void Add(string id, long now, in Figures figures)
+    public void Add(string id, long now, in UsageSample metrics)
     {
-        if (figures == Figures.None)
+        if (metrics == UsageSample.None)
         {
             return;
         }
@@ -34,8 +34,8 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
                 _histories[id] = history = new History(_detailed < maxDetailed);
                 _detailed += history.IsDetailed ? 1 : 0;
             }
-            history.LastHour.Add(now, figures);
-            history.LastDay.Add(now, figures);
+            history.LastHour.Add(now, metrics);
+            history.LastDay.Add(now, metrics);
             history.AddedAt = now;
         }
     }
@@ -76,7 +76,7 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
                 return new UsageSeries();
             }
             int step = rings.Min(static ring => ring.StepSeconds);
-            Figures[] points = [.. Enumerable.Repeat(Figures.None, (isDay ? Day : Hour) / step)];
+            UsageSample[] points = [.. Enumerable.Repeat(UsageSample.None, (isDay ? Day : Hour) / step)];
             long start = ((now / step) - points.Length + 1) * step;
             foreach (SampleRing ring in rings)
             {
@@ -89,10 +89,10 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
         }
     }
 
-    private static UsageSeries Columns(Figures[] points, long start, int step)
+    private static UsageSeries Columns(UsageSample[] points, long start, int step)
     {
-        int first = Math.Max(0, points.AsSpan().IndexOfAnyExcept(Figures.None));
-        Figures[] measured = points[first..(points.AsSpan().LastIndexOfAnyExcept(Figures.None) + 1)];
+        int first = Math.Max(0, points.AsSpan().IndexOfAnyExcept(UsageSample.None));
+        UsageSample[] measured = points[first..(points.AsSpan().LastIndexOfAnyExcept(UsageSample.None) + 1)];
         var s = new UsageSeries { StepSeconds = (uint)step, Times = { measured.Select((_, i) => (double)(start + ((first + i) * step))) } };
         RepeatedField<double>[] columns =
             [s.CpuCores, s.MemoryBytes, s.DiskReadRate, s.DiskWriteRate, s.NetworkReceiveRate, s.NetworkTransmitRate];

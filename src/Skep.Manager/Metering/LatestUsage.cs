@@ -13,29 +13,29 @@ internal sealed class LatestUsage(ClusterStore store, TimeProvider time)
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(3 * UsageLimits.PeriodSeconds);
 
-    private readonly Expiring<Figures> _tasks = new(Lifetime, time);
-    private readonly Expiring<(Figures Used, DiskSpace? Space)> _nodes = new(Lifetime, time);
+    private readonly Expiring<UsageSample> _tasks = new(Lifetime, time);
+    private readonly Expiring<(UsageSample Used, DiskSpace? Space)> _nodes = new(Lifetime, time);
     private readonly Expiring<NodeDataPlane> _dataPlanes = new(Lifetime, time);
 
     public void Take(string nodeId, UsageReport report) => store.Read(view =>
     {
         Node node = view.Get<Node>(nodeId) ?? throw Refusal.NotFound($"node {nodeId} not found");
-        _nodes.Set(node.Id, (Figures.Of(report.Machine), Checked(report.DiskSpace)));
+        _nodes.Set(node.Id, (UsageSample.Of(report.Machine), Checked(report.DiskSpace)));
         foreach (TaskUsage usage in report.Tasks)
         {
             if (view.Get<SwarmTask>(usage.TaskId) is { } task && task.NodeId == nodeId)
             {
-                _tasks.Set(task.Id, Figures.Of(usage.Used));
+                _tasks.Set(task.Id, UsageSample.Of(usage.Used));
             }
         }
         TakeDataPlane(node, report.DataPlane);
         return true;
     });
 
-    public Figures Of(SwarmTask task) => _tasks.TryGet(task.Id, out Figures used) ? used : Figures.None;
+    public UsageSample Of(SwarmTask task) => _tasks.TryGet(task.Id, out UsageSample used) ? used : UsageSample.None;
 
-    public (Figures Used, DiskSpace? Space) Of(Node node) =>
-        _nodes.TryGet(node.Id, out (Figures, DiskSpace?) found) ? found : (Figures.None, null);
+    public (UsageSample Used, DiskSpace? Space) Of(Node node) =>
+        _nodes.TryGet(node.Id, out (UsageSample, DiskSpace?) found) ? found : (UsageSample.None, null);
 
     public NodeDataPlane? DataPlaneOf(Node node) => _dataPlanes.TryGet(node.Id, out NodeDataPlane? found) ? found : null;
 
@@ -47,7 +47,7 @@ internal sealed class LatestUsage(ClusterStore store, TimeProvider time)
     }
 
     private static DiskSpace? Checked(DiskSpace? space) =>
-        space is not null && Figures.IsPossible(space.TotalBytes) && Figures.IsPossible(space.AvailableBytes)
+        space is not null && UsageSample.IsPossible(space.TotalBytes) && UsageSample.IsPossible(space.AvailableBytes)
             ? new DiskSpace { TotalBytes = space.TotalBytes, AvailableBytes = space.AvailableBytes }
             : null;
 

@@ -16,24 +16,24 @@ internal sealed class SampleRing(int stepSeconds, int spanSeconds)
     private const int LowestExponent = -20;
     private const double CodesPerDoubling = 800;
 
-    private readonly ushort[] _codes = new ushort[spanSeconds / stepSeconds * Figures.Count];
+    private readonly ushort[] _codes = new ushort[spanSeconds / stepSeconds * UsageSample.Count];
     private long _newest;
     private PerMetric<float> _sums;
     private PerMetric<ushort> _counts;
 
     public int StepSeconds => stepSeconds;
 
-    private int Steps => _codes.Length / Figures.Count;
+    private int Steps => _codes.Length / UsageSample.Count;
 
-    public void Add(long time, in Figures figures)
+    public void Add(long time, in UsageSample metrics)
     {
         MoveTo(time / stepSeconds);
         Span<ushort> point = Point(_newest);
-        for (int i = 0; i < Figures.Count; i++)
+        for (int i = 0; i < UsageSample.Count; i++)
         {
-            if (!double.IsNaN(figures[i]))
+            if (!double.IsNaN(metrics[i]))
             {
-                _sums[i] += (float)figures[i];
+                _sums[i] += (float)metrics[i];
                 _counts[i]++;
                 point[i] = Encode(_sums[i] / _counts[i]);
             }
@@ -41,12 +41,12 @@ internal sealed class SampleRing(int stepSeconds, int spanSeconds)
     }
 
     /// <summary>The means of the step that holds this time.</summary>
-    public Figures At(long time)
+    public UsageSample At(long time)
     {
         long step = time / stepSeconds;
         if (step > _newest || step <= _newest - Steps)
         {
-            return Figures.None;
+            return UsageSample.None;
         }
         Span<ushort> point = Point(step);
         return new(Decode(point[0]), Decode(point[1]), Decode(point[2]), Decode(point[3]), Decode(point[4]), Decode(point[5]));
@@ -78,9 +78,9 @@ internal sealed class SampleRing(int stepSeconds, int spanSeconds)
         (_newest, _sums, _counts) = (step, default, default);
     }
 
-    private Span<ushort> Point(long step) => _codes.AsSpan((int)((step + Steps) % Steps) * Figures.Count, Figures.Count);
+    private Span<ushort> Point(long step) => _codes.AsSpan((int)((step + Steps) % Steps) * UsageSample.Count, UsageSample.Count);
 
-    [InlineArray(Figures.Count)]
+    [InlineArray(UsageSample.Count)]
     private struct PerMetric<T>
     {
         private T _first;

@@ -66,10 +66,10 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, TimeP
 
     private void SampleNodes(long now)
     {
-        Figures sum = Figures.None;
+        UsageSample sum = UsageSample.None;
         foreach (Node node in store.Read(static view => view.List<Node>().ToList()))
         {
-            Figures used = latest.Of(node).Used;
+            UsageSample used = latest.Of(node).Used;
             _nodes.Add(node.Id, now, used);
             sum = sum.Plus(used);
         }
@@ -85,10 +85,10 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, TimeP
                 _scratch.AddRange(view.TasksByService(service.Id));
                 return _scratch;
             });
-            Figures sum = Figures.None;
+            UsageSample sum = UsageSample.None;
             foreach (SwarmTask task in tasks.Where(UsageTotal.Runs))
             {
-                Figures used = latest.Of(task);
+                UsageSample used = latest.Of(task);
                 _tasks.Add(task.Id, now, used);
                 sum = sum.Plus(used);
             }

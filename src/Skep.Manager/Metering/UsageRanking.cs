@@ -49,12 +49,12 @@ internal sealed class UsageRanking(ClusterStore store, LatestUsage latest)
         }
     }
 
-    private static double MetricOf(in Figures used, Sort sort) => sort switch
+    private static double MetricOf(in UsageSample used, Sort sort) => sort switch
     {
         Sort.Cpu => used.Cpu,
         Sort.Memory => used.Memory,
-        Sort.Disk => Figures.Sum(used.Read, used.Written),
-        Sort.Network => Figures.Sum(used.Received, used.Transmitted),
+        Sort.Disk => UsageSample.Sum(used.Read, used.Written),
+        Sort.Network => UsageSample.Sum(used.Received, used.Transmitted),
         _ => 0,
     };
 

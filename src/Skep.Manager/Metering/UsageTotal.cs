@@ -5,18 +5,18 @@ using Skep.V1;
 namespace Skep.Manager.Metering;
 
 /// <summary>The numbers of a <see cref="UsageRow"/>, as a value that adds up.</summary>
-internal readonly record struct UsageTotal(Figures Used, Amounts Reserved, Amounts Limit, uint Tasks, uint MeasuredTasks)
+internal readonly record struct UsageTotal(UsageSample Used, Amounts Reserved, Amounts Limit, uint Tasks, uint MeasuredTasks)
 {
-    public static readonly UsageTotal Empty = new(Figures.None, default, default, 0, 0);
+    public static readonly UsageTotal Empty = new(UsageSample.None, default, default, 0, 0);
 
     public static bool Runs(SwarmTask task) => task.Status?.State == TaskState.Running;
 
-    public static UsageTotal Of(SwarmTask task, in Figures used) => new(
+    public static UsageTotal Of(SwarmTask task, in UsageSample used) => new(
         used,
         Amounts.Of(task.Spec?.Resources?.Reservations, unset: 0),
         Amounts.Of(task.Spec?.Resources?.Limits, unset: double.PositiveInfinity),
         Tasks: 1,
-        MeasuredTasks: used == Figures.None ? 0u : 1u);
+        MeasuredTasks: used == UsageSample.None ? 0u : 1u);
 
     public UsageTotal Plus(in UsageTotal other) => new(
         Used.Plus(other.Used),

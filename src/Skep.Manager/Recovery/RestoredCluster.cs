@@ -14,9 +14,9 @@ namespace Skep.Manager.Recovery;
 /// <param name="NodeId">The new manager's node.</param>
 /// <param name="Dropped">Nodes that are no longer in the cluster.</param>
 /// <param name="Kept">How many nodes can rejoin with their certificates.</param>
-/// <param name="TasksGivenUp">Tasks that no node will report on again.</param>
+/// <param name="OrphanedTasks">Tasks that no node will report on again.</param>
 public sealed record RestoredCluster(
-    Snapshot Content, Cluster Cluster, RootCa Root, string NodeId, IReadOnlyList<Node> Dropped, int Kept, int TasksGivenUp)
+    Snapshot Content, Cluster Cluster, RootCa Root, string NodeId, IReadOnlyList<Node> Dropped, int Kept, int OrphanedTasks)
 {
     /// <summary>The same cluster: its id, CA, tokens and workers; the old managers' nodes are dropped.</summary>
     /// <param name="content">The backup's objects; modified in place.</param>

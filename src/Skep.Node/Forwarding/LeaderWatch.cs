@@ -78,7 +78,7 @@ internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> i
             : $"{voters.Count - missing.Count} of {voters.Count} managers are up and {needed} are needed; unreachable: "
             + $"{string.Join(", ", missing)}. "
                 + $"Start them again; if addresses have changed, start each manager with {ManagersQuorum.HintFlag}. Only if they are "
-                + "lost permanently, start a remaining one with --force-new-cluster";
+                + "permanently lost, start a remaining one with --force-new-cluster";
     }
 
     private sealed record Leaderless(long Since, TimeSpan Grace);

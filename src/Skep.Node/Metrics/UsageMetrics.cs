@@ -12,12 +12,12 @@ internal static class UsageMetrics
 
     private static readonly Gauge[] OfBoth =
     [
-        new("cpu_cores", null, "Busy CPU cores", static r => Figures.Of(r.Used).Cpu),
-        new("memory", "By", "Memory in use", static r => Figures.Of(r.Used).Memory),
-        new("disk_read", "By/s", "Read from disks", static r => Figures.Of(r.Used).Read),
-        new("disk_write", "By/s", "Written to disks", static r => Figures.Of(r.Used).Written),
-        new("network_receive", "By/s", "Received from the network", static r => Figures.Of(r.Used).Received),
-        new("network_transmit", "By/s", "Sent to the network", static r => Figures.Of(r.Used).Transmitted),
+        new("cpu_cores", null, "Busy CPU cores", static r => UsageSample.Of(r.Used).Cpu),
+        new("memory", "By", "Memory in use", static r => UsageSample.Of(r.Used).Memory),
+        new("disk_read", "By/s", "Read from disks", static r => UsageSample.Of(r.Used).Read),
+        new("disk_write", "By/s", "Written to disks", static r => UsageSample.Of(r.Used).Written),
+        new("network_receive", "By/s", "Received from the network", static r => UsageSample.Of(r.Used).Received),
+        new("network_transmit", "By/s", "Sent to the network", static r => UsageSample.Of(r.Used).Transmitted),
         new("cpu_reserved_cores", null, "CPU cores that running tasks reserve", static r => r.Reserved.CpuCores),
         new("memory_reserved", "By", "Memory that running tasks reserve", static r => r.Reserved.MemoryBytes),
         new("cpu_limit_cores", null, "CPU limit in cores", static r => IfSet(r.Limit.CpuCores)),

@@ -195,11 +195,11 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         }
         if (options.RestoreAsNew)
         {
-            LogAsNew(logger, header.ClusterId, restored.TasksGivenUp);
+            LogAsNew(logger, header.ClusterId, restored.OrphanedTasks);
         }
         else
         {
-            LogSame(logger, restored.Kept, restored.TasksGivenUp);
+            LogSame(logger, restored.Kept, restored.OrphanedTasks);
         }
     }
 

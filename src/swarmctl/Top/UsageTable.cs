@@ -19,7 +19,7 @@ internal static class UsageTable
             "Read/s", "Write/s", "Net In/s", "Net Out/s");
         foreach (UsageRow row in top.Rows)
         {
-            var used = Figures.Of(row.Used);
+            var used = UsageSample.Of(row.Used);
             table.Line(string.Join(
                 '\t',
                 OneLine.Of(showsIds ? row.Id : row.Name),
@@ -34,7 +34,7 @@ internal static class UsageTable
     /// <summary>One line about all rows, including those that are not shown.</summary>
     public static string Summary(UsageTopResponse top)
     {
-        var used = Figures.Of(top.Sum.Used);
+        var used = UsageSample.Of(top.Sum.Used);
         return $"{top.Rows.Count} of {top.Total} shown. Total: CPU {Cores(used.Cpu)}, memory {Bytes(used.Memory)}; "
             + $"{top.Sum.MeasuredTasks} of {top.Sum.Tasks} tasks measured.";
     }

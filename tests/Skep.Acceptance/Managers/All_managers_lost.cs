@@ -38,7 +38,7 @@ public sealed class All_managers_lost
         await File.WriteAllBytesAsync(
             cut, (await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken))[..^7], TestContext.Current.CancellationToken);
         await RefusedAsync(next, file, wrong, $"--restore {file}: this is not the passphrase");
-        await RefusedAsync(next, cut, passphrase, $"--restore {cut}: this backup is damaged: it was cut short; use another copy");
+        await RefusedAsync(next, cut, passphrase, $"--restore {cut}: this backup is corrupt: it is truncated; use another copy");
 
         next.Start("--restore", file, "--restore-passphrase-file", passphrase);
         c.Ask(next);

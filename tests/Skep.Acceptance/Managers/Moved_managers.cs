@@ -88,7 +88,7 @@ public sealed class Moved_managers
 
     private static bool AsksForHint(string said) =>
         said.IndexOf(Hint, StringComparison.Ordinal) is >= 0 and int hint
-        && said.IndexOf("lost for good", StringComparison.Ordinal) is int lost && lost > hint
+        && said.IndexOf("permanently lost", StringComparison.Ordinal) is int lost && lost > hint
         && said.IndexOf("--force-new-cluster", StringComparison.Ordinal) > lost;
 
     private static async Task StopAsync(Daemon daemon)

@@ -36,7 +36,7 @@ public sealed class The_usage_meter : IDisposable
         Write(own + "memory.stat", "anon 3000\ninactive_file 1000\n");
         JoinNetwork("7", 2);
 
-        Assert.Equal(new Figures(1.5, 4000, 10, 20, 30, 40), TaskOver10Seconds(n =>
+        Assert.Equal(new UsageSample(1.5, 4000, 10, 20, 30, 40), TaskOver10Seconds(n =>
         {
             Write(own + "cpu.stat", $"usage_usec {n * 15_000_000}\nuser_usec 1\n");
             Write(own + "io.stat", $"253:0 rbytes={n * 100} wbytes={n * 200} rios=1\n8:0 rbytes={n * 100} wbytes={n * 200} rios=1\n");
@@ -53,7 +53,7 @@ public sealed class The_usage_meter : IDisposable
         Write("sys/fs/cgroup/memory/docker/c0ffee/memory.stat", "inactive_file 1\ntotal_inactive_file 2000\n");
         JoinNetwork("7", 1);
 
-        Assert.Equal(new Figures(0.5, 3000, 20, 40, double.NaN, double.NaN), TaskOver10Seconds(n =>
+        Assert.Equal(new UsageSample(0.5, 3000, 20, 40, double.NaN, double.NaN), TaskOver10Seconds(n =>
         {
             Write("sys/fs/cgroup/cpu,cpuacct/docker/c0ffee/cpuacct.usage", $"{n * 5_000_000_000}\n");
             Write("proc/7/net/dev", Interfaces(n, "eth0"));
@@ -68,7 +68,7 @@ public sealed class The_usage_meter : IDisposable
         Write("proc/7/cgroup", "0::/user.slice\n");
         Write("proc/7/task/7/children", "8 ");
 
-        Assert.Equal(new Figures(0.8, 8192, 20, 40, double.NaN, double.NaN), TaskOver10Seconds(n => Processes(n, 7, 8)));
+        Assert.Equal(new UsageSample(0.8, 8192, 20, 40, double.NaN, double.NaN), TaskOver10Seconds(n => Processes(n, 7, 8)));
     }
 
     [Fact]
@@ -98,14 +98,14 @@ public sealed class The_usage_meter : IDisposable
             Write("proc/net/dev", Interfaces(n, "lo", "eth0", "docker0"));
         });
 
-        Assert.Equal(new Figures(2, 4096, 512, 1024, 30, 40), Figures.Of(report.Machine));
+        Assert.Equal(new UsageSample(2, 4096, 512, 1024, 30, 40), UsageSample.Of(report.Machine));
         Assert.InRange(report.DiskSpace.AvailableBytes, 1, report.DiskSpace.TotalBytes);
     }
 
     private static string Interfaces(int n, params string[] names) =>
         "Inter-| Receive | Transmit\n" + string.Concat(names.Select(name => $"  {name}: {n * 300} 1 0 0 0 0 0 0 {n * 400} 1 0\n"));
 
-    private Figures TaskOver10Seconds(Action<int> setCounters) => Figures.Of(Over10Seconds(setCounters).Tasks.Single().Used);
+    private UsageSample TaskOver10Seconds(Action<int> setCounters) => UsageSample.Of(Over10Seconds(setCounters).Tasks.Single().Used);
 
     private UsageReport Over10Seconds(Action<int> setCounters)
     {

@@ -57,7 +57,7 @@ public sealed class ManagersStatusTests
         Assert.Equal((ControlCluster.ManagerId, ControlCluster.ManagerId), (status.AnsweredBy, status.Leader));
         Assert.Equal("node-2", Assert.Single(status.Members, m => m.NodeId == Other).Hostname);
         Assert.Equal((false, Other), (status.HasQuorum, Assert.Single(status.Missing)));
-        Assert.Equal("1 of 2 managers answers, but 2 are needed", status.Why);
+        Assert.Equal("1 of 2 managers is reachable, but 2 are needed", status.Why);
     }
 
     [Fact]

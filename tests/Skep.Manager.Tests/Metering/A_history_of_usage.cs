@@ -72,5 +72,5 @@ public sealed class A_history_of_usage
         Assert.Equal([0u, 300u, 10u], ids.Select(id => _table.Series([id], Range.Hour, Start + 10).StepSeconds));
     }
 
-    private static Figures Cpu(double cores) => Figures.None with { Cpu = cores };
+    private static UsageSample Cpu(double cores) => UsageSample.None with { Cpu = cores };
 }

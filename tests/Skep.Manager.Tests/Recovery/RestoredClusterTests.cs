@@ -38,7 +38,7 @@ public sealed class RestoredClusterTests : IDisposable
         Assert.Equal(service, restored.Content.Store.Services.Single());
         Assert.Equal([NewNode, Worker], restored.Content.Store.Nodes.Select(n => n.Id).Order(StringComparer.Ordinal));
         Assert.Equal(NodeRole.Manager, restored.Content.Store.Nodes.Single(n => n.Id == NewNode).Role);
-        Assert.Equal((ControlCluster.ManagerId, 1, 1), (Assert.Single(restored.Dropped).Id, restored.Kept, restored.TasksGivenUp));
+        Assert.Equal((ControlCluster.ManagerId, 1, 1), (Assert.Single(restored.Dropped).Id, restored.Kept, restored.OrphanedTasks));
         var membership = ClusterMembership.Of(restored.Cluster);
         Assert.Equal(
             (true, false, false),
@@ -60,7 +60,7 @@ public sealed class RestoredClusterTests : IDisposable
         Assert.DoesNotContain(restored.Cluster.NetworkBootstrapKeys, k => before.NetworkBootstrapKeys.Any(b => b.Key == k.Key));
         Assert.True(
             restored.Root.CanSign && RootCa.FromBundle(restored.Cluster.RootCa.CaCert.Span).Digest.SequenceEqual(restored.Root.Digest));
-        Assert.Equal((2, 0, 2), (restored.Dropped.Count, restored.Kept, restored.TasksGivenUp));
+        Assert.Equal((2, 0, 2), (restored.Dropped.Count, restored.Kept, restored.OrphanedTasks));
         Assert.Equal(NewNode, Assert.Single(restored.Content.Store.Nodes).Id);
         Assert.Empty(restored.Content.Store.Tasks);
         Assert.Equal(

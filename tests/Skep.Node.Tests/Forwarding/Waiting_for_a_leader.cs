@@ -28,7 +28,7 @@ public sealed class Waiting_for_a_leader
             "there is no leader, so nothing can be changed. 1 of 3 managers are up and 2 are needed; unreachable: node-2 "
             + "(10.0.0.2:4242), node-3 (10.0.0.3:4242). "
             + "Start them again; if addresses have changed, start each manager with --join-addr ADDRESS-OF-ANOTHER-MANAGER. Only if "
-            + "they are lost permanently, start a remaining one with --force-new-cluster",
+            + "they are permanently lost, start a remaining one with --force-new-cluster",
             _watch.WhyNoLeader());
     }
 

@@ -133,7 +133,7 @@ public sealed class Metrics_of_usage : IAsyncLifetime
     {
         Id = name,
         Name = name,
-        Used = new Figures(1, 2, 3, 4, 5, 6).ToMessage(),
+        Used = new UsageSample(1, 2, 3, 4, 5, 6).ToMessage(),
         Reserved = new(),
         Limit = new() { CpuCores = 7, MemoryBytes = 8 },
         DiskSpace = new(),

@@ -121,11 +121,11 @@ public sealed class Restoring_a_backup : IDisposable
     {
         byte[] file = await System.IO.File.ReadAllBytesAsync(File, Cancelled);
 
-        await RefusedAsync("it was cut short; use another copy", Options(), file[..^7]);
+        await RefusedAsync("it is truncated; use another copy", Options(), file[..^7]);
         file[^20] ^= 1;
         await RefusedAsync("chunk 0 was changed", Options(), file);
         file[8] = 9;
-        await RefusedAsync("format version 9, but this program only reads version 1", Options(), file);
+        await RefusedAsync("format version 9, but this binary only reads version 1", Options(), file);
         await RefusedAsync("this is not a backup of a Skep cluster", Options(), [1, 2, 3]);
 
         Write(File, BackupSecret.UnlockKey(Key));

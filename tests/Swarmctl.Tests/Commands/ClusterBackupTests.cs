@@ -101,7 +101,7 @@ public sealed class ClusterBackupTests : IAsyncLifetime
             "backup",
             File,
             "--passphrase-file",
-            PassphraseFile)).Fails("the passphrase has 5 characters; give one of at least 8");
+            PassphraseFile)).Fails("the passphrase has 5 characters; use at least 8");
         (await _manager.RunAsync(
             "cluster",
             "backup",
@@ -155,12 +155,12 @@ public sealed class ClusterBackupTests : IAsyncLifetime
 
         await System.IO.File.WriteAllBytesAsync(File, _content[..^1]);
         (await _manager.RunAsync("cluster", "backup", "--inspect", File)).Fails(
-            $"{File}: this backup is damaged: it was cut short; use another copy, or an older backup");
+            $"{File}: this backup is corrupt: it is truncated; use another copy, or an older backup");
 
         _content[30] ^= 1;
         await System.IO.File.WriteAllBytesAsync(File, _content);
         (await _manager.RunAsync("cluster", "backup", "--inspect", File)).Fails(
-            $"{File}: this backup is damaged: its header was changed; use another copy, or an older backup");
+            $"{File}: this backup is corrupt: its header was changed; use another copy, or an older backup");
     }
 
     [Fact]

@@ -55,7 +55,7 @@ internal static class ManagerProbe
         using GrpcChannel channel = ManagerChannel.Unverified(address);
         try
         {
-            (RootCa root, DateTimeOffset? managersTime) = await NodeCertificateClient.AskRootAsync(channel, ct);
+            (RootCa root, DateTimeOffset? managersTime) = await NodeCertificateClient.RequestRootAsync(channel, ct);
             return new ManagerResponse(ManagerResponseKind.Manager, root.Digest, time.GetUtcNow() - managersTime);
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException && ct.IsCancellationRequested)

@@ -5,7 +5,7 @@ namespace Skep.Api;
 /// <summary>Puts a role in the console into words.</summary>
 public static class GrantText
 {
-    /// <summary>All roles of a person.</summary>
+    /// <summary>All roles of a user.</summary>
     public static string Of(Person person) => person.Grants.Count == 0 ? "no role" : string.Join(", ", person.Grants.Select(Of));
 
     /// <summary>For example "operator+shell for team=shop".</summary>

@@ -6,8 +6,8 @@ using Skep.V1;
 namespace Skep.Api.Tests;
 
 /// <summary>
-/// Bytes as SwarmKit's own programs write them are read, and written back without a loss. Go writes a submessage that may not
-/// be null even where it is empty; C# may leave it out.
+/// Bytes as SwarmKit's own binaries write them are read, and written back without a loss. Go writes a submessage that may not be null even
+/// where it is empty; C# may leave it out.
 /// </summary>
 public sealed class WireTests
 {

@@ -58,7 +58,7 @@ public sealed class A_first_visit_to_the_console
         Assert.DoesNotContain("setup", tab.Page.Url, StringComparison.Ordinal);
     }
 
-    // Each of the two followers has room for one task.
+    // Each of the two followers has capacity for one task.
     private static async Task DeployMoreThanFitsAsync(ConsoleTab tab, SkepCluster c, Daemon leader)
     {
         long memory = (await c.NodeAsync(leader.Name)).Description.Resources.MemoryBytes;

@@ -8,7 +8,7 @@ public sealed class ConsoleCluster : ClusterFixture
 {
     internal static string[] ConsoleFlags() => ["--console", FreeAddress()];
 
-    /// <summary>Opens the console with all rights.</summary>
+    /// <summary>Opens the console with all permissions.</summary>
     internal async Task<ConsoleTab> OpenAsync()
     {
         string said = await (await GetAsync()).OkAsync("console", "--link");

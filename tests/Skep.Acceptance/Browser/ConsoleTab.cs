@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 
 namespace Skep.Acceptance.Browser;
 
-/// <summary>The console in a headless Chromium. It finds things as people do: by their role and their name.</summary>
+/// <summary>The console in a headless Chromium. It finds things as users do: by their role and their name.</summary>
 internal sealed class ConsoleTab(IPlaywright driver, IBrowser browser, IPage page) : IAsyncDisposable
 {
     public const string Password = "correct horse battery";

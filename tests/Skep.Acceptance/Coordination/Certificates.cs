@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Skep.Acceptance.Coordination;
 
-/// <summary>An authority of the user's own, and what it signs, in files of a folder.</summary>
+/// <summary>A user's own CA and the certificates that it signs, as files in a directory.</summary>
 internal sealed class Certificates : IDisposable
 {
     private readonly string _directory;

@@ -19,15 +19,15 @@ public abstract class Clients_of_ZooKeeper(CoordinationPair pair) : IAsyncDispos
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public Task The_same_stream_of_requests_is_answered_as_ZooKeeper_answers_it(int seed) =>
+    public Task The_same_stream_of_requests_gets_the_same_responses_as_from_ZooKeeper(int seed) =>
         pair.SameAsync(connect => Judges.KazooAsync("answers.py", connect, $"/stream-{seed}", $"{seed}", "600"));
 
     [Fact]
-    public Task The_C_client_is_answered_as_by_ZooKeeper() =>
+    public Task The_C_client_gets_the_same_responses_as_from_ZooKeeper() =>
         pair.SameAsync(connect => Judges.CAsync(connect, "/c-client"));
 
     [Fact]
-    public Task The_command_line_client_is_answered_as_by_ZooKeeper() =>
+    public Task The_command_line_client_gets_the_same_responses_as_from_ZooKeeper() =>
         pair.SameAsync(connect => Judges.CommandLineAsync(connect, "/command-line"));
 
     [Fact]

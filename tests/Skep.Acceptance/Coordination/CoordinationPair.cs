@@ -23,7 +23,7 @@ public abstract class CoordinationPair(int servers, params (string Name, string 
         }
     }
 
-    /// <summary>Has both asked the same at once; both must be content, and what they were told must be the same text.</summary>
+    /// <summary>Sends the same request to both concurrently; both must succeed with the same output.</summary>
     internal async Task SameAsync(Func<string, Task<Said>> ask, Func<string, Task<Said>>? askOurs = null)
     {
         _real ??= await ZooKeeperServers.StartAsync(servers, users);

@@ -4,7 +4,7 @@ using Skep.TestEngine;
 
 namespace Skep.Acceptance.Coordination;
 
-/// <summary>Nobody is locked in: <c>swarmctl</c> takes a tree from ZooKeeper's files to Skep, and back.</summary>
+/// <summary>No lock-in: <c>swarmctl</c> takes a tree from ZooKeeper's files to Skep, and back.</summary>
 [FullOnly]
 public sealed class In_from_ZooKeeper_and_out_again
 {
@@ -46,7 +46,7 @@ public sealed class In_from_ZooKeeper_and_out_again
     }
 
     [Fact]
-    public async Task A_queue_goes_on_where_it_was_however_many_jobs_it_has_had()
+    public async Task A_queue_continues_where_it_was_however_many_jobs_it_has_had()
     {
         await using SkepServers skep = await SkepServers.StartAsync(3);
         await using CoordinationClient client = await ConnectAsync(skep.Connect.Split(',')[0]);

@@ -83,12 +83,12 @@ internal static class Judges
     /// <summary>What a server says of itself.</summary>
     public static Task<string> SrvrAsync(string address) => WordAsync(address, "srvr");
 
-    /// <summary>What a server answers to a four-letter word.</summary>
+    /// <summary>A server's response to a four-letter word.</summary>
     public static async Task<string> WordAsync(string address, string word)
     {
         using var client = new TcpClient();
 
-        // While it starts, ZooKeeper may take a connection that it then never answers.
+        // While it starts, ZooKeeper may accept a connection and never respond.
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         string[] parts = address.Split(':');
         await client.ConnectAsync(parts[0], int.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture), timeout.Token);

@@ -32,7 +32,7 @@ internal sealed class RawClient : IDisposable
 
     public Task SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken ct) => _client.GetStream().WriteAsync(bytes, ct).AsTask();
 
-    /// <summary>Gives back what the next frame begins with: the number of the request that it answers.</summary>
+    /// <summary>Returns the first field of the next frame: the number of its request.</summary>
     public async Task<int> ReadAsync(CancellationToken ct)
     {
         byte[] number = new byte[4];

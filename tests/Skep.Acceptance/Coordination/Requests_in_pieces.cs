@@ -13,7 +13,7 @@ public sealed class Requests_in_pieces
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Are_answered_wherever_they_are_cut()
+    public async Task Are_served_wherever_they_are_split()
     {
         await using SkepServers servers = await SkepServers.StartAsync(1);
         using var timeout = new CancellationTokenSource(Timeout);
@@ -32,7 +32,7 @@ public sealed class Requests_in_pieces
                 int first = Math.Min(cut, request.Length);
                 await client.SendAsync(request.AsMemory(0, first), timeout.Token);
 
-                // Answered after what was sent before it has been read.
+                // The response comes after all earlier requests have been read.
                 await other.SyncAsync("/");
                 await client.SendAsync(new ReadOnlyMemory<byte>([.. request.AsSpan(first), .. request]), timeout.Token);
                 Assert.Equal((xid, xid), (await client.ReadAsync(timeout.Token), await client.ReadAsync(timeout.Token)));

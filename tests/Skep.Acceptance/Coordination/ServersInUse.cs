@@ -29,14 +29,14 @@ public sealed class ServersInUse : IAsyncDisposable
             await client.GetDataAndWatchAsync("/watched");
         }
 
-        // The test before may have set the figures back to zero.
+        // The test before may have reset the statistics.
         foreach (CoordinationClient client in _clients)
         {
             await client.ExistsAsync("/watched");
         }
     }
 
-    /// <summary>What both answer to a four-letter word.</summary>
+    /// <summary>Both servers' responses to a four-letter word.</summary>
     public async Task<(string Real, string Ours)> AskAsync(string word) =>
         (await Judges.WordAsync(_real!.Connect, word), await Judges.WordAsync(_ours!.Connect, word));
 

@@ -15,7 +15,7 @@ public sealed partial class Silent_crowds
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public async Task Cost_little_memory_and_keep_nobody_waiting_who_has_something_to_ask()
+    public async Task Cost_little_memory_and_do_not_delay_active_clients()
     {
         await using SkepServers servers = await SkepServers.StartAsync(1);
         int pid = servers.Daemons[0].Pid;

@@ -76,7 +76,7 @@ internal sealed class SkepServers : ICoordinationServers
     /// <summary>Has a server observe, or vote again.</summary>
     public async Task ObserveAsync(Daemon server, bool observes)
     {
-        // One that has just been started may not answer yet.
+        // One that has just been started may not respond yet.
         _cluster.Ask(await LeaderAsync());
         await _cluster.OkAsync(
             "node",

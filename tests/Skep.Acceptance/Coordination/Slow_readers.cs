@@ -20,7 +20,7 @@ public sealed class Slow_readers
         using var timeout = new CancellationTokenSource(Timeout);
         using RawClient client = await RawClient.ConnectAsync(server, timeout.Token);
 
-        // One by one, so that the server is at the next while nobody takes the last; then many at once.
+        // First one by one, so that the server starts the next before the last is read; then many concurrently.
         const int Single = 30, AtOnce = 300;
         for (int i = 1; i <= Single; i++)
         {

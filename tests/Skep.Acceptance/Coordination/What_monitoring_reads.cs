@@ -50,7 +50,7 @@ public sealed partial class What_monitoring_reads(ServersInUse servers) : IClass
     [InlineData("conf")]
     [InlineData("crst")]
     [InlineData("srst")]
-    public async Task A_four_letter_word_is_answered_in_ZooKeepers_lines_but_for_what_is_meant(string word)
+    public async Task A_four_letter_word_returns_ZooKeepers_lines_apart_from_intended_differences(string word)
     {
         await servers.StartAsync();
         (string real, string ours) = await servers.AskAsync(word);
@@ -61,7 +61,7 @@ public sealed partial class What_monitoring_reads(ServersInUse servers) : IClass
     }
 
     [Fact]
-    public async Task Prometheus_finds_ZooKeepers_figures_by_its_names_and_with_the_values_that_mntr_tells()
+    public async Task Prometheus_finds_ZooKeepers_metrics_by_its_names_and_with_the_values_that_mntr_reports()
     {
         await servers.StartAsync();
         (string real, string ours) = await servers.AskAsync("mntr");

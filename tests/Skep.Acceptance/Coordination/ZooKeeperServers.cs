@@ -3,7 +3,7 @@ using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Coordination;
 
-/// <summary>The distribution's ZooKeeper, alone or as an ensemble, on the loopback and in a folder of its own.</summary>
+/// <summary>The distribution's ZooKeeper, alone or as an ensemble, on the loopback and in a directory of its own.</summary>
 internal sealed class ZooKeeperServers : ICoordinationServers
 {
     private const string Classes = "/usr/share/java/zookeeper.jar";

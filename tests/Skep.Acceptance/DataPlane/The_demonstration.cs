@@ -7,7 +7,7 @@ namespace Skep.Acceptance.DataPlane;
 public sealed class The_demonstration
 {
     [Fact]
-    public async Task Connections_go_on_around_a_dead_backend_and_every_backend_sees_its_clients_own_address()
+    public async Task Connections_continue_around_a_dead_backend_and_every_backend_sees_its_clients_own_address()
     {
         Programs.Need();
         Said said = await Shell.RunAsync(Programs.Swarmctl, ["dataplane", "demo", "--seconds", "9"], timeout: TimeSpan.FromMinutes(3));

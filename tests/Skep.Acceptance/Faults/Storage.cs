@@ -5,7 +5,7 @@ namespace Skep.Acceptance.Faults;
 public sealed class Storage
 {
     [Fact]
-    public async Task A_record_damaged_in_the_middle_of_the_log_stops_the_start_naming_file_and_offset()
+    public async Task A_corrupt_record_in_the_middle_of_the_log_stops_the_start_naming_file_and_offset()
     {
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 0);
         for (int i = 0; i < 20; i++)
@@ -30,7 +30,7 @@ public sealed class Storage
     }
 
     [Fact]
-    public async Task A_full_disk_refuses_writes_lets_a_start_wait_and_takes_writes_again_when_there_is_room()
+    public async Task A_full_disk_refuses_writes_lets_a_start_wait_and_accepts_writes_again_when_space_is_free()
     {
         Programs.Need();
         await using var c = new SkepCluster();

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Skep.Acceptance.Harness;
 
-/// <summary>A swarmctl or another program that goes on, and what it has said so far.</summary>
+/// <summary>A running swarmctl or other process, and its output so far.</summary>
 internal sealed class Following : IDisposable
 {
     private readonly Process _process;

@@ -63,7 +63,7 @@ internal sealed class NodeCertificate : IDisposable
         return opening;
     }
 
-    /// <summary>Writes both as programs read them that know nothing of what else a node keeps with its key.</summary>
+    /// <summary>Writes both in the standard form, without the headers that a node stores with its key.</summary>
     public (string Certificate, string Key) Export(string file)
     {
         File.WriteAllText(file + ".crt", _certificate.ExportCertificatePem());

@@ -9,7 +9,7 @@ internal static class Programs
         ? given
         : Path.Combine(Repository, "bin");
 
-    /// <summary>The folder that the tests were built in.</summary>
+    /// <summary>The directory that the tests were built in.</summary>
     public static string Repository => FindRepository();
 
     public static string Swarmd => Path.Combine(Directory, "swarmd");
@@ -21,7 +21,7 @@ internal static class Programs
 
     public static string Swarmctl => Path.Combine(Directory, "swarmctl");
 
-    /// <summary>Skips the test where the programs were not built, or process tasks cannot run.</summary>
+    /// <summary>Skips the test where the binaries were not built, or process tasks cannot run.</summary>
     public static void Need()
     {
         Assert.SkipUnless(

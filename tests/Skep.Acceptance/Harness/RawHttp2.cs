@@ -94,7 +94,7 @@ internal sealed class RawHttp2(Stream stream) : IAsyncDisposable
         return [(byte)(0x80 | bytes.Length), .. bytes];
     }
 
-    /// <summary>Reads until the stream ends: the bytes of its messages, or null if the connection was closed or given up.</summary>
+    /// <summary>Reads until the stream ends: the bytes of its messages, or null if the connection was closed or aborted.</summary>
     public async Task<int?> AnswerAsync(int id)
     {
         using var timeout = new CancellationTokenSource(Timeout);

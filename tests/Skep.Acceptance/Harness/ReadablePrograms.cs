@@ -1,6 +1,6 @@
 namespace Skep.Acceptance.Harness;
 
-/// <summary>The programs where process tasks, which run as users of their own, can read them.</summary>
+/// <summary>The binaries in a location that process tasks, which run as their own users, can read.</summary>
 internal static class ReadablePrograms
 {
     private static readonly Lazy<string> Place = new(Find);

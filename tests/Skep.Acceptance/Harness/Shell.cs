@@ -9,7 +9,7 @@ internal sealed record Said(int Exit, string Output, string Errors)
     public string Ok => Exit == 0 ? Output : throw new InvalidOperationException($"it ended with {Exit}: {Errors}{Output}");
 }
 
-/// <summary>Programs run to their end.</summary>
+/// <summary>Runs commands to completion.</summary>
 internal static class Shell
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

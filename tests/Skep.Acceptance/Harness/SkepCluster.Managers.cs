@@ -40,7 +40,7 @@ internal sealed partial class SkepCluster
     public Daemon JoinManager(string name, string token, params string[] flags) =>
         Join(name, token, ["--listen-remote-api", $"127.0.0.1:{FreePort()}", .. flags]);
 
-    /// <summary>Waits until so many managers vote and answer, one of them leading.</summary>
+    /// <summary>Waits until this many managers are reachable voters, and one of them is the leader.</summary>
     public Task ReachableAsync(int managers) => Wait.Until(
         $"{managers} managers are REACHABLE",
         async () =>
@@ -52,7 +52,7 @@ internal sealed partial class SkepCluster
         LogsAsync);
 
     /// <summary>
-    /// Waits until each manager has on its disk what the leader has: one that had no room there tries again after a pause only.
+    /// Waits until each manager has on its disk what the leader has: one that ran out of disk space retries only after a pause.
     /// </summary>
     public async Task CaughtUpAsync()
     {
@@ -100,7 +100,7 @@ internal sealed partial class SkepCluster
         await TakesPartAsync(killed, managers);
     }
 
-    /// <summary>Waits until a manager that was started answers itself, and the leader knows of it.</summary>
+    /// <summary>Waits until a manager that was started responds, and the leader knows of it.</summary>
     public async Task TakesPartAsync(Daemon started, int managers)
     {
         await Wait.Until(
@@ -109,8 +109,8 @@ internal sealed partial class SkepCluster
     }
 
     /// <summary>
-    /// Tries again and again until a change is taken, and says how long that took. One whose leader went before it could answer may have
-    /// been taken: then the next try is told that its object is there.
+    /// Retries until a change is accepted, and returns how long that took. A change whose leader died before responding may have been
+    /// applied; the next attempt then finds that its object exists.
     /// </summary>
     public async Task<TimeSpan> WrittenAsync(Func<Task> write)
     {

@@ -7,7 +7,7 @@ using Grpc.Net.Client;
 
 namespace Skep.Acceptance.Harness;
 
-/// <summary>A cluster of real processes in a folder of its own, with all of which it leaves nothing behind.</summary>
+/// <summary>A cluster of real processes in its own directory. It cleans up after itself.</summary>
 internal sealed partial class SkepCluster : IAsyncDisposable
 {
     private static readonly ConcurrentDictionary<int, bool> Given = new();
@@ -105,7 +105,7 @@ internal sealed partial class SkepCluster : IAsyncDisposable
 
     public Control.ControlClient ControlOf(Daemon manager) => ControlAt(manager.Socket);
 
-    /// <summary>A port that nobody has, and that nobody was given before: who asked may not have opened it yet.</summary>
+    /// <summary>A free port that was never handed out before, since its receiver may not have opened it yet.</summary>
     public static int FreePort()
     {
         while (true)

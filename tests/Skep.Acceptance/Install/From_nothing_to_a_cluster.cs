@@ -9,7 +9,7 @@ public sealed class From_nothing_to_a_cluster(Packages packages) : IClassFixture
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task Three_machines_run_a_service_exchange_their_programs_and_forget_Skep()
+    public async Task Three_machines_run_a_service_replace_their_binaries_and_forget_Skep()
     {
         await using BareMachines machines = await BareMachines.StartAsync(3);
         BareMachine first = machines[0];
@@ -35,7 +35,7 @@ public sealed class From_nothing_to_a_cluster(Packages packages) : IClassFixture
             machines, "service", "create", "--name", "sleeper", "--runtime", "process", "--command", "/bin/sleep", "--args", "100000",
             "--mode", "global", "--detach=false")).Ok;
 
-        // One machine has its programs from apt, the others have not: the .deb is for both.
+        // One machine has its binaries from apt, the others do not: the .deb is for both.
         string later = await Packages.MakeLaterAsync();
         try
         {

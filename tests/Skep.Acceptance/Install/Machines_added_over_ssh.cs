@@ -82,7 +82,7 @@ public sealed class Machines_added_over_ssh(OneNode nodes) : IClassFixture<OneNo
         return await nodes.GetAsync();
     }
 
-    /// <summary>A machine whose user is not root but may become it, with a temporary folder of its own.</summary>
+    /// <summary>A machine whose user is not root but may become it, with a temporary directory of its own.</summary>
     private async Task<SshServer> MachineAsync(string state)
     {
         Assert.SkipWhen(SshServer.WhyNot is not null, SshServer.WhyNot ?? "");

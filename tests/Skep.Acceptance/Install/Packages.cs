@@ -2,7 +2,7 @@ using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Install;
 
-/// <summary>The packages of the programs that are tested, made once for the tests of a class.</summary>
+/// <summary>The packages of the binaries under test, built once for the tests of a class.</summary>
 public sealed class Packages : IDisposable
 {
     private readonly Lazy<Task<string>> _directory = new(() => MakeAsync());
@@ -13,12 +13,12 @@ public sealed class Packages : IDisposable
     /// <summary>The tarball for other distributions.</summary>
     public async Task<string> TarballAsync() => Directory.GetFiles(await _directory.Value, "skep-*-linux-amd64.tar.gz").Single();
 
-    /// <summary>Packs the programs once more, into a folder that the caller deletes.</summary>
+    /// <summary>Packages the binaries again, into a directory that the caller deletes.</summary>
     /// <param name="environment">Variables set meanwhile.</param>
     public static Task<string> MakeAsync(IReadOnlyDictionary<string, string>? environment = null) =>
         MakeAsync(Programs.Directory, environment);
 
-    /// <summary>Packs another build, whose programs do the same.</summary>
+    /// <summary>Packages another build with the same behavior.</summary>
     public static async Task<string> MakeLaterAsync()
     {
         string programs = Directory.CreateTempSubdirectory("skep-later-").FullName;

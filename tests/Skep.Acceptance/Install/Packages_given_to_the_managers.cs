@@ -68,7 +68,7 @@ public sealed class Packages_given_to_the_managers(ThreeManagers managers) : ICl
         return Convert.ToHexStringLower(hash.GetHashAndReset());
     }
 
-    /// <summary>Larger than what a manager takes in one message: programs that begin as those of x86-64 do (elf.h).</summary>
+    /// <summary>Larger than a manager's maximum message size: files with an x86-64 ELF header (elf.h).</summary>
     private static byte[] Package()
     {
         byte[] program = new byte[4 * PieceBytes];

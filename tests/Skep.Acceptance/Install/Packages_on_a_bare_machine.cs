@@ -76,7 +76,7 @@ public sealed class Packages_on_a_bare_machine(Packages packages) : IClassFixtur
     }
 
     [Fact]
-    public async Task The_same_programs_make_the_same_packages()
+    public async Task The_same_binaries_make_the_same_packages()
     {
         string again = await Packages.MakeAsync(new Dictionary<string, string> { ["TZ"] = "Asia/Tokyo", ["SWARM_SOCKET"] = "/elsewhere" });
         try

@@ -49,7 +49,7 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
         "ERROR address: 198.51.100.7 is not a local address. It has ", 1, At("198.51.100.7:4242"));
 
     [Fact]
-    public async Task Tells_what_answers_where_a_manager_should()
+    public async Task Reports_what_responds_where_a_manager_should()
     {
         SkepCluster c = await node.GetAsync();
         string nobody = $"127.0.0.1:{SkepCluster.FreePort()}";
@@ -106,7 +106,7 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
     }
 
     [Fact]
-    public async Task Is_read_by_programs_as_JSON()
+    public async Task Is_available_as_JSON()
     {
         Programs.Need();
         await Wait.Until("the engine's check is in the JSON", async () =>
@@ -141,7 +141,7 @@ public sealed class Preflight(OneNode node) : IClassFixture<OneNode>, IAsyncDisp
             $"warn  engine: no container engine is running at {c.Directory}/no-engine.sock. ", StringComparison.Ordinal),
         c.LogsAsync);
 
-    // A check that got no answer in time says so and passes, which happens on a busy machine.
+    // A check that got no response in time says so and passes, which happens on a busy machine.
     private static async Task SaysAsync(string line, int exit, string[] flags, params string[] wrapper)
     {
         Said? said = null;

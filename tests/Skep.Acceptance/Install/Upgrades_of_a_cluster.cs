@@ -3,14 +3,14 @@ using Skep.Api;
 
 namespace Skep.Acceptance.Install;
 
-/// <summary><c>swarmctl cluster upgrade</c>, on nodes that each have programs of their own.</summary>
+/// <summary><c>swarmctl cluster upgrade</c>, on nodes that each have their own binaries.</summary>
 [FullOnly]
 public sealed class Upgrades_of_a_cluster
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
     [Fact]
-    public async Task Exchange_the_managers_one_by_one_and_then_the_workers_while_tasks_go_on()
+    public async Task Upgrade_the_managers_one_by_one_and_then_the_workers_while_tasks_keep_running()
     {
         await using SkepCluster c = await StartAsync(managers: 3, workers: 2);
         await c.CreateAsync("stay", "exec sleep 100000", "--replicas", "5");

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Bare Debian 12 machines for BareMachines.cs: each has its own systemd, sshd, processes, files and address. What this script sets up
 # lasts until its standard input ends, so nothing stays behind when a test run is killed.
-#   bare-machines.sh base FOLDER               makes the system that machines begin with in FOLDER/base
-#   bare-machines.sh start BASE FOLDER COUNT   starts machines, and writes "ADDRESS PID" of each; PID is that of its systemd
-# Of "start", FOLDER then holds the key that logs in (key), the machines' own keys (known_hosts), and an ssh that knows both.
-# To save the minutes that "base" takes each run, keep one: sleep infinity | bare-machines.sh base FOLDER & SKEP_BARE_BASE=FOLDER/base
+#   bare-machines.sh base DIR               makes the system that machines begin with in DIR/base
+#   bare-machines.sh start BASE DIR COUNT   starts machines, and writes "ADDRESS PID" of each; PID is that of its systemd
+# Of "start", DIR then holds the key that logs in (key), the machines' own keys (known_hosts), and an ssh that knows both.
+# To save the minutes that "base" takes each run, keep one: sleep infinity | bare-machines.sh base DIR & SKEP_BARE_BASE=DIR/base
 set -euo pipefail
 
 until_told() { echo ready; cat >/dev/null; }
@@ -39,7 +39,7 @@ make_network() {
   $bridge link add bridge type bridge
   $bridge address add "$network.254/24" dev bridge
   $bridge link set bridge up
-  # Whoever looks for the internet is told at once that there is none.
+  # Attempts to reach the internet fail immediately.
   ip netns exec "skep-bare-$number" sysctl -qw net.ipv4.ip_forward=1
   $bridge route add unreachable default
   ip link add "skep-bare-$number" type veth peer name outside netns "skep-bare-$number"

@@ -116,7 +116,7 @@ public sealed class A_cluster_that_was_switched_off
     private static bool IsLocked(Daemon manager) =>
         Posix.Read(Path.Combine(manager.StateDirectory, "certificates", "swarm-node.key")).Contains("ENCRYPTED", StringComparison.Ordinal);
 
-    // All at once, so that no election makes a manager store its commit index.
+    // All together, so that no election makes a manager store its commit index.
     private static async Task SwitchOffAsync(SkepCluster c, int daysAgo)
     {
         await Task.WhenAll(c.Daemons.Where(static d => d.Runs).Select(static d => d.KillAsync()));

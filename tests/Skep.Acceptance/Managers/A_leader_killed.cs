@@ -13,7 +13,7 @@ public sealed class A_leader_killed(ThreeManagers managers) : IClassFixture<Thre
     public ValueTask DisposeAsync() => new(managers.TellAsync());
 
     [Fact]
-    public async Task The_next_write_is_taken_within_seconds_through_any_other_manager_tasks_go_on_and_workers_come_back()
+    public async Task The_next_write_is_taken_within_seconds_through_any_other_manager_tasks_keep_running_and_workers_come_back()
     {
         SkepCluster c = await managers.GetAsync();
         await c.CreateAsync("stay", Sleep, "--replicas", "6");
@@ -48,7 +48,7 @@ public sealed class A_leader_killed(ThreeManagers managers) : IClassFixture<Thre
     }
 
     [Fact]
-    public async Task An_update_under_way_goes_on_under_the_next_leader()
+    public async Task An_update_in_progress_continues_under_the_next_leader()
     {
         SkepCluster c = await managers.GetAsync();
         await c.CreateAsync("roll", Sleep, "--replicas", "4");
@@ -72,7 +72,7 @@ public sealed class A_leader_killed(ThreeManagers managers) : IClassFixture<Thre
     }
 
     [Fact]
-    public async Task A_rollback_under_way_goes_on_under_the_next_leader()
+    public async Task A_rollback_in_progress_continues_under_the_next_leader()
     {
         SkepCluster c = await managers.GetAsync();
         await c.CreateAsync("back", "exec sleep 111111", "--replicas", "4", "--rollback-parallelism", "1", "--rollback-delay", "2s");

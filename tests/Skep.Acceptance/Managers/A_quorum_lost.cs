@@ -9,7 +9,7 @@ public sealed class A_quorum_lost
     private const string StaleHeader = "skep-may-be-stale";
 
     [Fact]
-    public async Task Reads_are_answered_with_a_warning_writes_are_refused_with_what_is_missing_and_one_that_returns_mends_it()
+    public async Task Reads_are_served_with_a_warning_writes_are_refused_with_what_is_missing_and_one_that_returns_fixes_it()
     {
         await using SkepCluster c = await SkepCluster.StartManagersAsync(3);
         await c.OkAsync("service", "create", "--name", "before", "--image", "redis", "--replicas", "0");

@@ -8,7 +8,7 @@ public sealed class A_quorum_lost_for_good
     private const string Sleep = "exec sleep 100000";
 
     [Fact]
-    public async Task The_manager_that_is_left_is_forced_to_go_on_alone_keeps_what_ran_takes_new_managers_and_hears_no_given_up_one()
+    public async Task The_manager_that_is_left_is_forced_to_continue_alone_keeps_what_ran_takes_new_managers_and_ignores_dropped_ones()
     {
         await using SkepCluster c = await SkepCluster.StartManagersAsync(3);
         await c.CreateAsync("stay", Sleep, "--replicas", "3");

@@ -8,7 +8,7 @@ public sealed class All_managers_lost
     private const string Sleep = "exec sleep 100000";
 
     [Fact]
-    public async Task From_a_backup_the_same_cluster_goes_on_under_a_new_manager_and_workers_come_back_by_themselves()
+    public async Task From_a_backup_the_same_cluster_continues_under_a_new_manager_and_workers_come_back_by_themselves()
     {
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 1);
         Daemon lost = c.Manager, worker = c.Daemons[1];
@@ -24,7 +24,7 @@ public sealed class All_managers_lost
             await c.OkAsync("cluster", "backup", file, "--passphrase-file", passphrase),
             StringComparison.Ordinal);
 
-        // Begun after the backup, so that nobody will know of it.
+        // Started after the backup, so the restored cluster does not know it.
         await c.CreateAsync("late", "exec sleep 200000", "--constraint", "node.hostname==" + worker.Name);
         int late = (await c.RunsAsync("late", 1)).Single().Status.Container.Pid;
         await lost.KillAsync();

@@ -84,7 +84,7 @@ public sealed class An_upgrade
         }
         catch (CoordinationException e) when (e.ErrorCode == ErrorCode.NodeExists)
         {
-            // By the try whose answer was lost.
+            // By the attempt whose response was lost.
             return true;
         }
     }

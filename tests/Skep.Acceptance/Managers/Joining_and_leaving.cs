@@ -11,7 +11,7 @@ public sealed class Joining_and_leaving(ThreeManagers managers) : IClassFixture<
     public ValueTask DisposeAsync() => new(managers.TellAsync());
 
     [Fact]
-    public async Task Three_managers_tell_the_same_whichever_is_asked()
+    public async Task Three_managers_report_the_same_whichever_is_queried()
     {
         SkepCluster c = await managers.GetAsync();
         foreach (Daemon manager in c.Daemons.Where(d => d.Manages && d.Runs))

@@ -55,7 +55,7 @@ public sealed class Managers_that_return
     }
 
     [Fact]
-    public async Task A_node_whose_port_is_taken_goes_on_as_a_worker_says_why_and_manages_once_it_is_free()
+    public async Task A_node_whose_port_is_taken_continues_as_a_worker_says_why_and_manages_once_it_is_free()
     {
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 0);
         Daemon joiner = c.JoinManager("node-2", await c.WorkerTokenAsync());

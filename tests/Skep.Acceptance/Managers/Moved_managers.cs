@@ -12,7 +12,7 @@ public sealed class Moved_managers
     private static readonly TimeSpan Promised = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public async Task One_hint_each_and_writes_go_on_nothing_is_lost_and_everybody_is_told_the_new_addresses()
+    public async Task One_hint_each_and_writes_continue_nothing_is_lost_and_everybody_is_told_the_new_addresses()
     {
         string[] servers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{SkepCluster.FreePort()}")];
         await using var c = new SkepCluster();
@@ -68,7 +68,7 @@ public sealed class Moved_managers
     }
 
     [Fact]
-    public async Task Without_a_hint_all_that_is_said_asks_for_one_before_it_gives_managers_up()
+    public async Task Without_a_hint_every_message_suggests_one_before_it_suggests_dropping_managers()
     {
         await using SkepCluster c = await SkepCluster.StartManagersAsync(3);
         await Task.WhenAll(c.Daemons.Select(StopAsync));

@@ -102,7 +102,7 @@ public sealed class The_transcript
         async () => (await c.ServiceAsync("redis")).UpdateStatus.State == UpdateStatus.Types.UpdateState.Completed,
         c.LogsAsync);
 
-    // The next command goes to a survivor at once, while the killed one starts.
+    // The next command goes to a survivor immediately, while the killed one starts.
     private static async Task KilledAsync(SkepCluster c)
     {
         await Task.WhenAll(c.Daemons.Select(d => c.TakesPartAsync(d, 3)));

@@ -68,7 +68,7 @@ public sealed class Two_builds_in_one_cluster
         Assert.Single(seen.Distinct());
     }
 
-    // Numbers of transactions too: they differ for good where one member has passed over what the others applied.
+    // Numbers of transactions too: they differ permanently if one member has skipped what the others applied.
     private static async Task<string> SeenAtAsync(string server)
     {
         await using CoordinationClient client = await CoordinationClient.ConnectAsync(server);

@@ -58,7 +58,7 @@ public sealed class What_earlier_releases_stored
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Sketches_answer_as_they_did(string release)
+    public async Task Sketches_give_the_same_results_as_before(string release)
     {
         Programs.Need();
         static async Task<string> SketchAsync(string input, params string[] arguments) =>

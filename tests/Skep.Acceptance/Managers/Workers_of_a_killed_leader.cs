@@ -10,7 +10,7 @@ public sealed class Workers_of_a_killed_leader
     private const string Sleep = "exec sleep 100000";
 
     [Fact]
-    public async Task A_worker_that_was_told_of_one_manager_goes_over_to_another_when_that_one_is_dead_for_good()
+    public async Task A_worker_that_was_told_of_one_manager_goes_over_to_another_when_that_one_is_permanently_dead()
     {
         await using SkepCluster c = await SkepCluster.StartManagersAsync(3, workers: 1);
         Daemon worker = c.Daemons[3];
@@ -31,7 +31,7 @@ public sealed class Workers_of_a_killed_leader
     }
 
     [Fact]
-    public async Task A_Docker_Engine_goes_on_working_for_the_next_leader()
+    public async Task A_Docker_Engine_keeps_working_for_the_next_leader()
     {
         Assert.SkipWhen(DockerEngine.WhyNot is not null, DockerEngine.WhyNot ?? "");
         Programs.Need();

@@ -103,7 +103,7 @@ public sealed class Real_frameworks
     }
 
     [Fact]
-    public async Task Have_tasks_that_people_can_enter_and_tear_down()
+    public async Task Have_tasks_that_users_can_enter_and_tear_down()
     {
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 0, flags: Port());
         Task<Said> batch = BatchAsync(c, $"127.0.0.1:{c.Manager.Flag("--offers")}", ["exec sleep 100000"]);

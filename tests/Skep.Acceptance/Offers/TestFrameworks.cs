@@ -12,7 +12,7 @@ internal static class TestFrameworks
     private static readonly string Sample =
         Path.Combine(Programs.Repository, "docs/samples/BatchFramework/bin/Release/net10.0/BatchFramework");
 
-    /// <summary>The flag for a port of the loopback that nobody has.</summary>
+    /// <summary>The flag for a free loopback port.</summary>
     public static string[] Port() => ["--offers", $"{SkepCluster.FreePort()}"];
 
     /// <summary>npm's mesos-framework, which speaks JSON.</summary>

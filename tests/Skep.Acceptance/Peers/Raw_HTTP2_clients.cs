@@ -14,7 +14,7 @@ public sealed class Raw_HTTP2_clients(OneNode node) : IClassFixture<OneNode>, IA
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public async Task A_call_whose_authority_is_the_path_of_the_socket_is_answered(bool tls, bool huffman)
+    public async Task A_call_whose_authority_is_the_path_of_the_socket_is_served(bool tls, bool huffman)
     {
         SkepCluster c = await node.GetAsync();
         Stream stream = await RawHttp2.UnixAsync(c.Socket);
@@ -27,7 +27,7 @@ public sealed class Raw_HTTP2_clients(OneNode node) : IClassFixture<OneNode>, IA
     }
 
     [Fact]
-    public async Task A_block_with_padding_a_table_size_and_a_continuation_is_answered()
+    public async Task A_block_with_padding_a_table_size_and_a_continuation_is_served()
     {
         SkepCluster c = await node.GetAsync();
         await using var client = new RawHttp2(await RawHttp2.UnixAsync(c.Socket));

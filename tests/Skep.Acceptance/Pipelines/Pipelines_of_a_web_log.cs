@@ -15,7 +15,7 @@ public sealed class Pipelines_of_a_web_log
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Answer_within_their_bounds_though_a_node_is_killed(bool withItsTasks)
+    public async Task Stay_within_their_bounds_though_a_node_is_killed(bool withItsTasks)
     {
         await using SkepCluster c = await Brokers.StartAsync(3, program: ReadablePrograms.Swarmd);
         await c.OkAsync("cluster", "update", "default", "--heartbeatperiod", "1s");
@@ -76,7 +76,7 @@ public sealed class Pipelines_of_a_web_log
         }
     }
 
-    // A machine that dies takes its tasks along. Tasks outlive their daemon, and go on beside those that replace them.
+    // A machine that dies takes its tasks along. Tasks outlive their daemon, and keep running next to those that replace them.
     private static async Task KillAsync(Daemon node, bool withItsTasks)
     {
         await node.KillAsync();

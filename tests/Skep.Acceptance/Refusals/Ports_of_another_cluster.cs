@@ -9,7 +9,7 @@ public sealed class Ports_of_another_cluster
         ["--streams", "--streams-peers", "--coordination", "--offers", "--console", "--listen-metrics"];
 
     [Fact]
-    public async Task Are_refused_by_name_and_a_restart_takes_its_own_at_once()
+    public async Task Are_refused_by_name_and_a_restart_takes_its_own_immediately()
     {
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 0, flags: [.. Listeners.SelectMany(f => new[] { f, Free() })]);
         string[] all = [.. Listeners, "--listen-remote-api"];

@@ -7,7 +7,7 @@ namespace Skep.Acceptance.Running;
 
 public sealed class Commands_through_a_follower
 {
-    private const int Attempts = 10; // the end of the answer races with the end of the request
+    private const int Attempts = 10; // the end of the response races with the end of the request
 
     [Fact]
     public async Task End_with_their_exit_code_while_their_input_is_open()

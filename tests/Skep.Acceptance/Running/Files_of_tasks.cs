@@ -28,12 +28,12 @@ public sealed class Files_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNodes>
         await File.WriteAllBytesAsync(Path.Combine(here, "inner", "large"), content, TestContext.Current.CancellationToken);
         File.CreateSymbolicLink(Path.Combine(here, "link"), "inner/large");
 
-        // Into a folder that is there, under a new name, and the other way round.
+        // Into a directory that is there, under a new name, and the other way round.
         await c.OkAsync("task", "cp", here, $"files:{there}");
         await c.OkAsync("task", "cp", $"files.1:{there}/here", Path.Combine(_directory, "back"));
         await c.OkAsync("task", "cp", Path.Combine(here, "inner", "large"), $"files:{there}/renamed");
 
-        // What is in a folder, without the folder.
+        // What is in a directory, without the directory.
         await c.OkAsync("task", "cp", here + "/.", $"files:{there}/new");
         await c.OkAsync("task", "cp", $"files:{there}/new/.", Path.Combine(_directory, "content"));
 

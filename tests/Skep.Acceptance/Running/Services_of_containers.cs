@@ -164,7 +164,7 @@ public sealed class Services_of_containers(ContainerNodes nodes) : IClassFixture
     }
 
     [Fact]
-    public async Task An_image_that_is_nowhere_is_REJECTED_with_the_engines_words_and_tried_again_with_patience()
+    public async Task An_image_that_is_nowhere_is_REJECTED_with_the_engines_words_and_tried_again_with_back_off()
     {
         (SkepCluster c, _) = await nodes.GetAsync();
         await c.OkAsync("service", "create", "--name", "nowhere", "--image", "nobody/nothing:1", "--restart-delay", "1s");
@@ -196,7 +196,7 @@ public sealed class Services_of_containers(ContainerNodes nodes) : IClassFixture
     }
 
     [Fact]
-    public async Task Agents_killed_containers_killed_and_an_engine_started_again_leave_as_many_containers_as_asked_for()
+    public async Task Agents_killed_containers_killed_and_an_engine_started_again_leave_as_many_containers_as_requested()
     {
         (SkepCluster c, DockerEngine engine) = await nodes.GetAsync();
 

@@ -142,7 +142,7 @@ public sealed class Services_of_processes(ThreeNodes nodes) : IClassFixture<Thre
     }
 
     [Fact]
-    public async Task A_service_without_room_for_all_its_tasks_is_created_with_a_warning()
+    public async Task A_service_without_capacity_for_all_its_tasks_is_created_with_a_warning()
     {
         SkepCluster c = await nodes.GetAsync();
         string[] create = ["service", "create", "--name", "roomy", "--runtime", "process", "--command", "/bin/sleep", "--args", "100000"];
@@ -163,7 +163,7 @@ public sealed class Services_of_processes(ThreeNodes nodes) : IClassFixture<Thre
     }
 
     [Fact]
-    public async Task A_service_that_no_node_can_hold_says_why_and_what_would_mend_it()
+    public async Task A_service_that_no_node_can_hold_says_why_and_what_would_fix_it()
     {
         SkepCluster c = await nodes.GetAsync();
         await c.CreateAsync("greedy", Sleep, "--memory-reservation", "900000g");

@@ -6,7 +6,7 @@ using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Running;
 
-/// <summary><c>swarmctl gui</c> brings the windows of programs in the cluster to the user's screen, and guards that screen.</summary>
+/// <summary><c>swarmctl gui</c> brings the windows of applications in the cluster to the user's screen, and guards that screen.</summary>
 [FullOnly]
 public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNodes>, IAsyncDisposable
 {
@@ -35,7 +35,7 @@ public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNode
     }
 
     [Fact]
-    public async Task Of_a_dialog_look_the_same_and_return_what_the_user_answers()
+    public async Task Of_a_dialog_look_the_same_and_return_what_the_user_enters()
     {
         SkepCluster c = await nodes.GetAsync();
         Assert.SkipUnless(File.Exists("/usr/bin/zenity"), "there is no /usr/bin/zenity (Debian: zenity)");

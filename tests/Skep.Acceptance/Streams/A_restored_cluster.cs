@@ -2,7 +2,7 @@ using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
 
-/// <summary>A cluster whose only manager is lost, restored from a backup, with the folder of its records.</summary>
+/// <summary>A cluster whose only manager is lost, restored from a backup, with the directory of its records.</summary>
 public sealed class A_restored_cluster
 {
     [Fact]

@@ -58,7 +58,7 @@ public sealed class Broken_requests(OneBroker broker)
     }
 
     [Fact]
-    public async Task For_a_partition_below_zero_are_answered()
+    public async Task For_a_partition_below_zero_get_a_response()
     {
         using WireClient client = await WireClient.ConnectAsync(await broker.AddressAsync());
         await client.AskAsync<MetadataResponse>(

@@ -4,12 +4,12 @@ using Skep.Acceptance.Harness;
 namespace Skep.Acceptance.Streams;
 
 /// <summary>
-/// A broker that serves clients by TLS, with users who have different rights to the topic "orders": writer, reader, and admin, who may do
+/// A broker that serves clients by TLS, with users who have different ACLs on the topic "orders": writer, reader, and admin, who may do
 /// everything.
 /// </summary>
 public sealed class BrokerWithUsers : IAsyncLifetime
 {
-    /// <summary>The password of each user begins with the name.</summary>
+    /// <summary>The password of each user starts with the name.</summary>
     public const string Password = "-has-a-long-password";
 
     private SkepCluster? _cluster;

@@ -83,7 +83,7 @@ internal static class Brokers
         await Wait.Until(
             $"{brokers} brokers take copies",
             async () => (await CtlAsync(cluster, null, "create", name, "--replicas", $"{brokers}")).Exit == 0
-                || (await OkAsync(cluster, "ls")).Contains(name, StringComparison.Ordinal), // its answer was lost
+                || (await OkAsync(cluster, "ls")).Contains(name, StringComparison.Ordinal), // its response was lost
             cluster.LogsAsync);
         await Wait.Until(
             $"{brokers} brokers have copies",

@@ -27,7 +27,7 @@ public sealed class Brokers_that_fail
     }
 
     [Fact]
-    public async Task Lose_nothing_when_a_frozen_leader_goes_on_after_another_has_taken_over()
+    public async Task Lose_nothing_when_a_frozen_leader_continues_after_another_has_taken_over()
     {
         await using SkepCluster c = await Brokers.StartAsync(3);
         await Brokers.OkAsync(c, "create", "frost");
@@ -42,7 +42,7 @@ public sealed class Brokers_that_fail
     }
 
     [Fact]
-    public async Task Have_every_acknowledged_record_when_all_are_killed_at_once_and_one_comes_back_without_its_disk()
+    public async Task Have_every_acknowledged_record_when_all_are_killed_together_and_one_comes_back_without_its_disk()
     {
         await using SkepCluster c = await Brokers.StartAsync(3);
         await Brokers.OkAsync(c, "create", "dark");

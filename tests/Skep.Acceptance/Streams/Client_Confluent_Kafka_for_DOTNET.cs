@@ -17,7 +17,7 @@ public sealed class Client_Confluent_Kafka_for_DOTNET(OneBroker broker) : Client
     private readonly StringBuilder _said = new();
 
     /// <summary>
-    /// Debian lacks a library that the package's first build of librdkafka needs. The loader would go on to whichever the machine has.
+    /// Debian lacks a library that the package's first build of librdkafka needs. The loader would fall back to whichever the machine has.
     /// </summary>
     [System.Runtime.CompilerServices.ModuleInitializer]
     internal static void UseItsOwnLibrary() => NativeLibrary.SetDllImportResolver(typeof(Library).Assembly, static (name, _, _) =>

@@ -51,7 +51,7 @@ public sealed class Client_kcat(OneBroker broker) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_transaction_is_refused_at_once_with_the_reason()
+    public async Task A_transaction_is_refused_immediately_with_the_reason()
     {
         Said said = await RunAsync("one\n", "-P", "-t", "transactions", "-X", "transactional.id=one");
         Assert.NotEqual(0, said.Exit);

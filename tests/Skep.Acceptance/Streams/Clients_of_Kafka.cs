@@ -43,7 +43,7 @@ public abstract class Clients_of_Kafka(OneBroker broker) : IAsyncDisposable
         await AskAsync("group"));
 
     [Fact]
-    public async Task A_group_goes_on_where_it_has_committed() => Assert.Equal(
+    public async Task A_group_continues_where_it_has_committed() => Assert.Equal(
         "after 4 comes 5\ncommitted 5 of 0 to 10\n", await AskAsync("offsets"));
 
     [Fact]

@@ -3,7 +3,7 @@ using Skep.Kafka;
 
 namespace Skep.Acceptance.Streams;
 
-/// <summary>What clients put together from the answers of several brokers.</summary>
+/// <summary>What clients assemble from the responses of several brokers.</summary>
 [FullOnly]
 public sealed class Clients_of_three_brokers
 {

@@ -16,7 +16,7 @@ public sealed class Clients_that_log_in(BrokerWithUsers broker) : IClassFixture<
 
     [Theory]
     [MemberData(nameof(Logins))]
-    public async Task A_user_may_do_what_the_rights_say_whichever_way_he_logs_in(string client, string mechanism)
+    public async Task A_user_may_do_what_the_ACLs_allow_whichever_way_he_logs_in(string client, string mechanism)
     {
         Assert.Equal("written", await AsAsync(client, mechanism, "writer", "write"));
         Assert.Equal("read", await AsAsync(client, mechanism, "reader", "read"));
@@ -99,7 +99,7 @@ public sealed class Clients_that_log_in(BrokerWithUsers broker) : IClassFixture<
     }
 
     [Fact]
-    public async Task Kafkas_tools_change_rights_and_passwords_if_the_user_may()
+    public async Task Kafkas_tools_change_ACLs_and_passwords_if_the_user_may()
     {
         var right = new AclBinding
         {

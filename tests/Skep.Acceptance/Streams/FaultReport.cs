@@ -32,7 +32,7 @@ internal sealed class FaultReport(SkepCluster cluster, string topic)
         Assert.DoesNotContain("; healthy", await StatusAsync(), StringComparison.Ordinal);
     }
 
-    /// <summary>Waits until a broker that is dead, frozen or cut off is named. <see cref="Asked"/> must be another one.</summary>
+    /// <summary>Waits until a broker that is dead, frozen or partitioned is named. <see cref="Asked"/> must be another one.</summary>
     public async Task NamesUnreachableAsync(Daemon broker)
     {
         await NamesAsync("does not respond", [.. cluster.Daemons.Where(d => d != broker)], Asked!, "skep_streams_unreachable_brokers");

@@ -124,7 +124,7 @@ public sealed class Newest_versions_of_the_protocol(OneBroker broker) : IAsyncDi
     }
 
     [Fact]
-    public async Task A_client_that_is_newer_than_the_broker_learns_what_it_may_ask()
+    public async Task A_client_that_is_newer_than_the_broker_learns_what_it_may_request()
     {
         const short ApiVersions = 18, OfTheFuture = 99;
         using WireClient client = await ConnectAsync();

@@ -42,7 +42,7 @@ public sealed class Nodes_that_freeze_or_are_cut_off
     }
 
     [Fact]
-    public async Task Interrupt_writes_for_at_most_ten_seconds_when_the_managers_leader_is_cut_off()
+    public async Task Interrupt_writes_for_at_most_ten_seconds_when_the_managers_leader_is_partitioned()
     {
         await using StormNetwork network = await StormNetwork.CreateAsync(3);
         await using var c = new SkepCluster(network.AddressOf(0));

@@ -50,7 +50,7 @@ internal sealed class SteadyTraffic : IAsyncDisposable
     /// <summary>How many numbers each partition has got.</summary>
     public long Written => Interlocked.Read(ref _written);
 
-    /// <summary>Begins to measure pauses anew.</summary>
+    /// <summary>Begins to measure pauses again.</summary>
     public void Measure() => _pauses.Clear();
 
     /// <summary>Stops writing, and reads the rest.</summary>

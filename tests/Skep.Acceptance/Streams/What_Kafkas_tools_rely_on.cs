@@ -44,7 +44,7 @@ public sealed class What_Kafkas_tools_rely_on(OneBroker broker) : IAsyncDisposab
     }
 
     [Fact]
-    public async Task A_running_group_gives_up_the_offsets_of_topics_that_it_does_not_read()
+    public async Task A_running_group_releases_the_offsets_of_topics_that_it_does_not_read()
     {
         const string Group = "running";
         string[] topics = ["read", "unread"];

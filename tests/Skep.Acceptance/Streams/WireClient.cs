@@ -26,7 +26,7 @@ internal sealed class WireClient(TcpClient client) : IDisposable
         return (await client.AskAsync<MetadataResponse>(12, new MetadataRequest { Topics = [] })).Brokers.Length > 0;
     });
 
-    /// <summary>Sends a request in a version, and reads the answer, which must have that version's layout to its last byte.</summary>
+    /// <summary>Sends a request in a version, and reads the response, which must have that version's layout to its last byte.</summary>
     public async Task<TResponse> AskAsync<TResponse>(short version, IKafkaStructure request)
         where TResponse : IKafkaMessage<TResponse>
     {
@@ -44,7 +44,7 @@ internal sealed class WireClient(TcpClient client) : IDisposable
         return read;
     }
 
-    /// <summary>Sends a request of any call and version, known or not, and reads the answer with its header.</summary>
+    /// <summary>Sends a request of any call and version, known or not, and reads the response with its header.</summary>
     public async Task<byte[]> AskAsync(short api, short version, bool isFlexible, Action<KafkaWriter> write)
     {
         var writer = new KafkaWriter();

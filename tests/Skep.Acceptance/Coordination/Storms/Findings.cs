@@ -17,7 +17,7 @@ internal sealed class Findings
 
     public void Note(string what) => _trace.Enqueue(Line(what));
 
-    /// <summary>Keeps something that must not be; a storm goes on, so that it tells of everything.</summary>
+    /// <summary>Records a violation; the storm continues, so that it reports all of them.</summary>
     public void Fault(string what) => _faults.Enqueue(Line(what));
 
     public void MustBeNone() => Assert.True(_faults.IsEmpty, $"{_faults.Count} findings:\n{string.Join('\n', _faults.Take(MaxReported))}");

@@ -3,8 +3,9 @@ using Skep.Coordination.Client.Recipes;
 namespace Skep.Acceptance.Coordination.Storms;
 
 /// <summary>
-/// What a lock guards: it refuses a fencing token below the highest it has seen, as Chubby's servers do with sequencers. Whoever is
-/// refused must have been told by then that the lock may be another's, and no two may believe at once that they hold it.
+/// The resource that a lock guards. It rejects a fencing token below the highest it has seen, as Chubby's servers do with sequencers. A
+/// rejected client must already have been notified that it may have lost the lock, and no two clients may believe that they hold it at the
+/// same time.
 /// </summary>
 internal sealed class GuardedResource(string name, Findings findings)
 {

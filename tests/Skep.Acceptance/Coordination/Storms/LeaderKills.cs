@@ -3,8 +3,8 @@ using Skep.Acceptance.Harness;
 namespace Skep.Acceptance.Coordination.Storms;
 
 /// <summary>
-/// Kills whoever leads (-9) and starts it again, over and over. How long each is down or leads is told by the changes that are
-/// seen meanwhile, some twenty a second.
+/// Repeatedly kills the leader (-9) and restarts it. How long each server is down or leads is measured in observed changes, about 20 per
+/// second.
 /// </summary>
 internal sealed class LeaderKills(SkepServers servers, StormPopulation population, Random random, Findings findings)
 {
@@ -16,7 +16,7 @@ internal sealed class LeaderKills(SkepServers servers, StormPopulation populatio
 
     public int Kills { get; private set; }
 
-    /// <param name="length">How long it goes on, and longer where the leader was not killed twice by then.</param>
+    /// <param name="length">The duration; extended until the leader has been killed twice.</param>
     /// <param name="sessionTimeoutMs">Every fourth leader lives until a session has ended under it whose client was silent for
     /// so long.</param>
     public async Task RunAsync(TimeSpan length, int sessionTimeoutMs)

@@ -5,8 +5,8 @@ using Skep.Coordination.Client;
 namespace Skep.Acceptance.Coordination.Storms;
 
 /// <summary>
-/// The leader of three servers is killed again and again under sessions that hold nodes and locks and watch others. SKEP_STORM_SEED
-/// fixes when; SKEP_SOAK says how long it goes on, in seconds (1: five minutes).
+/// The leader of three servers is killed repeatedly under sessions that hold nodes and locks and watch others. SKEP_STORM_SEED fixes the
+/// schedule; SKEP_SOAK sets the duration, in seconds (1: five minutes).
 /// </summary>
 [Collection(nameof(Alone))]
 [FullOnly]

@@ -4,7 +4,7 @@ using Skep.Coordination.Client.Recipes;
 
 namespace Skep.Acceptance.Coordination.Storms;
 
-/// <summary>All sessions of a storm and what they do: some write, some lock, all watch, and some make room for others.</summary>
+/// <summary>All sessions of a storm and what they do: some write, some lock, all watch, and some close so that others can open.</summary>
 internal sealed class StormPopulation(CoordinationClientOptions options, int sessions, int seed, Findings findings) : IAsyncDisposable
 {
     private const int Nodes = 10;

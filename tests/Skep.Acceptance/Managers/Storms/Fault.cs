@@ -5,22 +5,22 @@ internal enum FaultKind
     /// <summary>Killed (-9), started again at the end.</summary>
     Kill,
 
-    /// <summary>Stopped as a process (SIGSTOP), going on at the end.</summary>
+    /// <summary>Stopped as a process (SIGSTOP), resumed at the end.</summary>
     Freeze,
 
-    /// <summary>Cut off from all others.</summary>
+    /// <summary>Partitioned from all others.</summary>
     Isolate,
 
-    /// <summary>Hears nobody, and is heard.</summary>
+    /// <summary>Receives nothing, but can send.</summary>
     Deafen,
 
-    /// <summary>Hears all, and is heard by nobody.</summary>
+    /// <summary>Receives everything, but cannot send.</summary>
     Mute,
 
     /// <summary>The victim and the one behind it on one side, the rest on the other.</summary>
     Split,
 
-    /// <summary>No room on its disk.</summary>
+    /// <summary>Its disk is full.</summary>
     FillDisk,
 }
 

@@ -10,9 +10,9 @@ namespace Skep.Acceptance.Managers.Storms;
 public sealed class Alone;
 
 /// <summary>
-/// Managers are killed, frozen, cut off and filled up under clients that write and read. SKEP_STORM_SEED replays a schedule of
-/// faults; SKEP_SOAK says how long it goes on, in seconds (1: five minutes). Three managers and five are in storms at once, since
-/// both wait for most of their time.
+/// Managers are killed, frozen, partitioned and run out of disk space while clients write and read. SKEP_STORM_SEED replays a schedule of
+/// faults; SKEP_SOAK sets the duration in seconds (1: five minutes). The storms of three and five managers run concurrently, since both
+/// mostly wait.
 /// </summary>
 [Collection(nameof(Alone))]
 [FullOnly]
@@ -96,7 +96,7 @@ public sealed class Managers_in_a_storm
                 LinearizabilityChecker.IsLinearizable(register.History),
                 $"the history of {register.Name} is not linearizable:\n{string.Join('\n', register.History.OrderBy(o => o.Began))}");
         }
-        // Nobody writes any more, so whoever has all has it for good.
+        // Writes have stopped, so a manager that has caught up stays caught up.
         await storm.Skep.CaughtUpAsync();
         foreach (Daemon member in storm.Members)
         {
@@ -110,7 +110,7 @@ public sealed class Managers_in_a_storm
         await storm.Skep.ReachableAsync(storm.Members.Count);
     }
 
-    // What a manager answers with a warning is what it has itself.
+    // A response with a warning comes from the manager's own state.
     private static async Task<IReadOnlyDictionary<string, (int Value, ulong Version)>> OwnAsync(StormCluster storm, Daemon member)
     {
         var own = new Dictionary<string, (int, ulong)>();

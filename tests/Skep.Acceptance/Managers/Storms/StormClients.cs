@@ -9,7 +9,7 @@ namespace Skep.Acceptance.Managers.Storms;
 /// <summary>A register: a config's label. Its history is kept, and the greatest version that a write was acknowledged with.</summary>
 internal sealed class Register(string id, string name)
 {
-    // The checker takes 128; a read is part of each write, and some are under way when it is full.
+    // The checker takes 128; a read is part of each write, and some are in flight when it is full.
     private const int MaxOperations = 90;
 
     private readonly List<Operation> _history = [];
@@ -146,7 +146,7 @@ internal sealed class StormClients(IReadOnlyList<Control.ControlClient> managers
         }
     }
 
-    // Whether a creation without an answer took place matters not: the next has another name.
+    // It does not matter whether a create without a response was applied: the next one has another name.
     private async Task OpenAsync(Control.ControlClient manager, int place)
     {
         string name = $"register-{Interlocked.Increment(ref _created)}";

@@ -176,7 +176,7 @@ internal sealed class StormCluster(StormNetwork network, SkepCluster cluster, in
 
     private string Ballast => Path.Combine(Members[small].StateDirectory, "ballast");
 
-    // The log has set room aside, so much must be written before it feels that there is no more.
+    // The log preallocates space, so a lot must be written before it notices the full disk.
     private async Task FillAsync(long startedAt, int endMs)
     {
         byte[] data = new byte[FillingSizeBytes];

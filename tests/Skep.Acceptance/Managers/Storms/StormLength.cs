@@ -1,6 +1,6 @@
 namespace Skep.Acceptance.Managers.Storms;
 
-/// <summary>How long storms go on, and what fixes their faults.</summary>
+/// <summary>The duration of storms, and the seed of their faults.</summary>
 internal static class StormLength
 {
     /// <summary>SKEP_SOAK in seconds (1: five minutes), else SKEP_STORM in seconds, else long enough for each kind of fault.</summary>

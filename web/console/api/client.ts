@@ -5,7 +5,7 @@ import { fail, type Refusal } from "./errors";
 
 export type Method = keyof Methods;
 export type Request<M extends Method> = Methods[M][0];
-export type Answer<M extends Method> = Methods[M][1];
+export type ResponseOf<M extends Method> = Methods[M][1];
 
 const TOKEN_KEY = "skep.token";
 const CALL_TIMEOUT_MS = 45_000;
@@ -39,7 +39,7 @@ export function endSession(notice: string): void {
 }
 
 /** Calls a method once. It never retries, because a change without a response may have been applied. */
-export async function call<M extends Method>(method: M, request: Request<M>): Promise<Answer<M>> {
+export async function call<M extends Method>(method: M, request: Request<M>): Promise<ResponseOf<M>> {
   const response = await fetch(`${connection.state.value.origin}/api/v1/${method}`, {
     method: "POST",
     headers: { "Content-Type": "application/json", ...(token.value && { Authorization: `Bearer ${token.value}` }) },
@@ -47,5 +47,5 @@ export async function call<M extends Method>(method: M, request: Request<M>): Pr
     signal: AbortSignal.timeout(CALL_TIMEOUT_MS),
   }).catch(() => fail("The manager did not respond. If you made a change, check whether it took effect before you try again."));
   const body: unknown = await response.json().catch(() => fail(`The response (HTTP ${response.status}) is not JSON. Check your proxy.`));
-  return response.ok ? (body as Answer<M>) : fail((body as Refusal).message);
+  return response.ok ? (body as ResponseOf<M>) : fail((body as Refusal).message);
 }

@@ -1,6 +1,6 @@
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { Cell, useCell } from "./cell";
-import { type Answer, connection, type Method, type Request } from "./client";
+import { type ResponseOf, connection, type Method, type Request } from "./client";
 import type { Call } from "./connection";
 import { isFinal } from "./errors";
 import { Redraws } from "./redraws";
@@ -34,7 +34,7 @@ function markStale(call: Call, reason?: string): void {
 }
 
 export interface Watched<T> {
-  answer?: T;
+  response?: T;
   error?: string;
 }
 
@@ -45,8 +45,8 @@ export function useIsLive(): boolean {
 }
 
 /** Watches a request's response; `false` sends nothing. The last response stays while the request changes or no manager responds. */
-export function useWatch<M extends Method>(method: M, request: Request<M> | false): Watched<Answer<M>> {
-  const [watched, setWatched] = useState<Watched<Answer<M>>>({});
+export function useWatch<M extends Method>(method: M, request: Request<M> | false): Watched<ResponseOf<M>> {
+  const [watched, setWatched] = useState<Watched<ResponseOf<M>>>({});
   const isLive = useIsLive();
   useLayoutEffect(() => {
     if (!isLive || !request) return;
@@ -54,10 +54,10 @@ export function useWatch<M extends Method>(method: M, request: Request<M> | fals
     const call = connection.open({ watch: method, request }, ({ message, error, stale }) => {
       markStale(call, stale);
       redraws.drop(call);
-      if (message && isCurrent) redraws.add(call, performance.now(), () => setWatched({ answer: message }));
-      else if (message) setWatched({ answer: message });
+      if (message && isCurrent) redraws.add(call, performance.now(), () => setWatched({ response: message }));
+      else if (message) setWatched({ response: message });
       else if (error && isFinal(error)) setWatched({ error: error.message });
-      else if (error && connection.state.value.isOpen) setWatched(({ answer }) => ({ answer, error: error.message }));
+      else if (error && connection.state.value.isOpen) setWatched(({ response }) => ({ response, error: error.message }));
       isCurrent = message !== undefined && !stale;
     });
     return () => {

@@ -21,7 +21,7 @@ export function ClusterPage() {
   const managers = useWatch("Managers/Status", seesCluster && {});
   const status = useWatch("Why/ClusterStatus", seesCluster && { only_counts: true });
   const needed = seesCluster ? [services, nodes, managers, status] : [services];
-  const isReady = needed.every(({ answer, error }) => answer ?? error);
+  const isReady = needed.every(({ response, error }) => response ?? error);
   const error = needed.find((watched) => watched.error)?.error;
 
   // The history and the charts load after the first paint.
@@ -36,9 +36,9 @@ export function ClusterPage() {
       {isReady ? (
         <div class="stack" data-ready="cluster">
           <ErrorNote error={error} />
-          <Troubles services={services.answer} nodes={nodes.answer} managers={managers.answer} isComplete={!error} />
+          <Troubles services={services.response} nodes={nodes.response} managers={managers.response} isComplete={!error} />
           {seesCluster ? (
-            <Totals status={status.answer} totals={nodes.answer?.cluster} managers={managers.answer} />
+            <Totals status={status.response} totals={nodes.response?.cluster} managers={managers.response} />
           ) : (
             <ServiceList title="Your services" />
           )}
@@ -52,7 +52,7 @@ export function ClusterPage() {
 }
 
 function Totals({ status, totals, managers }: { status?: ClusterStatusResponse; totals?: ClusterTotals; managers?: ManagersStatus }) {
-  const used = useWatch("Usage/Top", { by: "NODE", limit: 1 }).answer?.sum?.used;
+  const used = useWatch("Usage/Top", { by: "NODE", limit: 1 }).response?.sum?.used;
   if (!status || !totals || !managers) return null;
   const { members = [] } = managers;
   return (

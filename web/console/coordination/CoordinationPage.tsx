@@ -9,8 +9,8 @@ import { Znode } from "./Znode";
 const SESSIONS_ON_A_PAGE = 15;
 
 export function CoordinationPage({ path }: { path: string }) {
-  const { answer, error } = useWatch("CoordinationOverview/Status", {});
-  return <Page title="Coordination">{answer ? <Coordination status={answer} path={path} /> : <Pending error={error} />}</Page>;
+  const { response, error } = useWatch("CoordinationOverview/Status", {});
+  return <Page title="Coordination">{response ? <Coordination status={response} path={path} /> : <Pending error={error} />}</Page>;
 }
 
 function Coordination({ status, path }: { status: CoordinationStatus; path: string }) {
@@ -39,7 +39,7 @@ function Sessions() {
     <List
       title="Sessions"
       list={list}
-      rows={list.answer?.rows}
+      rows={list.response?.rows}
       keyOf={(session) => session.id}
       empty="There are no sessions."
       columns={[

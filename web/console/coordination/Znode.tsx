@@ -13,8 +13,8 @@ const noteOn = (row: ZnodeRow) => (row.readable ? row.ephemeral_owner && `epheme
 
 export function Znode({ path }: { path: string }) {
   const list = useList("CoordinationOverview/Browse", { path });
-  const { rows, znode, acl } = list.answer ?? {};
-  const data = fromBase64(list.answer?.data);
+  const { rows, znode, acl } = list.response ?? {};
+  const data = fromBase64(list.response?.data);
   return (
     <>
       {data.length > 0 && (

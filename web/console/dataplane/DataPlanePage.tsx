@@ -19,8 +19,8 @@ export function DataPlanePage() {
   const empty = list.search ? "Nothing matches the search." : "No node runs the load balancer. Start it with swarmd dataplane.";
   return (
     <Page title="Data plane" actions={<Search label="Search for a node or a virtual service" value={list.search} onChange={list.find} />}>
-      {list.answer ? (
-        (list.answer.data_planes?.map((plane) => <Plane key={plane.node_id} {...plane} />) ?? <p class="card empty">{empty}</p>)
+      {list.response ? (
+        (list.response.data_planes?.map((plane) => <Plane key={plane.node_id} {...plane} />) ?? <p class="card empty">{empty}</p>)
       ) : (
         <Pending error={list.error} />
       )}

@@ -24,8 +24,8 @@ export function NewServicePage() {
 
 export function EditServicePage({ id }: { id: string }) {
   const opened = useRef<ServiceSpec | undefined>(undefined);
-  const { answer, error } = useWatch("Control/GetService", !opened.current && { service_id: id });
-  const stored = (opened.current ??= answer?.service?.spec);
+  const { response, error } = useWatch("Control/GetService", !opened.current && { service_id: id });
+  const stored = (opened.current ??= response?.service?.spec);
   if (!stored)
     return (
       <Page title="Edit a service">

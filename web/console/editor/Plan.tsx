@@ -16,8 +16,8 @@ export function lackOf(spec: ServiceSpec): string | undefined {
 export function Plan({ spec, serviceId, warnings = [] }: { spec: ServiceSpec; serviceId?: string; warnings?: string[] }) {
   const settled = useSettled(spec);
   const lack = lackOf(settled);
-  const { answer, error } = useWatch("Plans/Plan", !lack && { services: [{ spec: settled, service_id: serviceId }] });
-  const plan = error ? undefined : answer?.services?.[0];
+  const { response, error } = useWatch("Plans/Plan", !lack && { services: [{ spec: settled, service_id: serviceId }] });
+  const plan = error ? undefined : response?.services?.[0];
   return (
     <section class="plan" aria-label="Plan" tabIndex={0}>
       <div role="status">

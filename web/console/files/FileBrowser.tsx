@@ -23,7 +23,7 @@ function useDirectory(taskId: string) {
     const finish = (result: Watched<Entry[]>) => setDirectory((shown) => (shown === opening ? { path, ...result } : shown));
     setDirectory(opening);
     listDirectory(taskId, path).then(
-      (answer) => finish({ answer }),
+      (response) => finish({ response }),
       (error: unknown) => finish({ error: `Cannot list ${path}: ${messageOf(error)}` }),
     );
   }
@@ -45,7 +45,7 @@ export function FileBrowser({ taskId }: InTask) {
   function send(file: File) {
     const run = () => upload(taskId, directory.path, file).then(() => open(directory.path));
     const done = `Uploaded ${file.name}.`;
-    if (directory.answer?.some(({ name }) => name === file.name)) {
+    if (directory.response?.some(({ name }) => name === file.name)) {
       ask({
         title: `Replace ${file.name}?`,
         body: <p>{directory.path} holds a file of this name.</p>,
@@ -82,9 +82,9 @@ export function FileBrowser({ taskId }: InTask) {
         {transfer.isBusy && <State tone="busy">copying</State>}
       </div>
       <ErrorNote error={transfer.error} />
-      {directory.answer ? (
+      {directory.response ? (
         <Entries
-          entries={directory.answer}
+          entries={directory.response}
           onOpen={(name) => open(`${directory.path}/${name}`)}
           onSave={(name) => save(`${directory.path}/${name}`)}
         />

@@ -52,7 +52,7 @@ function OpenDialog({ title, body, command, submit, isDangerous, run, done }: Qu
     dialog.current.close(); // gives the focus back
     dismiss();
   }
-  async function answer(entries: Entries) {
+  async function confirm(entries: Entries) {
     await run(entries);
     close();
     announce(done);
@@ -60,7 +60,7 @@ function OpenDialog({ title, body, command, submit, isDangerous, run, done }: Qu
   return (
     <dialog ref={dialog} aria-label={title} onCancel={close}>
       <h2>{title}</h2>
-      <Form submit={submit} isDangerous={isDangerous} onSubmit={answer} onCancel={close}>
+      <Form submit={submit} isDangerous={isDangerous} onSubmit={confirm} onCancel={close}>
         {body}
         {command && <Command line={command} />}
       </Form>

@@ -21,7 +21,7 @@ export function Logs({ service, taskId }: { service: ServiceRow; taskId?: string
   const { id = "", name = "" } = service;
   const [isPaused, setPaused] = useState(false);
   const [search, setSearch] = useState("");
-  const tasks = useWatch("Lists/Tasks", { service_id: id, limit: MAX_NAMED_TASKS }).answer?.rows?.filter((task) => task.node_id) ?? [];
+  const tasks = useWatch("Lists/Tasks", { service_id: id, limit: MAX_NAMED_TASKS }).response?.rows?.filter((task) => task.node_id) ?? [];
   const { lines, error } = useLog(
     taskId ? { task_ids: [taskId] } : { service_ids: [id] },
     taskId ? 1 : numberOf(service.wanted_tasks),

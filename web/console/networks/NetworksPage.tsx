@@ -29,7 +29,7 @@ export function NetworksPage() {
       <List
         title="All networks"
         list={list}
-        rows={list.answer?.rows}
+        rows={list.response?.rows}
         keyOf={(network) => network.id}
         empty="There are no networks yet."
         columns={[

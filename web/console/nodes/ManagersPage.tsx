@@ -9,8 +9,8 @@ import { count, NOTHING, words } from "../text/format";
 import { hasTrouble, ManagersTrouble } from "./ManagersTrouble";
 
 export function ManagersPage() {
-  const { answer, error } = useWatch("Managers/Status", {});
-  return <Page title="Managers">{answer ? <Managers status={answer} /> : <Pending error={error} />}</Page>;
+  const { response, error } = useWatch("Managers/Status", {});
+  return <Page title="Managers">{response ? <Managers status={response} /> : <Pending error={error} />}</Page>;
 }
 
 function Managers({ status }: { status: ManagersStatus }) {

@@ -10,13 +10,13 @@ import { NodeActions } from "./NodeActions";
 import { NodeState, NodeTrouble } from "./NodeState";
 
 export function NodePage({ id }: { id: string }) {
-  const { answer, error } = useWatch("Lists/Nodes", { node_id: id });
-  const { used, disk_space: disk } = useWatch("Usage/Top", { by: "NODE", ids: [id] }).answer?.rows?.[0] ?? {};
-  const node = answer?.rows?.[0];
+  const { response, error } = useWatch("Lists/Nodes", { node_id: id });
+  const { used, disk_space: disk } = useWatch("Usage/Top", { by: "NODE", ids: [id] }).response?.rows?.[0] ?? {};
+  const node = response?.rows?.[0];
   if (!node)
     return (
       <Page title="Node">
-        <Pending error={answer ? `The cluster has no node ${id}.` : error} />
+        <Pending error={response ? `The cluster has no node ${id}.` : error} />
       </Page>
     );
   return (

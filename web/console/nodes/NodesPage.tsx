@@ -12,13 +12,13 @@ import { NodeState } from "./NodeState";
 
 export function NodesPage() {
   const list = useList("Lists/Nodes", {});
-  const usageOf = useUsage("NODE", list.answer?.rows);
+  const usageOf = useUsage("NODE", list.response?.rows);
   return (
     <Page title="Nodes">
       <List
         title="All nodes"
         list={list}
-        rows={list.answer?.rows}
+        rows={list.response?.rows}
         keyOf={(node) => node.id}
         empty="There are no nodes."
         columns={[

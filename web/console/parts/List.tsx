@@ -22,7 +22,7 @@ export function useList<M extends Method>(method: M, request: Request<M>, limit 
   return { ...watched, search, find, offset, setOffset, limit };
 }
 
-type Paging = Omit<ReturnType<typeof useList>, "answer"> & Watched<{ total?: number }>;
+type Paging = Omit<ReturnType<typeof useList>, "response"> & Watched<{ total?: number }>;
 
 interface ListProps<T> extends TableProps<T> {
   title: string;
@@ -44,14 +44,14 @@ export function List<T>({ title, list, actions, hasSearch = true, empty, ...tabl
       }
     >
       <ErrorNote error={list.error} />
-      {list.answer ? <Table {...table} empty={list.search ? "Nothing matches the search." : empty} /> : !list.error && <Pending />}
+      {list.response ? <Table {...table} empty={list.search ? "Nothing matches the search." : empty} /> : !list.error && <Pending />}
       <Pager list={list} />
     </Card>
   );
 }
 
-export function Pager({ list: { answer, offset, limit, setOffset } }: { list: Paging }) {
-  const total = answer?.total ?? 0;
+export function Pager({ list: { response, offset, limit, setOffset } }: { list: Paging }) {
+  const total = response?.total ?? 0;
   const lastOffset = Math.max(0, Math.ceil(total / limit) - 1) * limit;
   useEffect(() => {
     if (offset > lastOffset) setOffset(lastOffset);

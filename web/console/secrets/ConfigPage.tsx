@@ -8,14 +8,14 @@ import { bytes, visible } from "../text/format";
 import { pairsOf } from "../text/pairs";
 
 export function ConfigPage({ id }: { id: string }) {
-  const { answer, error } = useWatch("Control/GetConfig", { config_id: id });
-  if (!answer?.config)
+  const { response, error } = useWatch("Control/GetConfig", { config_id: id });
+  if (!response?.config)
     return (
       <Page title="Config">
         <Pending error={error} />
       </Page>
     );
-  const { spec, meta } = answer.config;
+  const { spec, meta } = response.config;
   const { name = id, labels } = spec?.annotations ?? {};
   const data = fromBase64(spec?.data);
   return (

@@ -56,7 +56,7 @@ export function StoredFilesPage({ noun }: { noun: Noun }) {
       <List
         title={`All ${noun}s`}
         list={list}
-        rows={list.answer?.rows}
+        rows={list.response?.rows}
         keyOf={(row) => row.id}
         empty={`There are no ${noun}s yet. ${purpose}`}
         columns={[

@@ -19,11 +19,11 @@ async function apply(fix: Fix): Promise<void> {
 export function Fixes({ service, isBrief }: { service: ServiceRow; isBrief?: boolean }) {
   const rights = useRights();
   const action = useAction();
-  const { answer } = useWatch(
+  const { response } = useWatch(
     "Why/Fixes",
     service.state !== "STARTING" && rights.has("OPERATOR", service.labels) && { service_id: service.id },
   );
-  const fixes = answer?.fixes?.filter((fix) => fix.update_service ?? rights.has("OPERATOR")) ?? [];
+  const fixes = response?.fixes?.filter((fix) => fix.update_service ?? rights.has("OPERATOR")) ?? [];
   return (
     <div class="fixes">
       {fixes.slice(0, isBrief ? BRIEF_FIXES : undefined).map((fix, index) => (

@@ -40,8 +40,8 @@ export function ServicePage({ id, tab = "overview", taskId }: { id: string; tab?
   const rights = useRights();
   const rows = useWatch("Lists/Services", { service_id: id });
   const whole = useWatch("Control/GetService", { service_id: id });
-  const service = rows.answer?.rows?.[0];
-  const stored = whole.answer?.service;
+  const service = rows.response?.rows?.[0];
+  const stored = whole.response?.service;
   if (!service || !stored?.spec)
     return (
       <Page title="Service">

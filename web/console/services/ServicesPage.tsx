@@ -29,12 +29,12 @@ export function NewServiceButton() {
 
 export function ServiceList({ title }: { title: string }) {
   const list = useList("Lists/Services", {});
-  const usage = useUsageColumns("SERVICE", list.answer?.rows);
+  const usage = useUsageColumns("SERVICE", list.response?.rows);
   return (
     <List
       title={title}
       list={list}
-      rows={list.answer?.rows}
+      rows={list.response?.rows}
       keyOf={(service) => service.id}
       empty="There are no services yet. A service keeps containers or processes running on the nodes."
       columns={[

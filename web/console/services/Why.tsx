@@ -16,8 +16,8 @@ const TITLES: Partial<Record<ServiceRow_State, string>> = {
 };
 
 export function Why({ service }: { service: ServiceRow }) {
-  const { answer, error } = useWatch("Why/WhyService", { service: service.id, with_output: true });
-  const reasons = answer?.service?.reasons ?? [];
+  const { response, error } = useWatch("Why/WhyService", { service: service.id, with_output: true });
+  const reasons = response?.service?.reasons ?? [];
   const filters = reasons.find((reason) => reason.filters)?.filters;
   return (
     <Card
@@ -30,7 +30,7 @@ export function Why({ service }: { service: ServiceRow }) {
         )
       }
     >
-      {!answer && <Pending error={error} />}
+      {!response && <Pending error={error} />}
       {reasons.map((reason, index) => (
         <ReasonText key={index} reason={reason} />
       ))}

@@ -26,7 +26,7 @@ function Brokers() {
     <List
       title="Brokers"
       list={list}
-      rows={list.answer?.rows}
+      rows={list.response?.rows}
       keyOf={(broker) => broker.id}
       empty="No node is a broker. Start swarmd with --streams 9092 to serve Kafka clients."
       columns={[
@@ -62,7 +62,7 @@ function Topics() {
     <List
       title="Topics"
       list={list}
-      rows={list.answer?.rows}
+      rows={list.response?.rows}
       keyOf={(topic) => topic.name}
       empty="There are no topics. To create one: swarmctl streams create NAME"
       columns={[
@@ -90,7 +90,7 @@ function Groups() {
     <List
       title="Consumer groups"
       list={list}
-      rows={list.answer?.rows}
+      rows={list.response?.rows}
       keyOf={(group) => group.id}
       empty="There are no consumer groups."
       columns={[

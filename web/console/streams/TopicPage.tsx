@@ -9,7 +9,7 @@ const brokers = (ids?: number[]) => ids?.join(", ") ?? NOTHING;
 
 export function TopicPage({ name }: { name: string }) {
   const list = useList("StreamsOverview/Partitions", { topic: name });
-  const topic = list.answer?.topic;
+  const topic = list.response?.topic;
   return (
     <Page title={name} state={topic && <Health of={topic.health} />}>
       {topic && (
@@ -25,7 +25,7 @@ export function TopicPage({ name }: { name: string }) {
       <List
         title="Partitions"
         list={list}
-        rows={list.answer?.rows}
+        rows={list.response?.rows}
         keyOf={(partition) => partition.index ?? 0}
         empty="There are no partitions."
         columns={[

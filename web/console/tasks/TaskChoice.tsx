@@ -32,17 +32,17 @@ interface Props {
 
 /** Shows a view of one running task. It never moves to another task by itself: someone may be typing. */
 export function TaskChoice({ title, service, taskId, View }: Props) {
-  const { answer, error } = useWatch("Lists/Tasks", {
+  const { response, error } = useWatch("Lists/Tasks", {
     service_id: service.id,
     without_ended: true,
     search: "running",
     limit: MAX_CHOICES,
   });
-  const running = answer?.rows?.filter((task) => task.state === "RUNNING") ?? [];
+  const running = response?.rows?.filter((task) => task.state === "RUNNING") ?? [];
   const first = useRef(taskId);
   const chosen = (first.current ||= running[0]?.id);
   if (!chosen)
-    return <Card title={title}>{answer ? <p class="empty">This service has no running tasks.</p> : <Pending error={error} />}</Card>;
+    return <Card title={title}>{response ? <p class="empty">This service has no running tasks.</p> : <Pending error={error} />}</Card>;
   const choose = (id: string) => goTo("services", service.id, title.toLowerCase(), id);
   return (
     <Card title={title} actions={<Choice label="Task" value={chosen} options={taskOptions(running, chosen)} onChange={choose} />}>

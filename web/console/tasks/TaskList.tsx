@@ -27,7 +27,7 @@ function toneOf({ state, ended, lost }: TaskRow): Tone {
 export function TaskList({ service, nodeId }: { service?: ServiceRow; nodeId?: string }) {
   const [shown, setShown] = useState("all");
   const list = useList("Lists/Tasks", { service_id: service?.id, node_id: nodeId, without_ended: shown !== "all" }, TASKS_ON_A_PAGE);
-  const rows = list.answer?.rows ?? [];
+  const rows = list.response?.rows ?? [];
   const usage = useUsageColumns("TASK", rows);
   const hasShell = useRights().has("shell", service?.labels);
   const now = useNow();

@@ -17,7 +17,7 @@ const subject: Column<HistoryRow> = [
 /** The history of a service, a node or the cluster, above charts that mark the listed changes. */
 export function ChangesAndUse({ serviceId, nodeId }: { serviceId?: string; nodeId?: string }) {
   const list = useList("Lists/History", { service_id: serviceId, node_id: nodeId }, CHANGES_ON_A_PAGE);
-  const rows = list.answer?.rows;
+  const rows = list.response?.rows;
   return (
     <>
       <List

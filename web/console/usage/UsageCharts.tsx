@@ -9,7 +9,7 @@ import { Chart } from "./Chart";
 
 export function UsageCharts({ of, id, changes = [] }: { of: UsageSeriesRequest_Of; id?: string; changes?: HistoryRow[] }) {
   const [range, setRange] = useState<UsageSeriesRequest_Range>("HOUR");
-  const { answer, error } = useWatch("Usage/Series", { of, id, range });
+  const { response, error } = useWatch("Usage/Series", { of, id, range });
   return (
     <Card
       title="Resource usage"
@@ -25,7 +25,7 @@ export function UsageCharts({ of, id, changes = [] }: { of: UsageSeriesRequest_O
         />
       }
     >
-      {answer ? <Charts series={answer} changes={changes} /> : <Pending error={error} />}
+      {response ? <Charts series={response} changes={changes} /> : <Pending error={error} />}
     </Card>
   );
 }

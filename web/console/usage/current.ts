@@ -10,8 +10,8 @@ interface Row {
 /** Follows what the rows of a page use. */
 export function useUsage(by: UsageTopRequest_By, rows: Row[] = []): (row: Row) => UsageFigures | undefined {
   const ids = rows.map((row) => row.id ?? "").sort();
-  const { answer } = useWatch("Usage/Top", ids.length > 0 && { by, ids, sort: "NAME", limit: ids.length });
-  return (row) => answer?.rows?.find(({ id }) => id === row.id)?.used;
+  const { response } = useWatch("Usage/Top", ids.length > 0 && { by, ids, sort: "NAME", limit: ids.length });
+  return (row) => response?.rows?.find(({ id }) => id === row.id)?.used;
 }
 
 export function useUsageColumns(by: UsageTopRequest_By, rows?: Row[]): Column<Row>[] {

@@ -12,7 +12,7 @@ export function AuditPage() {
       <List
         title="Entries"
         list={list}
-        rows={list.answer?.entries}
+        rows={list.response?.entries}
         keyOf={(entry) => entry.number}
         empty="Nothing has been changed yet."
         columns={[

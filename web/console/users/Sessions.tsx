@@ -15,7 +15,7 @@ export function Sessions({ name }: { name?: string }) {
       title="Sessions"
       list={list}
       hasSearch={false}
-      rows={list.answer?.sessions}
+      rows={list.response?.sessions}
       keyOf={(session) => session.id}
       empty="There are no sessions."
       columns={[

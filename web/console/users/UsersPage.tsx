@@ -26,7 +26,7 @@ export function UsersPage() {
       <List
         title="Users"
         list={list}
-        rows={list.answer?.people}
+        rows={list.response?.people}
         keyOf={(person) => person.name}
         empty="There are no users yet."
         columns={[

@@ -1,6 +1,6 @@
 // npm's mesos-framework runs one task, hears a word from it, kills it, and tears down.
 // A process sends the word to this program. A container serves it on an offered port of its host.
-// Usage: node framework.js PORT process|container LOG-FOLDER
+// Usage: node framework.js PORT process|container LOG-DIR
 "use strict";
 const net = require("node:net");
 const { Scheduler, Mesos } = require("mesos-framework");

@@ -47,7 +47,7 @@ public sealed class Looks_at_backends
     [Theory]
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", null)]
     [InlineData("HTTP/1.1 302 Found\r\nLocation: /login\r\nContent-Length: 0\r\n\r\n", null)]
-    [InlineData("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n", "/health answers 503")]
+    [InlineData("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n", "/health returned 503")]
     [InlineData("SSH-2.0-OpenSSH\r\n", "invalid status line")]
     public async Task An_http_check_asks_for_its_path_and_wants_2xx_or_3xx(string answer, string? failure)
     {

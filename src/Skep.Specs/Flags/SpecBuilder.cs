@@ -77,8 +77,8 @@ public static class SpecBuilder
         ReferenceFlags.Read(flags, F.Config, F.AddConfig).Select(r => r.Name);
 
     /// <summary>The name or ID of the config with the credential spec, also for <see cref="GivenFlags.Configs"/>; null if none.</summary>
-    public static string? CredentialConfig(GivenFlags flags) => flags.Value(F.CredentialSpec, CredentialSpecSyntax.Parse, null) is
-        { Config.Length: > 0 } credentials ? credentials.Config : null;
+    public static string? CredentialConfig(GivenFlags flags) =>
+        flags.Value(F.CredentialSpec, CredentialSpecSyntax.Parse, null)?.Config is { Length: > 0 } config ? config : null;
 
     /// <summary>The names or IDs that the caller must look up for <see cref="GivenFlags.Networks"/>.</summary>
     public static IEnumerable<string> NetworkNames(GivenFlags flags) =>

@@ -54,14 +54,20 @@ public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixtu
     [Fact]
     public async Task Loads_a_file_from_Windows_and_keeps_the_fields_that_the_form_lacks()
     {
-        const string Spec = """{"annotations": {"name": "rare"}, "task": {"container": {"image": "a", "tty": true}}, "replicated": {}}""";
+        const string Spec = """
+            {
+              "annotations": {"name": "rare"},
+              "task": {"container": {"image": "a", "tty": true}, "placement": {"platforms": [{"os": "linux"}]}},
+              "replicated": {}
+            }
+            """;
         SkepCluster c = await console.GetAsync();
         await using ConsoleTab tab = await console.OpenAsync();
         await tab.FollowAsync("New service");
 
         byte[] saved = Encoding.Unicode.GetBytes($"\uFEFF{Spec}\r\n");
         await tab.Field("Load").SetInputFilesAsync(new FilePayload { Name = "rare.json", MimeType = "text/plain", Buffer = saved });
-        await tab.ShowsAsync("The line does not set task.container.tty");
+        await tab.ShowsAsync("The line does not set task.placement.platforms.0.os");
         await tab.Field("Memory limit").FillAsync("much");
         await tab.Field("Image").FillAsync("b");
         await tab.ShowsAsync("expected a size such as 512m");
@@ -70,7 +76,9 @@ public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixtu
         await tab.Button("Deploy").ClickAsync();
 
         await tab.Heading("rare").WaitForAsync();
-        Assert.Equal(new ContainerSpec { Image = "b", Tty = true }, (await c.ServiceAsync("rare")).Spec.Task.Container);
+        TaskSpec task = (await c.ServiceAsync("rare")).Spec.Task;
+        Assert.Equal(new ContainerSpec { Image = "b", Tty = true }, task.Container);
+        Assert.Equal("linux", Assert.Single(task.Placement.Platforms).Os);
     }
 
     [Fact]

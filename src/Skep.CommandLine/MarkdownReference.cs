@@ -10,6 +10,8 @@ public sealed class MarkdownReference
     private const int MinLinkedFlags = 3;
 
     private readonly StringBuilder _page = new();
+
+    // The first command that has each flag, and each group of flags.
     private readonly Dictionary<(string Name, string? Description), string> _describedAt = [];
 
     private MarkdownReference()
@@ -60,21 +62,27 @@ public sealed class MarkdownReference
 
     private void AddFlags(Command command, string path)
     {
-        List<IGrouping<string?, Option>> linked =
-        [
-            .. command.FlagGroups().SelectMany(static g => g)
-                .GroupBy(o => _describedAt.GetValueOrDefault((o.Name, o.Description)))
-                .Where(static g => g.Key is not null && g.Count() >= MinLinkedFlags),
-        ];
+        ILookup<string?, Option> shared = command.FlagGroups().SelectMany(static g => g)
+            .ToLookup(o => _describedAt.GetValueOrDefault((o.Name, o.Description)));
+        HashSet<Option> linked = [.. shared.Where(static g => g.Key is not null && g.Count() >= MinLinkedFlags).SelectMany(static g => g)];
         foreach (IGrouping<string, Option> group in command.FlagGroups())
         {
-            List<Option> flags = [.. group.Except(linked.SelectMany(static g => g))];
+            // A whole group that was listed before needs only a link.
+            (string, string) whole = (group.Key, string.Join('\n', group.Select(static o => o.Name + o.Description)));
+            if (group.Count() >= MinLinkedFlags && !_describedAt.TryAdd(whole, path))
+            {
+                _page.Append($"\n{group.Key}: as for {Link(_describedAt[whole], _describedAt[whole])}\n");
+                linked.ExceptWith(group);
+                continue;
+            }
+            List<Option> flags = [.. group.Except(linked)];
             flags.ForEach(o => _describedAt.TryAdd((o.Name, o.Description), path));
             AddTable(group.Key, flags, command);
         }
-        foreach (IGrouping<string?, Option> shared in linked)
+        foreach (IGrouping<string?, Option> source in shared.Where(g => g.Any(linked.Contains)))
         {
-            _page.Append($"\nAs for {Link(shared.Key!, shared.Key!)}: {string.Join(", ", shared.Select(static o => $"`{o.Name}`"))}\n");
+            string names = string.Join(", ", source.Where(linked.Contains).Select(static o => $"`{o.Name}`"));
+            _page.Append($"\nAs for {Link(source.Key!, source.Key!)}: {names}\n");
         }
     }
 

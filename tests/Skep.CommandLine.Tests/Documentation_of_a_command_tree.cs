@@ -12,6 +12,7 @@ public sealed class Documentation_of_a_command_tree
         Option[] connection = [Flag("--host", "Host"), Flag("--port", "Port"), Flag("--user", "User")];
         _root.Subcommands.Add(_open.FlagGroup("Connection", connection).Examples("# The red one", "tool open 'red' --mode a"));
         _root.Subcommands.Add(new Command("shut", "Shut all boxes").FlagGroup("Connection", connection));
+        _root.Subcommands.Add(new Command("test", "Test boxes").FlagGroup("Flags", connection));
     }
 
     [Fact]
@@ -62,6 +63,7 @@ public sealed class Documentation_of_a_command_tree
         |---|---|
         | [`open`](#tool-open) | Open a box |
         | [`shut`](#tool-shut) | Shut all boxes |
+        | [`test`](#tool-test) | Test boxes |
 
         | Global flags | |
         |---|---|
@@ -86,6 +88,11 @@ public sealed class Documentation_of_a_command_tree
 
         ## tool shut
         Shut all boxes
+
+        Connection: as for [`tool open`](#tool-open)
+
+        ## tool test
+        Test boxes
 
         As for [`tool open`](#tool-open): `--host`, `--port`, `--user`
 

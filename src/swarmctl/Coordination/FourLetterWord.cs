@@ -72,13 +72,13 @@ internal static class FourLetterWord
             await secured.AuthenticateAsClientAsync(forHost, ct);
         }
         await stream.WriteAsync(Encoding.ASCII.GetBytes(word), ct);
-        using var answer = new MemoryStream();
+        using var received = new MemoryStream();
         byte[] buffer = new byte[16 * 1024];
         for (int read = await stream.ReadAsync(buffer, ct); read > 0
-            && answer.Length < MaxResponseBytes; read = await stream.ReadAsync(buffer, ct))
+            && received.Length < MaxResponseBytes; read = await stream.ReadAsync(buffer, ct))
         {
-            answer.Write(buffer, 0, read);
+            received.Write(buffer, 0, read);
         }
-        return Encoding.UTF8.GetString(answer.ToArray());
+        return Encoding.UTF8.GetString(received.ToArray());
     }
 }

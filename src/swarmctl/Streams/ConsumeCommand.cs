@@ -14,7 +14,7 @@ internal static class ConsumeCommand
     private static readonly Argument<string[]> Topic = CommandFactory.Words("TOPIC");
     private static readonly Option<bool> Follow = new("--follow", "-f") { Description = "Keep waiting for new records" };
     private static readonly Option<string> From = CommonFlags.Text(
-        "--from", "Start position: beginning, end, an offset, or a timestamp such as 2026-01-31T12:00:00Z", "beginning");
+        "--from", "Start position: beginning, end, an offset, or a timestamp such as 2026-01-31T12:00:00Z (default beginning)");
     private static readonly Option<int?> Partition = new("--partition") { Description = "Read this partition only", HelpName = "int" };
     private static readonly Option<long?> Count = new("--count") { Description = "Stop after this many records", HelpName = "int" };
     private static readonly Option<string> Separator = CommonFlags.Text(

@@ -92,7 +92,7 @@ public sealed class Machines_to_add : IDisposable
 
         Assert.Equal((0, ""), (exit, errors));
         Assert.Equal(
-            "skep-unpacked\njoin-token = \"SWMTKN-1-\\\"x\"\n--coordination|a b'c|\nskep-installed\nits certificate\n", output);
+            "skep-extracted\njoin-token = \"SWMTKN-1-\\\"x\"\n--coordination|a b'c|\nskep-installed\nits certificate\n", output);
         Assert.DoesNotContain("SWMTKN", line, StringComparison.Ordinal);
         Assert.Equal([state], Directory.GetFileSystemEntries(_directory));
     }

@@ -20,7 +20,7 @@ internal sealed class MachineInstaller(
     private const string CheckFailed = "ERROR ";
     private const string Error = "Error: ";
 
-    // A node registers a second or two after swarmd serves; a manager first catches up with the log.
+    // A node registers shortly after swarmd serves; a manager first catches up with the log.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(500);
 
@@ -111,7 +111,7 @@ internal sealed class MachineInstaller(
     private async Task<string> InstallAsync(AddedMachine machine, SshMachine where, MachineReport report, CancellationToken ct)
     {
         machine.Report("fetching the package from the manager");
-        await using Stream programs = await package.OpenAsync();
+        await using Stream archive = await package.OpenAsync();
         machine.Report($"uploading the package ({ByteSizes.Format(offer.Package.SizeBytes)})");
         byte[] settings = MachineScripts.Settings(
             ("join-addr", offer.Addresses[0]), ("join-token", offer.Token), ("hostname", hostname));
@@ -124,7 +124,7 @@ internal sealed class MachineInstaller(
             async input =>
             {
                 await input.WriteAsync(settings, ct);
-                await SendAsync(programs, input, machine, ct);
+                await SendAsync(archive, input, machine, ct);
             },
             line =>
             {
@@ -152,13 +152,13 @@ internal sealed class MachineInstaller(
             $"it is installed, but has no certificate in {_stateDirectory}; check its log: ssh {where} journalctl -u swarmd");
     }
 
-    private static async Task SendAsync(Stream programs, Stream input, AddedMachine machine, CancellationToken ct)
+    private static async Task SendAsync(Stream archive, Stream input, AddedMachine machine, CancellationToken ct)
     {
         byte[] buffer = new byte[PieceBytes];
-        while (await programs.ReadAsync(buffer, ct) is var read and > 0)
+        while (await archive.ReadAsync(buffer, ct) is var read and > 0)
         {
             await input.WriteAsync(buffer.AsMemory(0, read), ct);
-            machine.PercentSent = (int)(programs.Position * 100 / programs.Length);
+            machine.PercentSent = (int)(archive.Position * 100 / archive.Length);
         }
     }
 

@@ -12,7 +12,7 @@ namespace Swarmctl.Nodes.Adding;
 internal static class MachineScripts
 {
     /// <summary>Printed when the package has been extracted.</summary>
-    public const string Extracted = "skep-unpacked";
+    public const string Extracted = "skep-extracted";
 
     /// <summary>Printed when the installation is complete; the node's certificate follows.</summary>
     public const string Installed = "skep-installed";
@@ -50,7 +50,7 @@ internal static class MachineScripts
         umask 077; T=$(mktemp -d "${TMPDIR:-/var/tmp}/skep.XXXXXX") || exit 81;
         clean() { rm -rf "$T"; }; trap clean EXIT; trap "exit 82" INT TERM; trap "" HUP PIPE;
         dd bs=1 count="$1" of="$T/join.toml" 2>/dev/null && umask 022 && tar -xzf - -C "$T" || exit 82;
-        echo skep-unpacked; D=$2; shift 2;
+        echo skep-extracted; D=$2; shift 2;
         "$T/skep/bin/swarmd" --version >/dev/null || exit 83;
         SUDO "$T/skep/bin/swarmd" install --config "$T/join.toml" "$@" </dev/null || exit 84;
         echo skep-installed; SUDO cat "$D/certificates/swarm-node.crt"

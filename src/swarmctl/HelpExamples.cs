@@ -7,7 +7,7 @@ internal static class HelpExamples
     {
         [""] =
         [
-            "swarmctl service create --name web --image nginx --replicas 3 --publish 8080:80",
+            "swarmctl service create --name web --replicas 3 --publish 8080:80 nginx",
             "swarmctl service ls",
             "swarmctl cluster status",
         ],
@@ -42,7 +42,7 @@ internal static class HelpExamples
             "swarmctl secret create db-password --file password.txt",
             "printf s3cret | swarmctl secret create db-password",
         ],
-        ["service"] = ["swarmctl service create --name web --image nginx", "swarmctl service ps web", "swarmctl service rm web"],
+        ["service"] = ["swarmctl service create --name web nginx", "swarmctl service ps web", "swarmctl service rm web"],
         ["service create"] =
         [
             "swarmctl service create --name web --replicas 3 --publish 8080:80 nginx",

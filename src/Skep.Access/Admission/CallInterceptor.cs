@@ -32,15 +32,19 @@ public sealed class CallInterceptor(ClusterStore store, AuditService audit, Time
                 Describe(method, request, context), audit.RecordAsync, () => continuation(request, responseStream, context))
             : continuation(request, responseStream, context);
 
-    public override Task<TResponse> ClientStreamingServerHandler<TRequest, TResponse>(
+    public override async Task<TResponse> ClientStreamingServerHandler<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requestStream, ServerCallContext context,
-        ClientStreamingServerMethod<TRequest, TResponse> continuation) =>
-        continuation(Admit(requestStream, context), context);
+        ClientStreamingServerMethod<TRequest, TResponse> continuation)
+    {
+        Task<TResponse> response = null!;
+        await RunAsync(requestStream, context, requests => response = continuation(requests, context));
+        return await response;
+    }
 
     public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requestStream, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
         DuplexStreamingServerMethod<TRequest, TResponse> continuation) =>
-        continuation(Admit(requestStream, context), responseStream, context);
+        RunAsync(requestStream, context, requests => continuation(requests, responseStream, context));
 
     /// <returns>The method, if the call needs an audit entry.</returns>
     private ApiMethod? Admit(ServerCallContext context)
@@ -60,16 +64,32 @@ public sealed class CallInterceptor(ClusterStore store, AuditService audit, Time
         return method.Rule.IsAudited && store.Read(AuditLog.Last) > 0 ? method : null;
     }
 
-    private IAsyncStreamReader<T> Admit<T>(IAsyncStreamReader<T> requests, ServerCallContext context) =>
-        Admit(context) is not { } method ? requests : new AuditedStream<T>(requests, first =>
+    private Task RunAsync<T>(IAsyncStreamReader<T> requests, ServerCallContext context, Func<IAsyncStreamReader<T>, Task> handler) =>
+        Admit(context) is { } method ? RunAuditedAsync(method, requests, context, handler) : handler(requests);
+
+    private async Task RunAuditedAsync<T>(
+        ApiMethod method, IAsyncStreamReader<T> requests, ServerCallContext context, Func<IAsyncStreamReader<T>, Task> handler)
+    {
+        AuditEntry? stored = null;
+        try
         {
-            // swarmctl opens a call for each connection to a port or a display, and these would push all other entries out.
+            await handler(new AuditedStream<T>(requests, RecordAsync));
+        }
+        catch (RpcException e) when (stored is not null)
+        {
+            await AuditedCall.NoteErrorAsync(stored, e, audit.RecordAsync);
+            throw;
+        }
+
+        // swarmctl opens a call for each connection to a port or a display, and these would push all other entries out.
+        async Task RecordAsync(T first)
+        {
             AuditEntry entry = Describe(method, first, context);
-            return first is ClientFrame { Request: { Port: not null } or { Display: not null } }
-                && store.Read(view => AuditLog.Repeats(view, entry, time.GetUtcNow()))
-                ? Task.CompletedTask
-                : audit.RecordAsync(entry);
-        });
+            bool repeats = first is ClientFrame { Request: { Port: not null } or { Display: not null } }
+                && store.Read(view => AuditLog.Repeats(view, entry, time.GetUtcNow()));
+            stored = repeats ? null : await audit.RecordAsync(entry);
+        }
+    }
 
     // Not Unauthenticated: a new leader may not have applied the login yet, and the page would discard its token.
     private Principal UserOf(string token) => store.Read(view => StoredSessions.Find(view, Tokens.Hash(token))) is { } session
@@ -78,7 +98,7 @@ public sealed class CallInterceptor(ClusterStore store, AuditService audit, Time
 
     private AuditEntry Describe(ApiMethod method, object? request, ServerCallContext context)
     {
-        Principal caller = Principal.Of(context);
+        var caller = Principal.Of(context);
         return store.Read(view => AuditText.Describe(caller.Name, caller.Address, method.Name, (IMessage)request!, view));
     }
 

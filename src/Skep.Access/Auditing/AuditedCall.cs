@@ -22,10 +22,15 @@ internal static class AuditedCall
         }
         catch (RpcException e)
         {
-            // The caller needs the call's error, even if the audit log cannot store it.
-            Task noting = record(new AuditEntry { Number = stored.Number, Error = AuditText.Redact(e.Status.Detail) });
-            await noting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await NoteErrorAsync(stored, e, record);
             throw;
         }
+    }
+
+    // The caller needs the call's error, even if the audit log cannot store it.
+    public static async Task NoteErrorAsync(AuditEntry stored, RpcException error, Func<AuditEntry, Task<AuditEntry>> record)
+    {
+        Task noting = record(new AuditEntry { Number = stored.Number, Error = AuditText.Redact(error.Status.Detail) });
+        await noting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

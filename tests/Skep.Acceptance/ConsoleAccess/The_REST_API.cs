@@ -40,6 +40,9 @@ public sealed class The_REST_API
             @"ann +Control/CreateService +shop *\n.*\(control socket\) +Control/CreateService +other *\n$",
             await c.OkAsync("audit", "CreateService"));
 
+        Assert.Equal("hi\n", await c.OkAsync("exec", "shop", "--", "/bin/echo", "hi"));
+        Assert.Matches(@"\(control socket\) +TaskConnections/Exec +shop.1 +runs /bin/echo", await c.OkAsync("audit", "Exec"));
+
         // Without a majority, the session still reads.
         await c.Manager.KillAsync();
         Assert.Equal(1, (int?)(await CallAsync("Lists/Services"))["total"]);

@@ -29,9 +29,9 @@ public sealed class Users_of_two_releases
         Daemon old = c.Manager, current = c.JoinManager("node-2", await c.ManagerTokenAsync(), "--console", $"{_newPort}");
         await c.ReachableAsync(2);
 
-        await CallsAreAdmittedOnceAsync(c, _newPort, current, "first");
+        await CallsAreAdmittedOnceAsync(c, _newPort, current, "alpha");
         await LeadAsync(c, current, old);
-        await CallsAreAdmittedOnceAsync(c, _oldPort, current, "second");
+        await CallsAreAdmittedOnceAsync(c, _oldPort, current, "beta");
 
         await c.OkAsync("user", "rm", "bob");
         _ = (await AddAsync(c, "eve")).Ok;
@@ -52,7 +52,8 @@ public sealed class Users_of_two_releases
 
     private static Task LogsInToStreamsAsync(SkepCluster c, string name) => Wait.Until(
         $"{name} logs in to the released broker",
-        async () => (await Brokers.CtlAsync(c, Password, "ls", "--user", name, "--password-file", "-")).Exit == 0,
+        async () => (await c.CtlWithInputAsync(
+            Password, "streams", "ls", "--server", Brokers.AddressOf(c.Manager), "--user", name, "--password-file", "-")).Exit == 0,
         c.LogsAsync);
 
     // A leader that stops hands over to the other manager.

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Grpc.Net.Client;
 using Skep.Acceptance.Harness;
 using Skep.Acceptance.Streams;
 using Skep.Coordination.Client;
@@ -54,6 +55,10 @@ public sealed class What_earlier_releases_stored
         await using CoordinationClient client = await CoordinationClient.ConnectAsync(server, TestContext.Current.CancellationToken);
         await client.CreateAsync("/restored");
         Assert.True((await client.GetDataAsync("/restored")).Stat.Czxid > 1_000_000_000_000_000);
+        if (HasStreams(release))
+        {
+            await UserIsKeptAndReplacedAsync(c, release);
+        }
     }
 
     [Theory]
@@ -95,6 +100,19 @@ public sealed class What_earlier_releases_stored
         Assert.Matches("billing +read +topic orders", await c.OkAsync("streams", "rights"));
         Assert.Contains("closed", await c.OkAsync("streams", "access"), StringComparison.Ordinal);
         Assert.Matches("visitors +visits +distinct +1s +visitors", await c.OkAsync("pipeline", "ls"));
+    }
+
+    private static async Task UserIsKeptAndReplacedAsync(SkepCluster c, string release)
+    {
+        using GrpcChannel socket = SkepCluster.ChannelTo(c.Socket);
+        var login = new V1.LogInRequest { Name = "billing", Password = File.ReadLines(Kept(release, "passphrase")).First() };
+        Assert.Equal("billing", (await new V1.Logins.LoginsClient(socket).LogInAsync(login)).Session.Name);
+
+        await c.OkAsync("user", "rm", "billing");
+        await c.OkAsync("user", "add", "billing");
+
+        Assert.Matches("billing +no role", await c.OkAsync("user", "ls"));
+        Assert.DoesNotContain("billing", await c.OkAsync("streams", "rights"), StringComparison.Ordinal);
     }
 
     private static async Task HasRecordsAsync(SkepCluster c, string release)

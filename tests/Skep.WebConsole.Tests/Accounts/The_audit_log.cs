@@ -61,6 +61,17 @@ public sealed class The_audit_log : TestConsole
     }
 
     [Fact]
+    public async Task Has_the_error_of_a_failed_connection_to_a_task()
+    {
+        await UserAsync("ann");
+
+        await Assert.ThrowsAsync<RpcException>(
+            () => ConnectAsync(new TaskConnections.TaskConnectionsClient(ControlSocket).Exec(), new() { TaskId = "gone" }));
+
+        Assert.Equal("no such task", (await Audit.List(new() { Search = "gone" }, null!)).Entries.Single().Error);
+    }
+
+    [Fact]
     public async Task Has_one_entry_per_minute_for_a_forwarded_port()
     {
         Task ForwardAsync(uint port) =>

@@ -34,7 +34,8 @@ internal sealed class EchoTasks : TaskConnections.TaskConnectionsBase
         {
             await foreach (ClientFrame frame in from.ReadAllAsync())
             {
-                await to.WriteAsync(new TaskFrame { Output = frame.Input });
+                await to.WriteAsync(
+                    frame.Request?.TaskId == "gone" ? throw Refusal.Invalid("no such task") : new TaskFrame { Output = frame.Input });
             }
         }
         finally

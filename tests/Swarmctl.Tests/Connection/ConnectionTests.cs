@@ -68,6 +68,32 @@ public sealed class ConnectionTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_connection_works_as_soon_as_its_manager_is_up()
+    {
+        using var connection = new ControlConnection(_manager.Socket, static _ => { });
+        await Assert.ThrowsAsync<RpcException>(async () => await connection.Control.ListNodesAsync(new()));
+        await _manager.StartAsync();
+        _manager.Control.AddNodes();
+        Assert.NotEmpty((await connection.Control.ListNodesAsync(new())).Nodes);
+    }
+
+    [Fact]
+    public async Task An_upload_that_the_manager_rejects_ends_with_its_status()
+    {
+        await _manager.StartAsync();
+        using var connection = new ControlConnection(_manager.Socket, static _ => { });
+        using AsyncClientStreamingCall<PackagePiece, PackageDescription> call = new Packages.PackagesClient(connection.Invoker).Keep();
+        await Assert.ThrowsAsync<RpcException>(async () =>
+        {
+            for (int i = 0; i < 1000; i++)
+            {
+                await call.RequestStream.WriteAsync(new() { Data = Google.Protobuf.ByteString.CopyFrom(new byte[1 << 20]) });
+            }
+        });
+        Assert.Equal(StatusCode.Unimplemented, (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode);
+    }
+
+    [Fact]
     public async Task A_socket_that_nobody_listens_on_is_named()
     {
         using (var socket = new System.Net.Sockets.Socket(

@@ -75,6 +75,7 @@ public sealed class ManagerParts : IAsyncDisposable
         var waiting = new WaitingTasks();
         Shares = new SharesService(store, () => fleet.Read(static f => f.Roles.Copy()));
         Why = new WhyExplainer(store, waiting, fleet, time) { Outputs = new(hub, time) };
+        Plans = new PlansService(store, fleet, time);
         Moves = new MovesService(store, fleet, time, logs.CreateLogger<MovesService>());
         Nodes = dispatcher;
         Dispatcher = new DispatcherService(dispatcher, transport.AddressSeenBy);
@@ -132,6 +133,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Explains why tasks and services are pending.</summary>
     public WhyExplainer Why { get; }
+
+    /// <summary>Runs creates and updates without committing them.</summary>
+    public PlansService Plans { get; }
 
     /// <summary>Shows and sets the settings of shares.</summary>
     public SharesService Shares { get; }

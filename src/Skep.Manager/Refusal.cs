@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Grpc.Core;
 using Skep.Store;
 
@@ -44,24 +42,4 @@ internal static class Refusal
             _ => StatusCode.Internal,
         },
         e.Message));
-
-    /// <summary>Puts a value into double quotes, and escapes invisible characters.</summary>
-    public static string Quote(string value)
-    {
-        var text = new StringBuilder("\"");
-        foreach (char c in value)
-        {
-            text.Append(c switch
-            {
-                '"' => "\\\"",
-                '\\' => "\\\\",
-                '\n' => "\\n",
-                '\r' => "\\r",
-                '\t' => "\\t",
-                _ when char.IsControl(c) => string.Create(CultureInfo.InvariantCulture, $"\\x{(int)c:x2}"),
-                _ => c,
-            });
-        }
-        return text.Append('"').ToString();
-    }
 }

@@ -6,17 +6,8 @@ namespace Skep.Specs;
 /// <summary>Reads from a spec which mounts are named volumes with data on the node's own disk.</summary>
 public static class NamedVolumes
 {
-    /// <summary>The label of a service that says how its volumes are placed.</summary>
-    public const string Label = "skep.volumes";
-
-    /// <summary>The value of the label for caches, which may start empty on any node.</summary>
-    public const string PerNode = "per-node";
-
     // An engine stores a volume in a directory of its name.
     private const int MaxNameLength = 255;
-
-    /// <summary>Whether the service's volumes may start empty on any node.</summary>
-    public static bool ArePerNode(ServiceSpec spec) => spec.Annotations?.Labels.GetValueOrDefault(Label) == PerNode;
 
     /// <summary>Whether the service runs at most one task at a time, apart from updates.</summary>
     public static bool HasOneTask(ServiceSpec spec) => spec.ModeCase switch

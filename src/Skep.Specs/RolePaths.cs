@@ -1,4 +1,3 @@
-using Docker.Swarmkit.V1;
 using Skep.Api;
 
 namespace Skep.Specs;
@@ -17,10 +16,6 @@ public static class RolePaths
 
     private const int Longest = 255;
     private const int MaxParts = 8;
-
-    /// <summary>The role that labels name. A label that is no name counts as none; managers of earlier builds let any through.</summary>
-    public static string Of(Annotations? annotations) =>
-        annotations?.Labels.GetValueOrDefault(Label) is { } role && Fault(role) is null ? role : None;
 
     /// <summary>The role above a role; null for one at the top.</summary>
     public static string? ParentOf(string role) => role.LastIndexOf('/') is > 0 and int slash ? role[..slash] : null;

@@ -1,5 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
+using Skep.Specs.Labels;
 
 namespace Skep.Specs;
 
@@ -62,6 +64,23 @@ public static class ServiceDefaults
         full.Rollback ??= NewUpdateConfig();
         full.Rollback.Monitor ??= Duration.FromTimeSpan(UpdateMonitor);
         return full;
+    }
+
+    /// <summary>
+    /// A copy of a spec with the label that managers store: a new process service gets <see cref="SkepLabels.Workdir"/>, and an update
+    /// keeps it, even if the client replaces all labels.
+    /// </summary>
+    /// <param name="stored">The spec before an update; null for a new service.</param>
+    public static ServiceSpec WithLabels(ServiceSpec spec, ServiceSpec? stored)
+    {
+        ServiceSpec copy = spec.Clone();
+        string? workdir = stored is not null ? SkepLabels.Requested(stored)[SkepLabels.Workdir]
+            : spec.Task?.Generic?.Kind == NodeTraits.ProcessRuntime ? SkepLabels.Private : null;
+        if (workdir is not null)
+        {
+            copy.Annotations?.Labels.TryAdd(SkepLabels.Workdir.Name, workdir);
+        }
+        return copy;
     }
 
     /// <summary>The time between the stop signal and killing a container of this spec.</summary>

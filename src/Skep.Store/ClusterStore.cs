@@ -68,6 +68,9 @@ public sealed class ClusterStore : IDisposable
         }
     }
 
+    /// <summary>A transaction that is never committed. Use it only inside <see cref="Read"/>.</summary>
+    public WriteTransaction BeginDryRun() => Begin();
+
     /// <summary>Runs one transaction. It is durable and visible when this returns.</summary>
     /// <returns>The version of the store with it.</returns>
     /// <exception cref="StoreException">It was refused; nothing of it was applied.</exception>

@@ -8,6 +8,7 @@ using Skep.Access.Rules;
 using Skep.Access.Tests.Support;
 using Skep.Api;
 using Skep.Api.Calls;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 
@@ -92,6 +93,9 @@ public sealed partial class Permissions_of_users : IAsyncLifetime
     [InlineData("viewer", "Control/ListServiceStatuses", "{'services': ['?']}")]
     [InlineData("viewer", "Logs/SubscribeLogs", "{'selector': {'service_ids': ['a'], 'task_ids': ['?']}}")]
     [InlineData("operator", "Control/RemoveService Why/WillFit", "{'service_id': '?'}")]
+    [InlineData("operator", "Plans/Plan", "{'services': [{'service_id': '?', 'spec': {'annotations': {'labels': {'team': 'a'}}}}]}")]
+    [InlineData("operator", "Plans/Plan", "{'services': [{'spec': {'annotations': {'labels': {'team': '?'}}}}]}")]
+    [InlineData("operator", "Plans/Plan", "{'networks': [{'annotations': {'labels': {'team': '?'}}}]}")]
     [InlineData("operator", "Control/GetConfig Control/RemoveConfig", "{'config_id': '?'}")]
     [InlineData("operator", "Control/GetNetwork Control/RemoveNetwork", "{'network_id': '?'}")]
     [InlineData("operator", "Control/CreateService Control/CreateConfig", "{'spec': {'annotations': {'labels': {'team': '?'}}}}")]
@@ -160,6 +164,28 @@ public sealed partial class Permissions_of_users : IAsyncLifetime
     [Fact]
     public void Any_label_needs_the_permission_that_it_declares() => A_call_needs(
         "operator", AllOfA, "Control/CreateService", "{'spec': {'annotations': {'labels': {'team': 'a', 'skep.volumes': 'per-node'}}}}");
+
+    [Fact]
+    public async Task An_update_that_would_activate_a_stored_label_needs_its_permission()
+    {
+        static void Scale(UpdateServiceRequest r) => r.Spec.Replicated = new() { Replicas = 9 };
+        await ChangeServiceAsync(static spec => spec.Annotations.Labels["skep.volumes"] = "per-node");
+        Assert.Contains("the label skep.volumes", Assert.Throws<RpcException>(() => Update(AllOfA, Scale)).Status.Detail);
+
+        await _store.UpdateAsync(static tx => tx.Update(new Service(tx.Get<Service>("a")) { SpecVersion = LabelLevel.Record(1, 2) }));
+
+        Update(AllOfA, Scale);
+        Assert.Throws<RpcException>(() => Update(AllOfA, static r => r.Spec.Task.Container.Args.Add("cat")));
+    }
+
+    [Theory]
+    [InlineData("new", true)]
+    [InlineData("b", false)]
+    public void A_plan_may_use_the_secrets_that_it_creates(string id, bool allowed) => Assert.Equal(allowed, Allows(
+        "operator+secrets for team=a",
+        "Plans/Plan",
+        "{'secrets': [{'annotations': {'name': 'new', 'labels': {'team': 'a'}}}], 'services': [{'spec': {"
+        + "'annotations': {'labels': {'team': 'a'}}, 'task': {'container': {'secrets': [{'secret_id': '" + id + "'}]}}}}]}"));
 
     [Fact]
     public async Task A_service_keeps_its_share_in_an_update_and_gets_no_other()

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs.Labels;
 using Skep.TestObjects;
 
 namespace Skep.Scheduling.Tests;
@@ -20,7 +21,7 @@ public sealed class Volumes_that_tie_a_task
     [InlineData("two words", 1, null)]
     public void A_name_ties_if_it_stays_the_same_and_no_other_replica_uses_it(string source, ulong replicas, string? tied) => Assert.Equal(
         tied,
-        LocalVolumes.TiedTo(new() { Replicated = new() { Replicas = replicas } }, Mounting(new() { Source = source })).SingleOrDefault());
+        TiedTo(new() { Replicated = new() { Replicas = replicas } }, Mounting(new() { Source = source })).SingleOrDefault());
 
     [Theory]
     [InlineData("local", "", true)]
@@ -35,24 +36,24 @@ public sealed class Volumes_that_tie_a_task
     {
         var mount = new Mount { Source = "data", VolumeOptions = new() { DriverConfig = new() { Name = driver } } };
         mount.VolumeOptions.DriverConfig.Options["type"] = type;
-        Assert.Equal(ties, LocalVolumes.TiedTo(new(), Mounting(mount)).Count > 0);
+        Assert.Equal(ties, TiedTo(new(), Mounting(mount)).Count > 0);
     }
 
     [Fact]
     public void Global_services_and_caches_are_not_tied()
     {
         SwarmTask task = Mounting(new() { Source = "data" });
-        Assert.Empty(LocalVolumes.TiedTo(new() { Global = new() }, task));
-        Assert.Empty(LocalVolumes.TiedTo(new() { GlobalJob = new() }, task));
-        Assert.Empty(LocalVolumes.TiedTo(new() { Annotations = new() { Labels = { ["skep.volumes"] = "per-node" } } }, task));
+        Assert.Empty(TiedTo(new() { Global = new() }, task));
+        Assert.Empty(TiedTo(new() { GlobalJob = new() }, task));
+        Assert.Empty(TiedTo(new() { Annotations = new() { Labels = { ["skep.volumes"] = "per-node" } } }, task));
     }
 
     [Fact]
     public void A_job_is_tied_if_it_runs_one_task_at_a_time()
     {
         SwarmTask task = Mounting(new() { Source = "data" });
-        Assert.Single(LocalVolumes.TiedTo(new() { ReplicatedJob = new() { MaxConcurrent = 1, TotalCompletions = 5 } }, task));
-        Assert.Empty(LocalVolumes.TiedTo(new() { ReplicatedJob = new() { MaxConcurrent = 2, TotalCompletions = 5 } }, task));
+        Assert.Single(TiedTo(new() { ReplicatedJob = new() { MaxConcurrent = 1, TotalCompletions = 5 } }, task));
+        Assert.Empty(TiedTo(new() { ReplicatedJob = new() { MaxConcurrent = 2, TotalCompletions = 5 } }, task));
     }
 
     private static SwarmTask Mounting(Mount mount) => A.Task("t").With(task =>
@@ -60,4 +61,7 @@ public sealed class Volumes_that_tie_a_task
         (mount.Type, task.Slot, task.ServiceAnnotations) = (Mount.Types.Type.Volume, 2, new() { Name = "db" });
         task.Spec.Container.Mounts.Add(mount);
     });
+
+    private static IReadOnlyList<string> TiedTo(ServiceSpec spec, SwarmTask task) =>
+        LocalVolumes.TiedTo(new() { Spec = spec, SpecVersion = SkepLabels.SpecVersionOf(spec, null, 0, SkepLabels.Level) }, task);
 }

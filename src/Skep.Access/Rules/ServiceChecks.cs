@@ -19,7 +19,7 @@ internal static class ServiceChecks
     public static void Create(Caller caller, CreateServiceRequest request)
     {
         caller.Require(Permission.Operate, request.Spec?.Annotations, "a new service");
-        CheckLabels(caller, request.Spec, null);
+        CheckLabels(caller, SkepLabels.GrantedBy(request.Spec));
         CheckReach(caller, request.Spec ?? new());
     }
 
@@ -33,7 +33,7 @@ internal static class ServiceChecks
         ServiceSpec wanted =
             (request.Rollback == UpdateServiceRequest.Types.Rollback.Previous ? stored.PreviousSpec : request.Spec) ?? stored.Spec;
         caller.Require(Permission.Operate, wanted.Annotations, "the changed service");
-        CheckLabels(caller, wanted, stored);
+        CheckLabels(caller, SkepLabels.GrantedBy(wanted, stored));
         if (!ProgramOf(wanted).Equals(ProgramOf(stored.Spec)))
         {
             CheckReach(caller, wanted);
@@ -90,10 +90,10 @@ internal static class ServiceChecks
         }
     }
 
-    // Only new and changed labels are checked, so a service that has one can still be updated.
-    private static void CheckLabels(Caller caller, ServiceSpec? wanted, Service? stored)
+    // A label that is already in effect needs its permission only if the program changes, and a share not even then.
+    private static void CheckLabels(Caller caller, IEnumerable<(ServiceLabel Label, string Value)> labels)
     {
-        foreach ((ServiceLabel label, string value) in SkepLabels.GrantedBy(wanted, stored))
+        foreach ((ServiceLabel label, string value) in labels)
         {
             if (label.Permission == LabelPermission.Share)
             {
@@ -145,11 +145,12 @@ internal static class ServiceChecks
     {
         TaskSpec task = spec.Task ?? new();
         ContainerSpec container = task.Container ?? new();
-        ProcessSpec process = ProcessOf(task) ?? new();
+        ProcessSpec process = ProcessRuntime.Of(task) ?? new();
         if (HostAccess(task) is { } access)
         {
             caller.RequireEverywhere(Permission.Administer, $"a service with {access}");
         }
+        CheckLabels(caller, SkepLabels.GrantedBy(spec).Where(static l => l.Label.Permission != LabelPermission.Share));
         if (HasNamedVolume(task) || task.LogDriver is not null)
         {
             caller.RequireEverywhere(Permission.Operate, "a service with a named volume or a log driver");
@@ -185,7 +186,7 @@ internal static class ServiceChecks
         ulimit.Name.ToLowerInvariant() is "rtprio" or "rttime" or "nice" or "memlock" && ulimit is not { Soft: 0, Hard: 0 };
 
     // These give a task control of its machine. On a manager it could reach the control socket, and so gain all permissions.
-    private static string? HostAccess(TaskSpec task) => (task.Container ?? (IMessage?)ProcessOf(task)) switch
+    private static string? HostAccess(TaskSpec task) => (task.Container ?? (IMessage?)ProcessRuntime.Of(task)) switch
     {
         ContainerSpec container when container.Mounts.Any(IsOfHost) => "a mount of the host",
         ProcessSpec process when process.Mounts.Any(IsOfHost) => "a mount of the host",
@@ -199,18 +200,4 @@ internal static class ServiceChecks
         null when task.RuntimeCase != TaskSpec.RuntimeOneofCase.None => "another runtime",
         _ => null,
     };
-
-    private static ProcessSpec? ProcessOf(TaskSpec task)
-    {
-        try
-        {
-            return task.Generic is { Kind: NodeTraits.ProcessRuntime, Payload: { } payload } && payload.TryUnpack(out ProcessSpec process)
-                ? process
-                : null;
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return null;
-        }
-    }
 }

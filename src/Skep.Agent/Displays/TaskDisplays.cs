@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Specs;
+using Skep.Specs.Labels;
 
 namespace Skep.Agent.Displays;
 
@@ -34,7 +35,8 @@ internal sealed class TaskDisplays(string directory, TimeProvider time, ILogger 
     /// <exception cref="IOException">It cannot be opened; the message says why.</exception>
     public TaskDisplay? OpenFor(SwarmTask task)
     {
-        if (task.ServiceAnnotations?.Labels.ContainsKey(DisplayLabel.OfService) != true || task.Status?.State > TaskState.Running)
+        var labels = SkepLabels.Of(task);
+        if (labels[SkepLabels.Gui] is not { } kind || task.Status?.State > TaskState.Running)
         {
             return null;
         }
@@ -46,8 +48,8 @@ internal sealed class TaskDisplays(string directory, TimeProvider time, ILogger 
                 string its = Path.Combine(directory, task.Id);
 
                 // A command that was started for one user exits if that user never connects.
-                bool waits = !task.ServiceAnnotations.Labels.ContainsKey(DisplayLabel.OfRun);
-                _open[task.Id] = display = task.ServiceAnnotations.Labels[DisplayLabel.OfService] == DisplayLabel.Browser
+                bool waits = labels[SkepLabels.GuiRun] is null;
+                _open[task.Id] = display = kind == DisplayLabel.Browser
                     ? BrowserDisplay.Open(its, time)
                     : WindowDisplay.Open(its, waits, time, logger);
             }

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Docker.Swarmkit.V1;
 using Skep.Agent.Executors;
 using Skep.Api;
+using Skep.Specs.Labels;
 
 namespace Skep.Agent.Session;
 
@@ -40,6 +41,7 @@ internal sealed class NodeDescriber(IExecutor executor, AgentOptions options)
         }
 
         description.Engine.Labels[SkepMark.EngineLabel] = SkepMark.Version;
+        description.Engine.Labels[LabelLevel.EngineLabel] = $"{SkepLabels.Level}";
         var plugins = description.Engine.Plugins.Distinct()
             .OrderBy(p => p.Type, StringComparer.Ordinal).ThenBy(p => p.Name, StringComparer.Ordinal).ToList();
         description.Engine.Plugins.Clear();

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Manager.Loops;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Store;
 
 namespace Skep.Manager.Connections;
@@ -57,19 +58,19 @@ internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time
     private static bool HasEnded(SwarmTask task) => task.Status?.State > TaskState.Running;
 
     private static bool IsEndedRun(SwarmTask task) =>
-        HasEnded(task) && task.ServiceAnnotations?.Labels.ContainsKey(DisplayLabel.OfRun) == true;
+        HasEnded(task) && SkepLabels.Of(task)[SkepLabels.GuiRun] is not null;
 
     // A user may have made it a permanent service meanwhile. Returns the service's name if it is removed.
     private static string? RemoveIfOver(WriteTransaction tx, string id)
     {
-        if (tx.Get<Service>(id)?.Spec is not { Task.Restart.Condition: RestartPolicy.Types.RestartCondition.None } spec
-            || spec.Annotations?.Labels.ContainsKey(DisplayLabel.OfRun) != true
+        if (tx.Get<Service>(id) is not { Spec.Task.Restart.Condition: RestartPolicy.Types.RestartCondition.None } service
+            || SkepLabels.Of(service)[SkepLabels.GuiRun] is null
             || !tx.TasksByService(id).All(HasEnded))
         {
             return null;
         }
         tx.Remove<Service>(id);
-        return spec.Annotations.Name;
+        return service.Spec.Annotations.Name;
     }
 
     [LoggerMessage(

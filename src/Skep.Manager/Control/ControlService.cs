@@ -4,14 +4,15 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Membership;
+using Skep.Specs.Validation;
 using Skep.Store;
 using Contract = Docker.Swarmkit.V1.Control;
 
 namespace Skep.Manager.Control;
 
 /// <summary>
-/// The API that people and tools use to change the cluster. Every request is checked completely before anything is written, and is written
-/// in one transaction. Rules, error texts and codes are SwarmKit's (moby/swarmkit manager/controlapi).
+/// The control API. Each request is validated before anything is written, and is written in one transaction. Rules, error messages and
+/// status codes are SwarmKit's (moby/swarmkit manager/controlapi).
 /// </summary>
 public sealed partial class ControlService : Contract.ControlBase
 {
@@ -45,6 +46,17 @@ public sealed partial class ControlService : Contract.ControlBase
         {
             throw Refusal.From(e);
         }
+    }
+
+    /// <summary>Admits a spec that has been validated, and commits it. The call fails with the first error.</summary>
+    private async Task<T> AdmitAsync<T>(SpecErrors errors, Func<Admission, T?> admit, ServerCallContext? context)
+        where T : class
+    {
+        errors.ThrowFirst();
+        T? admitted = null;
+        await WriteAsync(tx => admitted = admit(new(tx, errors, Now)), context);
+        errors.ThrowFirst();
+        return admitted!;
     }
 
     /// <summary>

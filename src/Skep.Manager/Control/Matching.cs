@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
 
 namespace Skep.Manager.Control;
@@ -18,17 +19,16 @@ internal static class Matching
         || wanted.All(w => labels is not null && labels.TryGetValue(w.Key, out string? value) && (w.Value.Length == 0 || w.Value == value));
 
     /// <summary>
-    /// For secrets, configs and resources: the object must match one name, one beginning of a name, or one beginning of an id.
+    /// For secrets, configs and resources: the object must have all labels, and match one name, name prefix or ID prefix.
     /// </summary>
     public static bool AnyName(
-        string id, string name, RepeatedField<string>? names, RepeatedField<string>? namePrefixes, RepeatedField<string>? idPrefixes)
+        string id, Annotations? annotations, IList<string> names, IList<string> namePrefixes, IList<string> idPrefixes,
+        MapField<string, string> labels)
     {
-        if (names is null or { Count: 0 } && namePrefixes is null or { Count: 0 } && idPrefixes is null or { Count: 0 })
-        {
-            return true;
-        }
-        return (names?.Any(n => string.Equals(n, name, StringComparison.OrdinalIgnoreCase)) ?? false)
-            || (namePrefixes?.Any(p => name.StartsWith(p, StringComparison.OrdinalIgnoreCase)) ?? false)
-            || (idPrefixes?.Any(p => id.StartsWith(p, StringComparison.Ordinal)) ?? false);
+        string name = annotations?.Name ?? "";
+        return HasLabels(annotations?.Labels, labels) && (names.Count + namePrefixes.Count + idPrefixes.Count == 0
+            || names.Contains(name, StringComparer.OrdinalIgnoreCase)
+            || namePrefixes.Any(p => name.StartsWith(p, StringComparison.OrdinalIgnoreCase))
+            || idPrefixes.Any(p => id.StartsWith(p, StringComparison.Ordinal)));
     }
 }

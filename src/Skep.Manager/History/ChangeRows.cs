@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 using Availability = Docker.Swarmkit.V1.NodeSpec.Types.Availability;

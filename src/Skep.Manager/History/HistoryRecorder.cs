@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Why;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 using Kind = Skep.V1.HistoryRow.Types.Kind;

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Skep.Api;
 using Skep.Manager.Health;
 using Skep.Manager.History;
 using Skep.Manager.Why;
@@ -23,6 +24,15 @@ public sealed class ListsService : Lists.ListsBase
 
     public override Task<ServiceRows> Services(ServiceRowsRequest request, ServerCallContext context) =>
         Task.FromResult(ServiceList.Of(request, _digest));
+
+    public override Task<TaskCountsResponse> Counts(TaskCountsRequest request, ServerCallContext context)
+    {
+        var scope = new LabelScope(request.AnyLabel);
+        IEnumerable<TaskCounts> counts = _digest
+            .Services(s => (request.ServiceId.Length == 0 || s.Id == request.ServiceId) && scope.Allows(s.Spec.Annotations))
+            .Select(static s => new TaskCounts(s.Count) { Crashes = s.Crashes });
+        return Task.FromResult(new TaskCountsResponse { Services = { counts } });
+    }
 
     public override Task<TaskRows> Tasks(TaskRowsRequest request, ServerCallContext context) =>
         Task.FromResult(TaskList.Of(request, _store, _digest.Snapshot()));

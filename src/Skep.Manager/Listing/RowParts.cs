@@ -1,6 +1,5 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
-using Skep.Manager.Control.Services;
 using Skep.Specs;
 using Skep.V1;
 
@@ -11,7 +10,7 @@ internal static class RowParts
 {
     /// <summary>The image of a container, or the command of a process.</summary>
     public static string ImageOf(TaskSpec? spec) =>
-        ServiceReferences.Process(spec) is { } process
+        ProcessRuntime.Of(spec) is { } process
             ? process.Command.Concat(process.Args).FirstOrDefault() ?? ""
             : ImageReference.ForTable(spec?.Container?.Image ?? "");
 

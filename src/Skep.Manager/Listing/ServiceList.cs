@@ -35,7 +35,7 @@ internal static class ServiceList
         WantedTasks = s.Wanted,
         RunningTasks = s.Count.RunningTasks,
         CompletedTasks = s.Count.CompletedTasks,
-        LostTasks = s.Lost,
+        LostTasks = s.Count.LostTasks,
         Crashes = s.Crashes,
         Failures = s.Failures,
     };

@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Allocation;
-using Skep.Manager.Control.Services;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
@@ -27,7 +27,7 @@ internal sealed class UsedObjectList(RowsRequest request, ClusterStore store)
         (IEnumerable<Network> page, uint total) = Find<Network>(static n => n.Spec.Annotations);
 
         // No spec names the ingress network; its services have a virtual address in it.
-        ILookup<string, Service> users = ServicesBy(static s => ServiceReferences.NetworksOf(s.Spec).Select(static n => n.Target)
+        ILookup<string, Service> users = ServicesBy(static s => SpecReferences.NetworksOf(s.Spec).Select(static n => n.Target)
             .Concat((s.Endpoint?.VirtualIps ?? []).Select(static ip => ip.NetworkId)));
         IEnumerable<NetworkRow> rows = page.Select(n => new NetworkRow
         {
@@ -49,7 +49,7 @@ internal sealed class UsedObjectList(RowsRequest request, ClusterStore store)
         where T : class, IStoreObject
     {
         (IEnumerable<T> page, uint total) = Find(annotationsOf);
-        ILookup<string, Service> users = ServicesBy(s => ServiceReferences.IdsOf(s.Spec.Task, type));
+        ILookup<string, Service> users = ServicesBy(s => SpecReferences.IdsOf(s.Spec.Task, type));
         IEnumerable<FileRow> rows = page.Select(file => new FileRow
         {
             Id = file.Id,

@@ -39,7 +39,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
         CheckRebalance(snapshot, service);
         List<SwarmTask> running = [.. snapshot.Tasks.Where(static t => t.IsWanted() && t.Observed() == TaskState.Running)];
         List<NodeState> nodes = fleet.Read(f => f.Nodes.Select(n => n.CopyFor(service.Id, [])).ToList());
-        List<PlannedMove> moves = RebalancePlanner.Plan(service.Spec, running, nodes);
+        List<PlannedMove> moves = RebalancePlanner.Plan(service, running, nodes);
         if (request.DryRun || moves.Count == 0)
         {
             return new() { Moves = { moves } };
@@ -79,7 +79,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
         IEnumerable<TiedTask> tied =
             from task in tx.TasksByNode(nodeId)
             where task.IsWanted() && !task.HasEnded()
-            let volumes = tx.Get<Service>(task.ServiceId) is { } service ? LocalVolumes.TiedTo(service.Spec, task) : []
+            let volumes = tx.Get<Service>(task.ServiceId) is { } service ? LocalVolumes.TiedTo(service, task) : []
             where volumes.Count > 0
             select new TiedTask { TaskId = task.Id, Name = ObjectNames.ServiceAndSlot(task), Volumes = { volumes } };
         return new()

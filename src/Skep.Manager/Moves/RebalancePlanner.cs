@@ -17,7 +17,7 @@ internal static class RebalancePlanner
 
     /// <param name="running">Its running tasks.</param>
     /// <param name="nodes">All nodes, with what their tasks use.</param>
-    public static List<PlannedMove> Plan(ServiceSpec spec, IReadOnlyList<SwarmTask> running, IEnumerable<NodeState> nodes)
+    public static List<PlannedMove> Plan(Service service, IReadOnlyList<SwarmTask> running, IEnumerable<NodeState> nodes)
     {
         var moves = new List<PlannedMove>();
         if (running.Count == 0)
@@ -37,12 +37,12 @@ internal static class RebalancePlanner
         Group GroupOf(List<NodeState> members, int level) => new(level < requested.SpreadKeys.Count
             ? [.. members.GroupBy(n => ConstraintMatching.ValueOf(requested.SpreadKeys[level], n.Node) ?? "")
                 .Select(g => GroupOf([.. g], level + 1))]
-            : [.. members.Select(n => new Group(n.Node.Id, [.. byNode[n.Node.Id]], spec, NodeCapacity.On(n, requested)))]);
+            : [.. members.Select(n => new Group(n.Node.Id, [.. byNode[n.Node.Id]], service, NodeCapacity.On(n, requested)))]);
     }
 
     // The first of several replicas on one volume name has the data that the service keeps when it is scaled down.
-    private static bool IsMovable(ServiceSpec spec, SwarmTask task) =>
-        LocalVolumes.TiedTo(spec, task).Count == 0 && (task.Slot != 1 || LocalVolumes.SharedByReplicas(spec, task).Count == 0);
+    private static bool IsMovable(Service service, SwarmTask task) =>
+        LocalVolumes.TiedTo(service, task).Count == 0 && (task.Slot != 1 || LocalVolumes.SharedByReplicas(service, task).Count == 0);
 
     // A node, or the nodes that have the same value for a spread preference.
     private sealed class Group
@@ -62,10 +62,10 @@ internal static class RebalancePlanner
             _capacity = children.Sum(static c => c._capacity);
         }
 
-        public Group(string nodeId, List<SwarmTask> tasks, ServiceSpec spec, int capacity)
+        public Group(string nodeId, List<SwarmTask> tasks, Service service, int capacity)
         {
             _nodeId = nodeId;
-            _movable = new(tasks.Where(t => IsMovable(spec, t)).OrderBy(static t => t.Slot));
+            _movable = new(tasks.Where(t => IsMovable(service, t)).OrderBy(static t => t.Slot));
             (_tasks, _movableTasks, _capacity) = (tasks.Count, _movable.Count, capacity);
         }
 

@@ -4,6 +4,7 @@ using Skep.Manager.Shares;
 using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 
@@ -138,8 +139,8 @@ internal sealed class SchedulerCore
                 Fleet.PutNode(node);
                 return true;
             case Service service:
-                return Fleet.Roles.SetRoleOf(service.Id, isRemoved ? RolePaths.None : RolePaths.Of(service.Spec?.Annotations))
-                    | Volumes.PutService(service.Id, isRemoved ? null : service.Spec);
+                return Fleet.Roles.SetRoleOf(service.Id, isRemoved ? RolePaths.None : SkepLabels.Of(service).Share)
+                    | Volumes.PutService(service.Id, isRemoved ? null : service);
             case Resource resource when StoredVolumes.Kind.Read(resource) is (_, StoredVolume volume):
                 Volumes.PutRecord(isRemoved ? new() { Name = volume.Name } : volume);
                 return true;

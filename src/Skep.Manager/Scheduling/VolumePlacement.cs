@@ -9,17 +9,17 @@ internal sealed class VolumePlacement
 {
     private const int MaxSharersTried = 16;
 
-    private readonly Dictionary<string, ServiceSpec> _specs = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Service> _services = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredVolume> _records = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredVolume> _claimed = new(StringComparer.Ordinal);
     private ILookup<string, SwarmTask>? _waiting;
 
     /// <summary>Records a new or changed service; null if it was removed.</summary>
     /// <returns>Whether its waiting tasks may be tied differently.</returns>
-    public bool PutService(string id, ServiceSpec? spec)
+    public bool PutService(string id, Service? service)
     {
-        _specs.Remove(id);
-        return spec is not null && _specs.TryAdd(id, spec) && LocalVolumes.MountsAny(spec.Task);
+        _services.Remove(id);
+        return service is not null && _services.TryAdd(id, service) && LocalVolumes.MountsAny(service.Spec?.Task);
     }
 
     /// <summary>Records a new or changed volume record; one without copies is removed.</summary>
@@ -60,8 +60,8 @@ internal sealed class VolumePlacement
     }
 
     // The first slot of a service that was scaled up stays with the data that it had alone, because scaling down keeps that slot.
-    private VolumeTies FirstDataOf(SwarmTask task) => task.Slot == 1 && _specs.TryGetValue(task.ServiceId, out ServiceSpec? spec)
-        ? VolumeTies.Of(LocalVolumes.SharedByReplicas(spec, task), NameOf(task), RecordOf) with { Released = [] }
+    private VolumeTies FirstDataOf(SwarmTask task) => task.Slot == 1 && _services.TryGetValue(task.ServiceId, out Service? service)
+        ? VolumeTies.Of(LocalVolumes.SharedByReplicas(service, task), NameOf(task), RecordOf) with { Released = [] }
         : VolumeTies.None;
 
     // The first task of a volume chooses the node for all services that share it.
@@ -94,11 +94,11 @@ internal sealed class VolumePlacement
     }
 
     private IReadOnlyList<string> TiedTo(SwarmTask task) =>
-        LocalVolumes.MountsAny(task.Spec) && _specs.TryGetValue(task.ServiceId, out ServiceSpec? spec)
-            ? LocalVolumes.TiedTo(spec, task)
+        LocalVolumes.MountsAny(task.Spec) && _services.TryGetValue(task.ServiceId, out Service? service)
+            ? LocalVolumes.TiedTo(service, task)
             : [];
 
-    private string NameOf(SwarmTask task) => _specs.GetValueOrDefault(task.ServiceId)?.Annotations?.Name ?? "";
+    private string NameOf(SwarmTask task) => _services.GetValueOrDefault(task.ServiceId)?.Spec?.Annotations?.Name ?? "";
 
     private StoredVolume? RecordOf(string name) => _claimed.GetValueOrDefault(name) ?? _records.GetValueOrDefault(name);
 }

@@ -72,7 +72,7 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
                 null => Invalid,
                 { ExitCode: not 0 } => "its swarmd is too old",
                 { Error: "" } => null,
-                var end => Refusal.Quote(end.Error),
+                var end => UserText.Quote(end.Error),
             };
         }
         catch (InvalidProtocolBufferException)

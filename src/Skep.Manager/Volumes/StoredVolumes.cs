@@ -35,37 +35,37 @@ internal static class StoredVolumes
     }
 
     /// <summary>What the records require of the node of a service's task.</summary>
-    public static VolumeTies TiesOf(IStoreView view, ServiceSpec? spec, SwarmTask task) => spec is null
+    public static VolumeTies TiesOf(IStoreView view, Service? service, SwarmTask task) => service?.Spec is null
         ? VolumeTies.None
-        : VolumeTies.Of(LocalVolumes.TiedTo(spec, task), spec.Annotations?.Name ?? "", name => Find(view, name));
+        : VolumeTies.Of(LocalVolumes.TiedTo(service, task), service.Spec.Annotations?.Name ?? "", name => Find(view, name));
 
     /// <summary>What the records require of the next task of a service that has one task at a time.</summary>
     public static VolumeTies TiesOf(IStoreView view, Service service) => NamedVolumes.HasOneTask(service.Spec)
-        ? TiesOf(view, service.Spec, LocalVolumes.NextTask(service, slot: 1))
+        ? TiesOf(view, service, LocalVolumes.NextTask(service, slot: 1))
         : VolumeTies.None;
 
     /// <summary>Records the node of a task's volumes, in the transaction that assigns the task.</summary>
     /// <returns>False, without a change, if the records do not allow that node.</returns>
     public static bool TryAssign(WriteTransaction tx, SwarmTask task, Node node, Timestamp now)
     {
-        if (!LocalVolumes.MountsAny(task.Spec) || tx.Get<Service>(task.ServiceId)?.Spec is not { } spec)
+        if (!LocalVolumes.MountsAny(task.Spec) || tx.Get<Service>(task.ServiceId) is not { Spec: { } spec } owner)
         {
             return true;
         }
-        if (!TiesOf(tx, spec, task).Allow(node.Id))
+        if (!TiesOf(tx, owner, task).Allow(node.Id))
         {
             return false;
         }
         string service = spec.Annotations?.Name ?? "";
         var changed = new List<StoredVolume>();
-        foreach (string name in LocalVolumes.TiedTo(spec, task))
+        foreach (string name in LocalVolumes.TiedTo(owner, task))
         {
             StoredVolume volume = Find(tx, name) ?? new() { Name = name };
             Note(volume, volume.Tie(service, node, now, task.Id));
         }
 
         // The further replicas of a service that was tied leave data on other nodes. A later task must not mistake it for the volume.
-        foreach (string name in LocalVolumes.SharedByReplicas(spec, task))
+        foreach (string name in LocalVolumes.SharedByReplicas(owner, task))
         {
             if (Find(tx, name) is { } volume && volume.CopyFor(service)?.Services.Contains(service) == true)
             {

@@ -76,13 +76,13 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
     {
         // A service that is being scaled to zero still has the tasks of all its replicas.
         (Service? service, SwarmTask[] all) = store.Read<(Service?, SwarmTask[])>(view =>
-            view.Get<Service>(serviceId) is { Spec: { Replicated: not { Replicas: 0 } } spec } found && LocalVolumes.CanTie(spec)
+            view.Get<Service>(serviceId) is { Spec: { Replicated: not { Replicas: 0 } } spec } found && LocalVolumes.CanTie(found)
                 ? (found, [.. slot is > 0 && !NamedVolumes.HasOneTask(spec)
                     ? view.TasksBySlot(serviceId, slot.Value)
                     : view.TasksByService(serviceId)])
                 : (null, []));
         return all.Where(static t => t.DesiredState < TaskState.Remove)
-            .SelectMany(t => LocalVolumes.TiedTo(service!.Spec, t), static (task, volume) => (Task: task, Volume: volume))
+            .SelectMany(t => LocalVolumes.TiedTo(service!, t), static (task, volume) => (Task: task, Volume: volume))
             .GroupBy(static tie => tie.Volume, static tie => tie.Task, (volume, tasks) => new Finding(service!, volume, [.. tasks]))
             .Where(finding => store.Read(view => RecordOf(view, finding.Volume) is var record
                 && new VolumeAdoption(finding.Service, finding.Tasks, view.Get<Node>).Review(record, now) != record));

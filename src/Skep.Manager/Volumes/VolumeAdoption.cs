@@ -53,7 +53,7 @@ internal sealed class VolumeAdoption(Service service, IReadOnlyCollection<SwarmT
     private SwarmTask? LastUser(string volume) =>
         tasks.Where(Runs).OrderBy(static t => t.Slot).ThenBy(TaskFacts.CreatedAt).FirstOrDefault()
         ?? (tasks.Where(MayHaveRun).MaxBy(TaskFacts.CreatedAt) is { } last
-            && LocalVolumes.TiedTo(service.Spec, LocalVolumes.NextTask(service, last.Slot)).Contains(volume) ? last : null)
+            && LocalVolumes.TiedTo(service, LocalVolumes.NextTask(service, last.Slot)).Contains(volume) ? last : null)
         ?? tasks.Where(IsLive).MinBy(static t => t.Slot);
 
     private static bool MayHaveRun(SwarmTask task) => task.NodeId.Length > 0

@@ -38,7 +38,7 @@ internal sealed class VolumeUses
 
     /// <summary>The names of the services that are tied to a copy, or have a task on its node.</summary>
     public IEnumerable<string> ServicesOf(StoredVolume volume, StoredVolumeCopy copy) => Sorted(
-        _services[volume.Name].Where(static s => LocalVolumes.CanTie(s.Spec)).Select(NameOf).Where(name => volume.CopyFor(name) == copy)
+        _services[volume.Name].Where(static s => LocalVolumes.CanTie(s)).Select(NameOf).Where(name => volume.CopyFor(name) == copy)
             .Concat(_tasks[volume.Name].Where(t => t.NodeId == copy.NodeId && t.IsWanted()).Select(static t => NameOf(t))));
 
     private static string NameOf(Service service) => service.Spec.Annotations?.Name ?? "";

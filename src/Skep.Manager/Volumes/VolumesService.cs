@@ -128,7 +128,7 @@ public sealed partial class VolumesService(
         }
 
         bool Stays(SwarmTask t) => VolumeAdoption.IsLive(t) && view.Get<Service>(t.ServiceId) is { } service
-            && LocalVolumes.TiedTo(service.Spec, t).Contains(volume)
+            && LocalVolumes.TiedTo(service, t).Contains(volume)
             && !VolumeAdoption.HasSuccessor(t, view.TasksBySlot(t.ServiceId, t.Slot).Where(static next => next.NodeId.Length == 0));
     }
 

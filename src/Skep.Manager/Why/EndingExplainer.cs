@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Manager.Why;
@@ -101,7 +102,7 @@ internal static class EndingExplainer
     private static bool IsUnhealthy(string error) => error.Contains("unhealthy container", StringComparison.Ordinal);
 
     private static string MemoryRemedy(SwarmTask task, string where, string serviceName) => HigherMemoryLimit(task.Spec) is { } higher
-        ? $"Raise its memory limit of {ResourceExplainer.Size(task.Spec.Resources.Limits.MemoryBytes)}: "
+        ? $"Raise its memory limit of {AmountText.Size(task.Spec.Resources.Limits.MemoryBytes)}: "
             + $"swarmctl service update {serviceName} --memory-limit {FlagValue(higher)}"
         : $"It has no memory limit, so {where} ran out of memory. Set --memory-reservation to what it needs, or limit other services.";
 

@@ -1,10 +1,12 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Control;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 
@@ -18,16 +20,17 @@ namespace Skep.Manager.Why;
 /// <param name="task">The requirements of each new task.</param>
 internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskRequirements task, DateTimeOffset now)
 {
-    // A placeholder for the id of a new service.
-    private const string NewId = "new";
-
     private readonly DirtyCheck _check = new(service);
     private readonly Dictionary<(ulong Version, bool IsPulled), bool> _dirtyVersions = [];
     private readonly UpdateSettings _update = UpdateSettings.Of(service.Spec, rollback: false);
     private readonly ILookup<string, SwarmTask> _byNode =
         present.Tasks.Where(NodeState.Holds).ToLookup(static t => t.NodeId, StringComparer.Ordinal);
+    private PlannedUsage _planned = new();
 
-    private bool IsGlobal => service.Spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob;
+    /// <summary>Whether the spec replaces a task that should be running.</summary>
+    public bool ReplacesTasks => present.Tasks.Any(t => t.IsWanted() && (service.Spec.IsJob() || IsDirty(t, present.NodeOf(t.NodeId))));
+
+    private bool IsGlobal => service.Spec.IsGlobal();
 
     /// <summary>Reads what the trial of a request needs.</summary>
     public static FitTrial Of(ClusterStore store, WillFitRequest request, DateTimeOffset now)
@@ -39,20 +42,20 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
     }
 
     /// <summary>Prepares the trial of a spec for a service that has been read.</summary>
-    public static FitTrial Of(ClusterStore store, ServiceSnapshot present, ServiceSpec spec, DateTimeOffset now)
+    /// <param name="planned">The store with the earlier specs of a plan.</param>
+    public static FitTrial Of(ClusterStore store, ServiceSnapshot present, ServiceSpec spec, DateTimeOffset now, IStoreView? planned = null)
     {
         Service? stored = present.Service;
-        bool isSameTask = stored?.Spec is { } had && Equals(had.Task, spec.Task) && Equals(had.Endpoint, spec.Endpoint);
         var service = new Service
         {
-            Id = stored?.Id ?? NewId,
-            Spec = spec,
-            SpecVersion = isSameTask ? stored!.SpecVersion : null,
+            Id = stored?.Id ?? $"new {spec.Annotations.Name}",
+            Spec = ServiceDefaults.WithLabels(spec, stored?.Spec),
+            SpecVersion = store.Read(view => Admission.SpecVersionOf(view, spec, stored, LabelLevel.MaxIndex)),
         };
         SwarmTask task = NewTask.Of(service, null, SlotKey.Numbered(1), TaskState.Running, "", now);
         foreach (NetworkAttachmentConfig wanted in spec.Task.Networks)
         {
-            if (store.Read(view => view.Get<Network>(wanted.Target) ?? view.ByName<Network>(wanted.Target)) is { } network)
+            if (store.Read(view => (planned ?? view).Get<Network>(wanted.Target) ?? view.ByName<Network>(wanted.Target)) is { } network)
             {
                 task.Networks.Add(new NetworkAttachment { Network = network });
             }
@@ -61,16 +64,24 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
     }
 
     /// <summary>Tries the spec with what is free at this moment.</summary>
-    public WillFitResponse Run(SharedFleet fleet)
+    /// <param name="planned">What the earlier services of a plan use.</param>
+    /// <param name="reserves">Whether to add this service's usage to <paramref name="planned"/>, for the services that follow.</param>
+    public WillFitResponse Run(SharedFleet fleet, PlannedUsage? planned = null, bool reserves = false)
     {
+        _planned = planned ?? _planned;
         List<NodeState> nodes = fleet.Read(f => IsGlobal ? CopyEligible(f.Nodes) : CopySuitable(f));
         if (IsGlobal && nodes.Count == 0)
         {
             return new() { Reason = ShortageExplainer.Explain(task, fleet.Read(CopyAll)) };
         }
-        (WillFitResponse response, Func<IReadOnlyCollection<NodeState>> full) = On(nodes);
+        (WillFitResponse response, IEnumerable<(NodeState, int)> added, Func<IReadOnlyCollection<NodeState>> full) = On(nodes);
+        if (reserves)
+        {
+            List<(NodeState, int)> placement = [.. added];
+            fleet.Read(f => Reserve(f, placement));
+        }
         response.Reason = response.FittingTasks < response.WantedTasks ? ShortageExplainer.Explain(task, full()) : null;
-        fleet.Read(f => KeepWithinRole(response, f.Roles));
+        _planned.Shares = fleet.Read(f => KeepWithinRole(response, f.Roles));
         return response;
     }
 
@@ -78,18 +89,34 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
     public WillFitResponse Count(IEnumerable<NodeState> nodes) => On(IsGlobal ? CopyEligible(nodes) : [.. nodes.Select(Copy)]).Counts;
 
     // The new tasks take the place of those that the service has.
-    private WillFitResponse KeepWithinRole(WillFitResponse response, RoleLedger ledger)
+    private RoleLedger KeepWithinRole(WillFitResponse response, RoleLedger ledger)
     {
-        RoleLedger roles = ledger.Copy();
-        string role = RolePaths.Of(service.Spec.Annotations);
+        RoleLedger roles = _planned.Shares ?? ledger.Copy();
+        string role = SkepLabels.Of(service).Share;
         roles.Take(ledger.RoleOf(service.Id), ledger.UsedByService(service.Id).Times(-1));
-        int allowed = roles.CapacityFor(role).Holds(task.Quantities);
+        int allowed = (int)Math.Min(response.FittingTasks, (ulong)roles.CapacityFor(role).Holds(task.Quantities));
+        roles.Take(role, task.Quantities.Times(allowed));
         if ((ulong)allowed < response.FittingTasks)
         {
-            roles.Take(role, task.Quantities.Times(allowed));
-            (response.FittingTasks, response.Reason) = ((ulong)allowed, PlacementExplainer.Explain(roles.Shortage(role, task.Quantities)!));
+            response.FittingTasks = (ulong)allowed;
+            response.Reason = PlacementExplainer.Explain(roles.Shortage(role, task.Quantities)!);
         }
-        return response;
+        return roles;
+    }
+
+    private PlannedUsage Reserve(Fleet fleet, List<(NodeState Copy, int Added)> placement)
+    {
+        foreach ((NodeState copy, int added) in placement)
+        {
+            List<string> ended = [.. _byNode[copy.Node.Id].Select(static t => t.Id).Except(copy.TaskIds)];
+            if ((added > 0 || ended.Count > 0) && fleet.NumberOf(copy.Node.Id) is >= 0 and int number)
+            {
+                NodeState node = _planned.ToChange(fleet[number]);
+                ended.ForEach(id => node.Remove(id));
+                node.Fill(task, added);
+            }
+        }
+        return _planned;
     }
 
     private Outcome On(List<NodeState> nodes) => IsGlobal ? OnEachNode(nodes)
@@ -105,7 +132,7 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
             trial.Remove(old);
         }
         long wanted = (long)(job.MaxConcurrent == 0 ? job.TotalCompletions : Math.Min(job.MaxConcurrent, job.TotalCompletions));
-        return ResponseOf(wanted, wanted - trial.Place(wanted), 0, trial.Fill);
+        return ResponseOf(wanted, wanted - trial.Place(wanted), 0, trial.Spread(), trial.Fill);
     }
 
     private Outcome Replicas(long replicas, List<NodeState> nodes)
@@ -141,13 +168,14 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
             }
         }
         (long without, long held) = new UpdateTrial(trial, _update, t => HasPlace(t, plan)).Run(added, replaced);
-        return ResponseOf(replicas, without, held, trial.Fill);
+        return ResponseOf(replicas, without, held, trial.Spread(), trial.Fill);
     }
 
     private Outcome OnEachNode(List<NodeState> nodes)
     {
         bool isJob = service.Spec.GlobalJob is not null;
         var full = new List<NodeState>();
+        var added = new List<(NodeState, int)>();
         foreach (NodeState node in nodes)
         {
             List<SwarmTask> tasks = [.. _byNode[node.Node.Id]];
@@ -159,16 +187,22 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
             {
                 node.Remove(old.Id);
             }
-            if (!Feasibility.Fits(task, node))
+            if (Feasibility.Fits(task, node))
+            {
+                tasks.ForEach(old => node.Remove(old.Id));
+                added.Add((node, 1));
+            }
+            else
             {
                 full.Add(node);
             }
         }
-        return ResponseOf(nodes.Count, full.Count, 0, () => full);
+        return ResponseOf(nodes.Count, full.Count, 0, added, () => full);
     }
 
-    private static Outcome ResponseOf(long wanted, long without, long held, Func<IReadOnlyCollection<NodeState>> full) =>
-        new(new() { WantedTasks = (ulong)wanted, FittingTasks = (ulong)(wanted - without), HeldTasks = (ulong)held }, full);
+    private static Outcome ResponseOf(
+        long wanted, long without, long held, IEnumerable<(NodeState, int)> added, Func<IReadOnlyCollection<NodeState>> full) =>
+        new(new() { WantedTasks = (ulong)wanted, FittingTasks = (ulong)(wanted - without), HeldTasks = (ulong)held }, added, full);
 
     // Tasks of one version have the same spec. Their nodes matter only if the placement changes.
     private bool IsDirty(SwarmTask t, Node? node)
@@ -210,8 +244,9 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
 
     private List<NodeState> CopyAll(Fleet fleet) => [.. fleet.Nodes.Select(Copy)];
 
-    private NodeState Copy(NodeState node) => node.CopyFor(service.Id, _byNode[node.Node.Id]);
+    private NodeState Copy(NodeState node) => _planned.Of(node).CopyFor(service.Id, _byNode[node.Node.Id]);
 
-    // Full returns the nodes that accept no more tasks.
-    private sealed record Outcome(WillFitResponse Counts, Func<IReadOnlyCollection<NodeState>> Full);
+    // Added is the number of new tasks on each node. Full returns the nodes that accept no more tasks.
+    private sealed record Outcome(
+        WillFitResponse Counts, IEnumerable<(NodeState, int)> Added, Func<IReadOnlyCollection<NodeState>> Full);
 }

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 using Kind = Skep.V1.Reason.Types.Kind;
@@ -52,7 +53,7 @@ internal static class FixFinder
         return FixRequests.Update(
             service,
             spec,
-            $"Raise the memory limit to {ResourceExplainer.Size(higher)}",
+            $"Raise the memory limit to {AmountText.Size(higher)}",
             "Doubles the limit and replaces all tasks, including running ones.",
             "--memory-limit",
             EndingExplainer.FlagValue(higher));

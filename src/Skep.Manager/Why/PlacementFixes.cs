@@ -89,12 +89,12 @@ internal sealed class PlacementFixes
         List<string> amounts = [];
         if (memory < _requested.MemoryBytes)
         {
-            amounts.Add(memory == 0 ? "no memory" : $"{ResourceExplainer.Size(memory)} of memory");
-            flags.AddRange("--memory-reservation", ResourceExplainer.Size(memory).Replace(" ", "", StringComparison.Ordinal));
+            amounts.Add(memory == 0 ? "no memory" : $"{AmountText.Size(memory)} of memory");
+            flags.AddRange("--memory-reservation", AmountText.Size(memory).Replace(" ", "", StringComparison.Ordinal));
         }
         if (cpus < _requested.NanoCpus)
         {
-            amounts.Add(cpus == 0 ? "no CPUs" : ResourceExplainer.Cpus(cpus));
+            amounts.Add(cpus == 0 ? "no CPUs" : AmountText.Cpus(cpus));
             flags.AddRange("--cpu-reservation", (cpus / 1e9).ToString(CultureInfo.InvariantCulture));
         }
         title += $" {string.Join(" and ", amounts)}";

@@ -2,6 +2,7 @@ using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Manager.Why;
@@ -86,13 +87,14 @@ internal static class ResourceExplainer
         if (task.MemoryBytes > 0)
         {
             demand.Add(
-                new(task.MemoryBytes, " of memory", "--memory-reservation", Size, n =>
+                new(task.MemoryBytes, " of memory", "--memory-reservation", AmountText.Size, n =>
                     n.FreeMemoryBytes, n => n.Node.Description?.Resources?.MemoryBytes ?? 0));
         }
         if (task.NanoCpus > 0)
         {
             demand.Add(
-                new(task.NanoCpus, "", "--cpu-reservation", Cpus, n => n.FreeNanoCpus, n => n.Node.Description?.Resources?.NanoCpus ?? 0));
+                new(task.NanoCpus, "", "--cpu-reservation", AmountText.Cpus, n => n.FreeNanoCpus,
+                    n => n.Node.Description?.Resources?.NanoCpus ?? 0));
         }
         foreach ((string kind, long count) in task.Generic)
         {
@@ -105,16 +107,6 @@ internal static class ResourceExplainer
     private static long TotalGeneric(Node node, string kind) =>
         (node.Description?.Resources?.Generic ?? []).Sum(g =>
             g.DiscreteResourceSpec?.Kind == kind ? g.DiscreteResourceSpec.Value : g.NamedResourceSpec?.Kind == kind ? 1 : 0);
-
-    /// <summary>Formats an amount of CPU.</summary>
-    public static string Cpus(long nano)
-    {
-        string number = (nano / 1e9).ToString("0.###", CultureInfo.InvariantCulture);
-        return number == "1" ? "1 CPU" : $"{number} CPUs";
-    }
-
-    /// <summary>Formats an amount of memory.</summary>
-    public static string Size(long sizeBytes) => ByteSizes.Format(sizeBytes).Replace(".0 ", " ", StringComparison.Ordinal);
 
     private sealed record Demand(
         long Amount, string Of, string Flag, Func<long, string> Text, Func<NodeState, long> Free, Func<NodeState, long> Total);

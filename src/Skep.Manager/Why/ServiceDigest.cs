@@ -9,14 +9,10 @@ namespace Skep.Manager.Why;
 /// <param name="Count">How many tasks it should have, and has.</param>
 /// <param name="Wanted">How many tasks should run; of a job, how many must complete.</param>
 /// <param name="Cause">The first task that fails or has no node; null if the state has another cause.</param>
-internal sealed record ServiceDigest(
-    Service Service, RowState State, ListServiceStatusesResponse.Types.ServiceStatus Count, ulong Wanted, SwarmTask? Cause)
+internal sealed record ServiceDigest(Service Service, RowState State, TaskCounts Count, ulong Wanted, SwarmTask? Cause)
 {
     /// <summary>The service's name.</summary>
     public string Name { get; } = Service.Spec.Annotations.Name;
-
-    /// <summary>How many of its tasks are on nodes that are down.</summary>
-    public ulong Lost { get; init; }
 
     /// <summary>The crashes that make it unstable; 0 if it is not.</summary>
     public ulong Crashes { get; init; }

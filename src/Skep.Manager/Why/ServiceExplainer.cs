@@ -19,7 +19,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     /// <summary>Whether all tasks of a service run with the current spec, and keep running.</summary>
     public bool HasConverged(Service service)
     {
-        ListServiceStatusesResponse.Types.ServiceStatus count = cluster.CountOf(service);
+        TaskCounts count = cluster.CountOf(service);
         if (service.UpdateStatus?.State is State.Updating or State.Paused or State.RollbackStarted or State.RollbackPaused
             || Instability(service) is not null)
         {
@@ -36,7 +36,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     /// <summary>Explains a service: the reasons, and the tasks that are not in their desired state.</summary>
     public ServiceExplanation Explain(Service service)
     {
-        ListServiceStatusesResponse.Types.ServiceStatus count = cluster.CountOf(service);
+        TaskCounts count = cluster.CountOf(service);
         List<SwarmTask> troubled = Troubled(service);
         List<TaskExplanation> shown = [.. troubled.Take(MaxTasks).Select(_tasks.Explain)];
         var explanation = new ServiceExplanation
@@ -47,7 +47,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             WantedTasks = Wanted(service),
             RunningTasks = count.RunningTasks,
             CompletedTasks = count.CompletedTasks,
-            LostTasks = Lost(service),
+            LostTasks = count.LostTasks,
             Crashes = Instability(service)?.Crashes ?? 0,
             Converged = HasConverged(service),
             UpdateStatus = service.UpdateStatus,
@@ -68,7 +68,6 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             : (service.Spec.Replicated is { Replicas: 0 } ? RowState.Stopped : RowState.Running, null);
         return new(service, state, cluster.CountOf(service), Wanted(service), cause)
         {
-            Lost = Lost(service),
             Crashes = Instability(service)?.Crashes ?? 0,
             Failures = cluster.FailuresOf(service)?.Total ?? 0,
         };
@@ -84,8 +83,6 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
 
     private ulong Wanted(Service service) =>
         JobProgress.IsJob(service) ? JobProgress.Of(cluster, service).Wanted : cluster.CountOf(service).DesiredTasks;
-
-    private ulong Lost(Service service) => (ulong)cluster.TasksOf(service.Id).Count(cluster.IsLost);
 
     // A service that was scaled to zero cannot crash.
     private CrashSeries? Instability(Service service) =>
@@ -164,7 +161,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             .Take((int)Math.Max(0, Math.Min((long)replicated.Replicas - filled.Count, int.MaxValue)));
     }
 
-    private IEnumerable<Reason> ServiceWideReasons(Service service, ListServiceStatusesResponse.Types.ServiceStatus count)
+    private IEnumerable<Reason> ServiceWideReasons(Service service, TaskCounts count)
     {
         if (service.UpdateStatus is { } update && OfUpdate(service, update) is { } reason)
         {

@@ -64,6 +64,7 @@ internal static class ShortageExplainer
             FeasibilityFilters.Runtime => $"each requires the runtime {task.RuntimeKind}, and {no} has it",
             FeasibilityFilters.Network =>
                 $"each requires the network {task.NetworkAcrossNodes}, which only Docker Engines support, and none is ready",
+            FeasibilityFilters.Labels => $"each requires support for the label {task.Label!.Name}, and {no} has it",
             _ => explanation.Summary,
         };
     }

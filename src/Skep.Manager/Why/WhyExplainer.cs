@@ -2,10 +2,10 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Certificates;
-using Skep.Manager.Control.Rules;
 using Skep.Manager.Logs;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
+using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
 using Contract = Skep.V1.Why;
@@ -65,7 +65,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
     /// <summary>Returns how many tasks of a service would fit the current free capacity, and what the others lack.</summary>
     public override Task<WillFitResponse> WillFit(WillFitRequest request, ServerCallContext context)
     {
-        ServiceRules.Check(request.Spec);
+        ServiceRules.Check(request.Spec).ThrowFirst();
         return Task.FromResult(FitTrial.Of(store, request, time.GetUtcNow()).Run(fleet));
     }
 

@@ -1,14 +1,13 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
-using Skep.Manager.Control.Services;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
 using Skep.Manager.Volumes;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
-using ServiceStatus = Docker.Swarmkit.V1.ListServiceStatusesResponse.Types.ServiceStatus;
 
 namespace Skep.Manager.Why;
 
@@ -20,7 +19,7 @@ internal sealed class WhySnapshot(
     ClusterStore store, WaitingTasks waiting, SharedFleet fleet, Func<IReadOnlyList<NodeState>> states, DateTimeOffset now)
 {
     private readonly Dictionary<string, SwarmTask[]> _tasks = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, ServiceStatus> _counts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, TaskCounts> _counts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Node?> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Service?> _services = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredFailures?> _failures = new(StringComparer.Ordinal);
@@ -43,7 +42,7 @@ internal sealed class WhySnapshot(
 
     /// <summary>What a task's volumes require of its node.</summary>
     public VolumeTies VolumesOf(SwarmTask task) =>
-        store.Read(view => StoredVolumes.TiesOf(view, view.Get<Service>(task.ServiceId)?.Spec, task));
+        store.Read(view => StoredVolumes.TiesOf(view, view.Get<Service>(task.ServiceId), task));
 
     /// <summary>What frameworks have reserved on nodes.</summary>
     public IReadOnlyList<StoredReservation> Reservations =>
@@ -74,9 +73,9 @@ internal sealed class WhySnapshot(
     public StoredFailures? FailuresOf(Service service) => Once(_failures, service.Id, ServiceFailures.Stored.Find);
 
     /// <summary>How many tasks a service should have, and has.</summary>
-    public ServiceStatus CountOf(Service service) => _counts.TryGetValue(service.Id, out ServiceStatus? count)
+    public TaskCounts CountOf(Service service) => _counts.TryGetValue(service.Id, out TaskCounts? count)
         ? count
-        : _counts[service.Id] = ServiceCount.Of(service.Id, service, TasksOf(service.Id), NodeOf);
+        : _counts[service.Id] = TaskCounting.Of(service, TasksOf(service.Id), NodeOf);
 
     /// <summary>The slot of a task. It has the task as it is given, even if the store has changed or removed it since.</summary>
     public Slot SlotOf(SwarmTask task)

@@ -224,6 +224,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.ExpiredCertificates);
         services.AddSingleton(parts.Control);
         services.AddSingleton(parts.Why);
+        services.AddSingleton(parts.Plans);
         services.AddSingleton(parts.Shares);
         services.AddSingleton(parts.Volumes);
         services.AddSingleton(parts.Lists);
@@ -249,6 +250,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<ControlService>();
         routes.MapGrpcService<Skep.Manager.Why.WhyExplainer>();
         routes.MapGrpcService<SpecEditorService>();
+        routes.MapGrpcService<Skep.Manager.Why.PlansService>();
         routes.MapGrpcService<Skep.Manager.Shares.SharesService>();
         routes.MapGrpcService<Skep.Manager.Volumes.VolumesService>();
         routes.MapGrpcService<Skep.Manager.Listing.ListsService>();

@@ -5,6 +5,7 @@ using Skep.Mesos;
 using Skep.Offers.Holdings;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Labels;
 
 namespace Skep.Offers.Tasks;
 
@@ -40,7 +41,7 @@ internal sealed record TaskRecord(SwarmTask Stored, TaskInfo Info, Bundle Resour
 
     public string FrameworkId => FrameworkTasks.FrameworkOf(Stored)!;
 
-    public string Role => RolePaths.Of(Stored.ServiceAnnotations);
+    public string Role => SkepLabels.Of(Stored).Share;
 
     public bool Holds => NodeState.Holds(Stored);
 

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs.Labels;
 
 namespace Skep.Scheduling;
 
@@ -60,6 +61,10 @@ public static class Feasibility
         if ((look & FeasibilityFilters.Network) != 0 && task.NetworkAcrossNodes is not null && SkepMark.IsOn(node.Node))
         {
             return FeasibilityFilters.Network;
+        }
+        if ((look & FeasibilityFilters.Labels) != 0 && task.Label is { } label && LabelLevel.Of(node.Node) < label.Level)
+        {
+            return FeasibilityFilters.Labels;
         }
         return FeasibilityFilters.None;
     }

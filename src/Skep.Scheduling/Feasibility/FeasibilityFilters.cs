@@ -43,14 +43,17 @@ public enum FeasibilityFilters
     /// <summary>The node holds the task's named local volumes. It is checked first, because it leaves at most one node.</summary>
     Volume = 1 << 11,
 
+    /// <summary>The node's agent understands the <c>skep.*</c> labels that it would have to implement.</summary>
+    Labels = 1 << 12,
+
     /// <summary>Every filter: may the task be placed here?</summary>
-    All = (1 << 12) - 1,
+    All = (1 << 13) - 1,
 
     /// <summary>The filters that a running task must keep passing; a paused node keeps its tasks.</summary>
     Staying = Resources | Constraints,
 
     /// <summary>The filters that depend only on the node, not on its tasks.</summary>
-    NodeOnly = Ready | Plugins | Constraints | Platform | Engine | Runtime | Ingress | Network | Volume,
+    NodeOnly = Ready | Plugins | Constraints | Platform | Engine | Runtime | Ingress | Network | Volume | Labels,
 
     /// <summary>The filters whose result changes with each task on the node.</summary>
     Usage = Resources | HostPorts | MaxReplicas,

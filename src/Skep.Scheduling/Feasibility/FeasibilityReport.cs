@@ -1,5 +1,6 @@
 using System.Globalization;
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Specs;
 
 namespace Skep.Scheduling;
@@ -42,6 +43,7 @@ public static class FeasibilityReport
         FeasibilityFilters.Ingress => "Publish the port in host mode, or add a Skep node: Docker's routing mesh requires IP_VS.",
         FeasibilityFilters.Network => "Use network host or bridge, or join a Docker Engine as a worker: docker swarm join.",
         FeasibilityFilters.Volume => "See swarmctl volume ls for the nodes that hold its volumes.",
+        FeasibilityFilters.Labels => $"Upgrade a Skep node, add one, or remove the label {task.Label?.Name}.",
         _ => "",
     };
 
@@ -117,6 +119,10 @@ public static class FeasibilityReport
                 break;
             case FeasibilityFilters.Ingress:
                 to.Add(new(filter, "ingress ports", "a Skep agent", "a Docker agent, whose routing mesh requires IP_VS"));
+                break;
+            case FeasibilityFilters.Labels:
+                string agent = SkepMark.IsOn(node) ? "an earlier release of Skep" : "Docker's agent";
+                to.Add(new(filter, $"label {task.Label!.Name}", "an agent that supports the label", $"{agent}, which would ignore it"));
                 break;
             case FeasibilityFilters.Network:
                 to.Add(new(

@@ -21,6 +21,7 @@ public sealed class NoSuitableNode
         FeasibilityFilters.Runtime,
         FeasibilityFilters.Ingress,
         FeasibilityFilters.Network,
+        FeasibilityFilters.Labels,
     ];
 
     private readonly int[] _nodesByFilter = new int[Order.Count];
@@ -82,6 +83,7 @@ public sealed class NoSuitableNode
                 $"multi-host networks not supported by the Skep agent on {nodes}: use network host or bridge, or join a "
                 + "Docker Engine as a worker",
             FeasibilityFilters.Volume => $"volume not usable on {nodes}",
+            FeasibilityFilters.Labels => $"skep.* label not supported by the agent on {nodes}",
             _ => "",
         };
     }

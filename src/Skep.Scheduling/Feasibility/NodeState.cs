@@ -84,6 +84,13 @@ public sealed class NodeState
         return copy;
     }
 
+    /// <summary>A copy with all tasks.</summary>
+    public NodeState Copy() => new(this)
+    {
+        _tasks = _tasks is null ? null : new(_tasks, StringComparer.Ordinal),
+        _activeByService = _activeByService is null ? null : new(_activeByService, StringComparer.Ordinal),
+    };
+
     /// <summary>Whether a task holds resources on its node: it was assigned and has not ended.</summary>
     public static bool Holds(SwarmTask task) =>
         task.NodeId.Length > 0 && (task.Status?.State ?? TaskState.New) is > TaskState.Pending and <= TaskState.Running;

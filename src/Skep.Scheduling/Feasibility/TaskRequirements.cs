@@ -1,6 +1,7 @@
 using System.Text;
 using Docker.Swarmkit.V1;
 using Skep.Specs;
+using Skep.Specs.Labels;
 
 namespace Skep.Scheduling;
 
@@ -46,11 +47,15 @@ public sealed class TaskRequirements
         Plugins = PluginsOf(task, spec);
         NeedsEngine = spec.RuntimeCase == TaskSpec.RuntimeOneofCase.Container;
         RuntimeKind = spec.RuntimeCase == TaskSpec.RuntimeOneofCase.Generic ? spec.Generic.Kind : null;
-        NodeOnlyKey = KeyOfNodeOnlyParts();
+        Label = SkepLabels.Of(task).NeededOfNode;
+        NodeOnlyKey = Label is null ? KeyOfNodeOnlyParts() : $"{KeyOfNodeOnlyParts()}\nL{Label.Level}";
     }
 
     /// <summary>The service, whose tasks are spread; empty for a task without one.</summary>
     public string ServiceId { get; }
+
+    /// <summary>The label that its node must understand, or null.</summary>
+    public ServiceLabel? Label { get; }
 
     /// <summary>Reserved CPU; 1e9 is one core.</summary>
     public long NanoCpus { get; }
@@ -110,6 +115,8 @@ public sealed class TaskRequirements
     public static TaskRequirements Of(Service service) => new(new SwarmTask
     {
         ServiceId = service.Id,
+        ServiceAnnotations = service.Spec?.Annotations,
+        SpecVersion = service.SpecVersion,
         Spec = service.Spec?.Task ?? new(),
         Endpoint = service.Endpoint ?? new Endpoint { Spec = service.Spec?.Endpoint ?? new() },
     });

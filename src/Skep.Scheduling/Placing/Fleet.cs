@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Specs;
+using Skep.Specs.Labels;
 
 namespace Skep.Scheduling;
 
@@ -120,7 +121,7 @@ public sealed class Fleet
         }
         Leave(task.Id, number);
         _nodes[number]!.Put(task);
-        Arrive(task.Id, new(number, task.ServiceId, task.ServiceId.Length == 0 ? RolePaths.Of(task.ServiceAnnotations) : null));
+        Arrive(task.Id, new(number, task.ServiceId, task.ServiceId.Length == 0 ? SkepLabels.Of(task).Share : null));
     }
 
     /// <summary>Places a task and assigns its generic resources.</summary>

@@ -11,6 +11,7 @@ public sealed class Trial
     private readonly TaskRequirements _requested;
     private readonly Dictionary<string, NodeState> _nodes;
     private long _free;
+    private long _placed;
 
     /// <summary>Starts with these nodes, which the trial modifies.</summary>
     public Trial(TaskRequirements requested, IReadOnlyCollection<NodeState> copies)
@@ -30,6 +31,7 @@ public sealed class Trial
     {
         long placed = Math.Min(tasks, Math.Max(0, _free));
         _free -= placed;
+        _placed += placed;
         return placed;
     }
 
@@ -54,6 +56,18 @@ public sealed class Trial
             int before = NodeCapacity.On(node, _requested);
             node.Put(task);
             _free += NodeCapacity.On(node, _requested) - before;
+        }
+    }
+
+    /// <summary>Estimates how many of the placed tasks each node gets: evenly, and any remainder where most capacity is free.</summary>
+    public IEnumerable<(NodeState Node, int Tasks)> Spread()
+    {
+        (long tasks, int nodes) = (_placed, _nodes.Count);
+        foreach (NodeState node in _nodes.Values.OrderBy(n => NodeCapacity.On(n, _requested)))
+        {
+            int count = (int)Math.Min(NodeCapacity.On(node, _requested), tasks / nodes--);
+            tasks -= count;
+            yield return (node, count);
         }
     }
 

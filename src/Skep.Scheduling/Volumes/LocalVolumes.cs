@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Specs;
+using Skep.Specs.Labels;
 
 namespace Skep.Scheduling;
 
@@ -7,15 +8,15 @@ namespace Skep.Scheduling;
 public static class LocalVolumes
 {
     /// <summary>The expanded names of the volumes that tie a task to its node; empty if the task may start anywhere.</summary>
-    /// <param name="spec">The current spec of the task's service, for its mode and labels.</param>
+    /// <param name="service">The task's service, for its mode and labels.</param>
     /// <param name="task">The task, for its mounts and slot. It need not have a node.</param>
-    public static IReadOnlyList<string> TiedTo(ServiceSpec spec, SwarmTask task) => CanTie(spec) && MountsAny(task.Spec)
-        ? Names(task, mount => NamedVolumes.HasOneTask(spec) || NamedVolumes.IsPerSlot(mount, task))
+    public static IReadOnlyList<string> TiedTo(Service service, SwarmTask task) => CanTie(service) && MountsAny(task.Spec)
+        ? Names(task, mount => NamedVolumes.HasOneTask(service.Spec) || NamedVolumes.IsPerSlot(mount, task))
         : [];
 
     /// <summary>The volumes that would tie the task if its service had one replica, and do not because several use the name.</summary>
-    public static IReadOnlyList<string> SharedByReplicas(ServiceSpec spec, SwarmTask task) =>
-        CanTie(spec) && !NamedVolumes.HasOneTask(spec) && MountsAny(task.Spec)
+    public static IReadOnlyList<string> SharedByReplicas(Service service, SwarmTask task) =>
+        CanTie(service) && !NamedVolumes.HasOneTask(service.Spec) && MountsAny(task.Spec)
             ? Names(task, mount => !NamedVolumes.IsPerSlot(mount, task))
             : [];
 
@@ -26,8 +27,7 @@ public static class LocalVolumes
     public static bool MountsAny(TaskSpec? spec) => spec?.Container?.Mounts is { Count: > 0 } mounts && mounts.Any(NamedVolumes.IsLocal);
 
     /// <summary>Whether the mode and the labels of a service let volumes tie its tasks.</summary>
-    public static bool CanTie(ServiceSpec spec) =>
-        spec.ModeCase is not (ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob) && !NamedVolumes.ArePerNode(spec);
+    public static bool CanTie(Service service) => service.Spec?.IsGlobal() == false && !SkepLabels.Of(service).HasPerNodeVolumes;
 
     /// <summary>A stand-in for the next task in a slot of a service, with the fields that the names of volumes depend on.</summary>
     public static SwarmTask NextTask(Service service, ulong slot) =>

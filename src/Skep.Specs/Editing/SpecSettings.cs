@@ -2,6 +2,7 @@ using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs.Flags;
+using Skep.Specs.Labels;
 using Skep.Specs.Notations;
 using Duration = Google.Protobuf.WellKnownTypes.Duration;
 using F = Skep.Specs.Flags.ServiceFlags;
@@ -14,7 +15,7 @@ internal static class SpecSettings
     public static List<Setting> Of(ServiceSpec spec, ObjectIndex networks)
     {
         TaskSpec task = spec.Task ?? new();
-        string? gui = spec.Annotations?.Labels.GetValueOrDefault(DisplayLabel.OfService);
+        string? gui = spec.Annotations?.Labels.GetValueOrDefault(SkepLabels.Gui.Name);
         gui = GuiFlag.Gui.Choices.Contains(gui) ? gui : null;
         ulong? replicas = spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions;
         return
@@ -26,7 +27,7 @@ internal static class SpecSettings
             One(F.Replicas, $"{replicas}", "1"),
             One(F.MaxConcurrent, $"{spec.ReplicatedJob?.MaxConcurrent}", $"{replicas}"),
             .. Resources(task.Resources ?? new()),
-            Pairs(F.Label, PairList.Format(spec.Annotations?.Labels).Except([$"{DisplayLabel.OfService}={gui}"])),
+            Pairs(F.Label, PairList.Format(spec.Annotations?.Labels).Except([$"{SkepLabels.Gui.Name}={gui}"])),
             List(F.Ports, spec.Endpoint?.Ports.Select(PortSyntax.Format))
                 with { Flag = F.Publish, HasLongForm = true, HasUniqueKeys = false },
             List(F.Network, task.Networks.Select(n => NetworkSyntax.Format(networks.Find(n.Target)?.Name ?? n.Target, n)))

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs.Labels;
 
 namespace Skep.Specs.Flags;
 
@@ -21,7 +22,7 @@ public static class GuiFlag
     /// <summary>Gives the tasks a display, and keeps them on nodes that have one.</summary>
     public static void Apply(ServiceSpec spec, string kind)
     {
-        spec.Annotations.Labels[DisplayLabel.OfService] = kind;
+        spec.Annotations.Labels[SkepLabels.Gui.Name] = kind;
         spec.Task.Placement ??= new();
         string constraint = DisplayLabel.ConstraintFor(kind);
         if (!spec.Task.Placement.Constraints.Contains(constraint))

@@ -1,5 +1,5 @@
 using Docker.Swarmkit.V1;
-using Skep.Api;
+using Skep.Specs.Labels;
 using Skep.Specs.Notations;
 using F = Skep.Specs.Flags.ServiceFlags;
 
@@ -91,11 +91,11 @@ public static class SpecBuilder
     // Managers keep this label through every update, so a new list of labels does not drop it.
     private static void MergeLabels(GivenFlags flags, Annotations annotations)
     {
-        annotations.Labels.Remove(WorkdirLabel.Name, out string? workdir);
+        annotations.Labels.Remove(SkepLabels.Workdir.Name, out string? workdir);
         F.Label.Merge(flags, annotations.Labels);
         if (workdir is not null)
         {
-            annotations.Labels.TryAdd(WorkdirLabel.Name, workdir);
+            annotations.Labels.TryAdd(SkepLabels.Workdir.Name, workdir);
         }
     }
 

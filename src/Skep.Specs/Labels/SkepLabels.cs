@@ -119,7 +119,7 @@ public readonly struct SkepLabels
     {
         (SkepLabels wanted, SkepLabels had) = (Requested(spec), Of(stored));
         bool matters = had._recorded > 0 || Rows.Exists(label => label.Level > LabelLevel.Initial && wanted[label] is not null)
-            || (stored is not null && wanted.ReplacesTasksOf(had));
+            || wanted.NeededOfNode is not null || (stored is not null && wanted.ReplacesTasksOf(had));
         return LabelLevel.Record(index, matters ? level : 0);
     }
 

@@ -29,7 +29,7 @@ public sealed class WriteTransaction : IStoreView
     public int ChangeCount => _actions.Count;
 
     /// <summary>About how many bytes the changes take in the log.</summary>
-    internal long SizeBytes { get; private set; }
+    public long SizeBytes { get; private set; }
 
     internal IReadOnlyList<StoreAction> Actions => _actions;
 

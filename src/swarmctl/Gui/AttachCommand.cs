@@ -2,6 +2,7 @@ using System.CommandLine;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Swarmctl.Connection;
 using Swarmctl.Tasks;
 
@@ -27,8 +28,7 @@ internal static class AttachCommand
     {
         string name = s.One(Words, "the name of a service or task is missing; 'swarmctl gui ls' lists those with windows");
         SwarmTask task = await RunningTask.FindAsync(s, name, ct);
-        string? kind = null;
-        if (task.ServiceAnnotations?.Labels.TryGetValue(DisplayLabel.OfService, out kind) != true)
+        if (SkepLabels.Of(task)[SkepLabels.Gui] is not { } kind)
         {
             throw new UserException(
                 $"{name} has no windows: create its service with --gui window, or start an application with 'swarmctl gui run'");

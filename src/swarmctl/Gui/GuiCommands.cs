@@ -2,6 +2,7 @@ using System.CommandLine;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Output;
@@ -24,7 +25,7 @@ internal static class GuiCommands
         List<Service> services =
         [
             .. (await s.Control.ListServicesAsync(
-                    new() { Filters = new() { Labels = { [DisplayLabel.OfService] = "" } } }, cancellationToken: ct))
+                    new() { Filters = new() { Labels = { [SkepLabels.Gui.Name] = "" } } }, cancellationToken: ct))
                 .Services.OrderBy(static x => x.Spec.Annotations.Name, StringComparer.Ordinal),
         ];
         var asked = new ListTasksRequest { Filters = new() { DesiredStates = { TaskState.Running } } };

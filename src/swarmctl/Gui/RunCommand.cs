@@ -5,6 +5,8 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Flags;
+using Skep.Specs.Labels;
+using Skep.Specs.Validation;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -77,12 +79,13 @@ internal static partial class RunCommand
         GivenFlags flags = s.ReadFlags();
         SpecBuilder.AddPositional(flags, words);
         await SpecMerge.MergeAsync(s, flags, spec, ct);
+        PlannedChange.Warn(s, ServiceWarnings.Of(null, spec, []));
         if (!flags.Has(F.Name))
         {
             string program = NoNamePart().Replace(Path.GetFileName(words[0]).Split(':', '@')[0].ToLowerInvariant(), "-").Trim('-');
             spec.Annotations.Name = $"gui-{program[..Math.Min(program.Length, MaxNameLength)]}-{Ids.New()[^6..]}";
         }
-        spec.Annotations.Labels[DisplayLabel.OfRun] = DisplayViewer.UserHere;
+        spec.Annotations.Labels[SkepLabels.GuiRun.Name] = DisplayViewer.UserHere;
         GuiFlag.Apply(spec, s.Flags.GetValue(Browser) ? DisplayLabel.Browser : DisplayLabel.Window);
         return spec;
     }
@@ -157,7 +160,7 @@ internal static partial class RunCommand
     // Services left behind when a client machine was lost. Managers of version 0.2.0 do not remove them.
     private static async Task RemoveLeftoversAsync(Session s, CancellationToken ct)
     {
-        var filter = new ListServicesRequest { Filters = new() { Labels = { [DisplayLabel.OfRun] = DisplayViewer.UserHere } } };
+        var filter = new ListServicesRequest { Filters = new() { Labels = { [SkepLabels.GuiRun.Name] = DisplayViewer.UserHere } } };
         foreach (Service service in (await s.Control.ListServicesAsync(filter, cancellationToken: ct)).Services)
         {
             IReadOnlyList<SwarmTask> tasks = await TaskWatch.TasksAsync(s, service.Id, ct);

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Docker.Swarmkit.V1;
 using Skep.Pipelines.Definition;
+using Skep.Specs.Labels;
 using Swarmctl.Connection;
 
 namespace Swarmctl.Pipelines;
@@ -12,7 +13,7 @@ namespace Swarmctl.Pipelines;
 internal sealed record Pipeline(string Name, Service? Service, Config? Config)
 {
     /// <summary>The label of a pipeline's service and config; its value is the pipeline's name.</summary>
-    public const string Label = "skep.pipeline";
+    public static readonly string Label = SkepLabels.Pipeline.Name;
 
     /// <summary>All pipelines, by name.</summary>
     public static async Task<List<Pipeline>> AllAsync(Session s, CancellationToken ct)

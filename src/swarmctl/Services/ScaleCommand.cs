@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using Docker.Swarmkit.V1;
 using Swarmctl.Connection;
-using Swarmctl.Volumes;
 
 namespace Swarmctl.Services;
 
@@ -35,15 +34,14 @@ internal static class ScaleCommand
         var scaled = new List<Service>();
         await s.EachAsync(wanted.Keys, async name =>
         {
-            scaled.Add(await ServiceChange.MakeAsync(s, name, spec => Scale(s, spec, name, wanted[name]), ct));
+            scaled.Add(await ServiceChange.MakeAsync(s, name, spec => Scale(spec, name, wanted[name]), ct));
             s.Output.WriteLine($"{name} scaled to {wanted[name]}");
         });
         await ServiceProgress.FollowAsync(s, scaled, wait, ct);
     }
 
-    private static Task Scale(Session s, ServiceSpec spec, string name, ulong replicas)
+    private static Task Scale(ServiceSpec spec, string name, ulong replicas)
     {
-        ServiceSpec before = spec.Clone();
         switch (spec.ModeCase)
         {
             case ServiceSpec.ModeOneofCase.Replicated:
@@ -54,10 +52,6 @@ internal static class ScaleCommand
                 break;
             default:
                 throw new UserException($"{name} is global and has one task on every node: only replicated services can be scaled");
-        }
-        foreach (string advice in VolumeAdvice.Of(before, spec))
-        {
-            s.Around.Warn(advice);
         }
         return Task.CompletedTask;
     }

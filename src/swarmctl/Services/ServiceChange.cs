@@ -19,17 +19,8 @@ internal static class ServiceChange
             {
                 wanted = service.Spec.Clone();
                 await change(wanted);
-                if (wanted.Equals(service.Spec))
-                {
-                    return service;
-                }
-                string? warning = await CapacityWarning.FindAsync(s, service, wanted, ct);
-                Service changed = await SendAsync(s, service, wanted, UpdateServiceRequest.Types.Rollback.None, ct);
-                if (warning is not null)
-                {
-                    s.Around.Warn(warning);
-                }
-                return changed;
+                return wanted.Equals(service.Spec) ? service : await PlannedChange.CommitAsync(
+                    s, service, wanted, () => SendAsync(s, service, wanted, UpdateServiceRequest.Types.Rollback.None, ct), ct);
             },
             service => service.Spec.Equals(wanted));
     }

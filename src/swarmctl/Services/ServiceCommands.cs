@@ -55,12 +55,13 @@ internal static class ServiceCommands
         ServiceSpec spec = SpecBuilder.NewSpec();
         await SpecMerge.MergeAsync(s, flags, spec, ct);
         await new ImagePin(s, flags).ApplyAsync(spec.Task.Container, present: null, ct);
-        string? warning = await CapacityWarning.FindAsync(s, null, spec, ct);
-        Service service = (await s.Control.CreateServiceAsync(new() { Spec = spec }, cancellationToken: ct)).Service;
-        if (warning is not null)
+        if (s.Flags.GetValue(PlannedChange.DryRun))
         {
-            s.Around.Warn(warning);
+            await PlannedChange.ShowAsync(s, null, spec, ct);
+            return;
         }
+        Service service = await PlannedChange.CommitAsync(
+            s, null, spec, async () => (await s.Control.CreateServiceAsync(new() { Spec = spec }, cancellationToken: ct)).Service, ct);
         s.Output.WriteLine(service.Id);
         await ServiceProgress.FollowAsync(s, [service], wait, ct);
     }
@@ -72,6 +73,17 @@ internal static class ServiceCommands
         GivenFlags flags = s.ReadFlags();
         bool rollback = flags.Switch(ServiceFlags.RollbackNow, false);
         var pin = new ImagePin(s, flags);
+        if (s.Flags.GetValue(PlannedChange.DryRun))
+        {
+            Service stored = rollback
+                ? throw new UserException("--dry-run cannot be combined with --rollback")
+                : await s.ServiceAsync(name, ct);
+            ServiceSpec wanted = stored.Spec.Clone();
+            await SpecMerge.MergeAsync(s, flags, wanted, ct);
+            await pin.ApplyAsync(wanted.Task.Container, stored.Spec.Task?.Container?.Image, ct);
+            await PlannedChange.ShowAsync(s, stored, wanted, ct);
+            return;
+        }
         Service updated = await ServiceChange.MakeAsync(
             s,
             name,
@@ -124,15 +136,11 @@ internal static class ServiceCommands
             services.ForEach(x => s.Output.WriteLine(x.Id));
             return;
         }
-        ILookup<string, SwarmTask> tasks =
-            (await s.Control.ListTasksAsync(new(), cancellationToken: ct)).Tasks.ToLookup(t => t.ServiceId);
-        DownNodes down = await DownNodes.ReadAsync(s, ct);
-        Dictionary<string, ulong> crashes = await UnstableServices.ReadAsync(s, "", ct);
+        Dictionary<string, string> counts = await ServiceCount.ReadAsync(s, services, ct);
         TabText table = TabText.ForList().Header("ID", "Name", "Image", "Replicas");
         foreach (Service x in services)
         {
-            string count = ServiceCount.Of(x, tasks[x.Id], down, crashes.GetValueOrDefault(x.Id));
-            table.Line(string.Join('\t', x.Id, x.Spec?.Annotations?.Name, RuntimeText.Image(x.Spec?.Task), count));
+            table.Line(string.Join('\t', x.Id, x.Spec?.Annotations?.Name, RuntimeText.Image(x.Spec?.Task), counts[x.Id]));
         }
         s.Output.Write(table);
     }
@@ -147,9 +155,7 @@ internal static class ServiceCommands
         }
         RepeatedField<SwarmTask> tasks = (await s.Control
             .ListTasksAsync(new() { Filters = new() { ServiceIds = { service.Id } } }, cancellationToken: ct)).Tasks;
-        DownNodes down = await DownNodes.ReadAsync(s, ct);
-        ulong crashes = (await UnstableServices.ReadAsync(s, service.Id, ct)).GetValueOrDefault(service.Id);
-        s.Output.Write(ServiceSummary.Of(service, ServiceCount.Of(service, tasks, down, crashes), s.Now));
+        s.Output.Write(ServiceSummary.Of(service, (await ServiceCount.ReadAsync(s, [service], ct))[service.Id], s.Now));
         if (tasks.Count > 0)
         {
             s.Output.WriteLine();

@@ -1,46 +1,54 @@
 using Docker.Swarmkit.V1;
+using Grpc.Core;
+using Skep.Specs;
+using Skep.V1;
+using Swarmctl.Connection;
 using Swarmctl.Tasks;
 
 namespace Swarmctl.Services;
 
-/// <summary>How many tasks of a service run, out of how many that should.</summary>
+/// <summary>The running and desired tasks of services as text: <c>2/3</c>, <c>global 2/3</c>, or <c>2/3 (1 lost)</c>.</summary>
 internal static class ServiceCount
 {
-    /// <summary>The count in the form of lists: <c>2/3</c>, <c>global 2/3</c>, or <c>2/3 (1 lost)</c>.</summary>
-    /// <param name="tasks">All its tasks.</param>
-    /// <param name="down">The nodes that are down.</param>
-    /// <param name="crashes">The crashes that make the service unstable; 0 if it is not.</param>
-    public static string Of(Service service, IEnumerable<SwarmTask> tasks, DownNodes down, ulong crashes = 0)
+    /// <summary>The counts by service ID. Docker Swarm and released managers do not count, so their tasks are fetched.</summary>
+    public static async Task<Dictionary<string, string>> ReadAsync(Session s, IReadOnlyList<Service> services, CancellationToken ct)
     {
-        ILookup<bool, SwarmTask> byLost = tasks
-            .Where(t => service.JobStatus is null || t.JobIteration?.Index == service.JobStatus.JobIteration?.Index)
-            .ToLookup(down.IsLost);
-        string count = Count(service, [.. byLost[false]]);
-        return (byLost[true].Count(), crashes) switch
+        string only = services is [var one] ? one.Id : "";
+        Func<Service, TaskCounts> countsOf;
+        try
         {
-            (0, 0) => count,
-            (var lost, 0) => $"{count} ({lost} lost)",
-            (0, _) => $"{count} (unstable: {crashes} crashes)",
-            (var lost, _) => $"{count} ({lost} lost, unstable: {crashes} crashes)",
-        };
+            Dictionary<string, TaskCounts> counts = (await new Lists.ListsClient(s.Connection.Invoker)
+                .CountsAsync(new() { ServiceId = only }, cancellationToken: ct)).Services.ToDictionary(c => c.ServiceId);
+            countsOf = service => counts.GetValueOrDefault(service.Id) ?? new();
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+        {
+            var request = new ListTasksRequest { Filters = only.Length == 0 ? null : new() { ServiceIds = { only } } };
+            ILookup<string, SwarmTask> tasks =
+                (await s.Control.ListTasksAsync(request, cancellationToken: ct)).Tasks.ToLookup(t => t.ServiceId);
+            DownNodes down = await DownNodes.ReadAsync(s, ct);
+            countsOf = service => TaskCounting.Of(service, tasks[service.Id], down.NodeOf);
+        }
+        return services.ToDictionary(x => x.Id, x => Text(x.Spec, countsOf(x)));
     }
 
-    private static string Count(Service service, List<SwarmTask> present)
-    {
-        int running = present.Count(t => t.Status?.State == TaskState.Running);
-        int completed = present.Count(t => t.Status?.State == TaskState.Complete);
+    /// <summary>The count of a service whose tasks have been fetched.</summary>
+    public static string Of(Service service, IEnumerable<SwarmTask> tasks, DownNodes down) =>
+        Text(service.Spec, TaskCounting.Of(service, tasks, down.NodeOf));
 
-        // A global service has one wanted task on each matching node.
-        int nodes = present.Where(t => t.DesiredState <= TaskState.Complete).DistinctBy(t => t.NodeId).Count();
-        return service.Spec?.ModeCase switch
-        {
-            ServiceSpec.ModeOneofCase.Replicated => $"{running}/{service.Spec.Replicated.Replicas}",
-            ServiceSpec.ModeOneofCase.Global => $"global {running}/{nodes}",
-            ServiceSpec.ModeOneofCase.ReplicatedJob =>
-                $"{running}/{service.Spec.ReplicatedJob.MaxConcurrent} (job of {service.Spec.ReplicatedJob.TotalCompletions}), "
-                + $"{completed} completed",
-            ServiceSpec.ModeOneofCase.GlobalJob => $"global job {running}/{nodes}, {completed} completed",
-            _ => "",
-        };
-    }
+    private static string Text(ServiceSpec? spec, TaskCounts counts) => spec?.ModeCase switch
+    {
+        ServiceSpec.ModeOneofCase.Replicated => $"{counts.RunningTasks}/{spec.Replicated.Replicas}",
+        ServiceSpec.ModeOneofCase.Global => $"global {counts.RunningTasks}/{counts.Nodes}",
+        ServiceSpec.ModeOneofCase.ReplicatedJob => $"{counts.RunningTasks}/{spec.ReplicatedJob.MaxConcurrent} "
+            + $"(job of {spec.ReplicatedJob.TotalCompletions}), {counts.CompletedTasks} completed",
+        ServiceSpec.ModeOneofCase.GlobalJob => $"global job {counts.RunningTasks}/{counts.Nodes}, {counts.CompletedTasks} completed",
+        _ => "",
+    } + (counts.LostTasks, counts.Crashes) switch
+    {
+        (0, 0) => "",
+        (var lost, 0) => $" ({lost} lost)",
+        (0, var crashes) => $" (unstable: {crashes} crashes)",
+        var (lost, crashes) => $" ({lost} lost, unstable: {crashes} crashes)",
+    };
 }

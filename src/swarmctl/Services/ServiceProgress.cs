@@ -2,6 +2,8 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Specs;
+using Skep.Specs.Convergence;
 using Skep.V1;
 using Spectre.Console;
 using Swarmctl.Connection;
@@ -27,16 +29,16 @@ internal static class ServiceProgress
     // The explanation is optional, so the command does not wait long for it.
     private static readonly TimeSpan ExplanationTimeout = TimeSpan.FromSeconds(5);
 
-    /// <param name="asked">The services as the manager returned them after the change.</param>
-    /// <param name="timeout">How long to wait; null to return at once.</param>
+    /// <param name="requested">The services as the manager returned them after the change.</param>
+    /// <param name="timeout">How long to wait; null to return immediately.</param>
     /// <param name="ct">Cancels the waiting.</param>
-    public static async Task FollowAsync(Session s, IEnumerable<Service> asked, TimeSpan? timeout, CancellationToken ct)
+    public static async Task FollowAsync(Session s, IEnumerable<Service> requested, TimeSpan? timeout, CancellationToken ct)
     {
         if (timeout is not { } time)
         {
             return;
         }
-        List<Followed> all = [.. asked.Select(service => new Followed(service))];
+        List<Followed> all = [.. requested.Select(service => new Followed(service))];
         await s.Output.FlushAsync(ct);
         using var limit = new CancellationTokenSource(time, s.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
@@ -75,18 +77,18 @@ internal static class ServiceProgress
     private static async Task PollAsync(Session s, List<Followed> all, Action show, CancellationToken ct)
     {
         using var timer = new PeriodicTimer(Interval, s.Time);
-        DateTimeOffset answered = s.Now;
+        DateTimeOffset responded = s.Now;
         do
         {
             try
             {
                 foreach (Followed one in all.Where(x => x.IsOpen))
                 {
-                    ServiceSnapshot snapshot = await LookAsync(s, one, ct);
-                    one.Verdict = ServiceVerdict.Of(one.Asked, snapshot, answered = s.Now, one.Verdict);
+                    ServiceSnapshot snapshot = await ReadAsync(s, one, ct);
+                    one.Verdict = ServiceVerdict.Of(one.Requested, snapshot, responded = s.Now, one.Verdict);
                 }
             }
-            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable && s.Now - answered < Timeout)
+            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable && s.Now - responded < Timeout)
             {
                 continue;
             }
@@ -96,9 +98,9 @@ internal static class ServiceProgress
         while (all.Exists(x => x.IsOpen) && await timer.WaitForNextTickAsync(ct));
     }
 
-    private static async Task<ServiceSnapshot> LookAsync(Session s, Followed one, CancellationToken ct)
+    private static async Task<ServiceSnapshot> ReadAsync(Session s, Followed one, CancellationToken ct)
     {
-        string id = one.Asked.Id;
+        string id = one.Requested.Id;
         Service service = (await s.Control.GetServiceAsync(new() { ServiceId = id }, cancellationToken: ct)).Service;
         RepeatedField<SwarmTask> tasks = (await s.Control
             .ListTasksAsync(new() { Filters = new() { ServiceIds = { id } } }, cancellationToken: ct)).Tasks;
@@ -106,8 +108,7 @@ internal static class ServiceProgress
         // Only the manager knows which tasks it will replace; for example, a task that meets the new constraints stays.
         RepeatedField<SwarmTask> upToDate = (await s.Control.ListTasksAsync(
             new() { Filters = new() { ServiceIds = { id }, UpToDate = true } }, cancellationToken: ct)).Tasks;
-        bool global = service.Spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob;
-        if (global || s.Now - one.Nodes.ReadAt >= NodesInterval)
+        if (service.Spec.IsGlobal() || s.Now - one.Nodes.ReadAt >= NodesInterval)
         {
             one.Nodes = ((await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes, s.Now);
         }
@@ -122,19 +123,19 @@ internal static class ServiceProgress
                 s.Output.WriteLine($"{one.Name} has converged: {good.Reason}");
                 break;
             case { Outcome: Outcome.Failed } bad:
-                s.Fail($"{one.Name}: {await ExplainAsync(s, one.Asked.Id, bad.Reason, bad.Detail, ct)}");
+                s.Fail($"{one.Name}: {await ExplainAsync(s, one.Requested.Id, bad.Reason, bad.Detail, ct)}");
                 break;
             case var open:
                 string after = $"not converged after {GoDuration.Format(timeout)}";
                 s.Fail(open is null
-                    ? $"{one.Name}: {after}: the manager did not answer"
+                    ? $"{one.Name}: {after}: the manager did not respond"
                     : $"{one.Name}: "
-                    + $"{await ExplainAsync(s, one.Asked.Id, $"{after}, {open.Reason}", open.Detail, ct)}");
+                    + $"{await ExplainAsync(s, one.Requested.Id, $"{after}, {open.Reason}", open.Detail, ct)}");
                 break;
         }
     }
 
-    // Skep's managers know the reason and the remedy; for other managers, the errors of the tasks must do.
+    // Skep's managers report the reason and the fix; with other managers, the tasks' errors are shown.
     private static async Task<string> ExplainAsync(Session s, string id, string what, string detail, CancellationToken ct)
     {
         using var limit = new CancellationTokenSource(ExplanationTimeout, s.Time);
@@ -164,7 +165,7 @@ internal static class ServiceProgress
         string prefix = named ? one.Name + " " : "";
         foreach (SlotProgress slot in one.Verdict!.View.Slots)
         {
-            Write(slot.Name, $"{prefix}{slot.Name}: {slot.Text}");
+            Write(slot.Name, $"{prefix}{slot.Name}: {OneLine.Of(slot.Text)}");
         }
         Write("", (named ? one.Name + ": " : "") + one.Verdict.View.Headline);
 
@@ -181,26 +182,27 @@ internal static class ServiceProgress
     private static Grid Render(List<Followed> all)
     {
         Grid grid = new Grid().AddColumn().AddColumn();
-        int room = Math.Max(5, (AnsiConsole.Profile.Height - 4) / all.Count);
+        int rows = Math.Max(5, (AnsiConsole.Profile.Height - 4) / all.Count);
         foreach (Followed one in all)
         {
             bool watched = one.IsOpen && one.Verdict!.View.IsConverged;
             grid.AddRow(new Text(one.Name), new Text(one.Verdict!.View.Headline + (watched ? "; watched for its monitor time" : "")));
 
             // As many slots as fit on the screen.
-            foreach (SlotProgress slot in one.Verdict.View.Slots.Take(room))
+            foreach (SlotProgress slot in one.Verdict.View.Slots.Take(rows))
             {
-                grid.AddRow(new Text(slot.Name), new Text(slot.Text, slot.State == SlotState.Done ? new Style(Color.Green) : Style.Plain));
+                Style style = slot.State == SlotState.Done ? new(Color.Green) : Style.Plain;
+                grid.AddRow(new Text(slot.Name), new Text(OneLine.Of(slot.Text), style));
             }
         }
         return grid;
     }
 
-    private sealed class Followed(Service asked)
+    private sealed class Followed(Service requested)
     {
-        public Service Asked => asked;
+        public Service Requested => requested;
 
-        public string Name => asked.Spec.Annotations?.Name ?? asked.Id;
+        public string Name => requested.Spec.Annotations?.Name ?? requested.Id;
 
         public ServiceVerdict? Verdict { get; set; }
 

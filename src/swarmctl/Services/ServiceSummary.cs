@@ -1,6 +1,7 @@
 using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs.Labels;
 using Swarmctl.Output;
 using Swarmctl.Tasks;
 
@@ -16,7 +17,7 @@ internal static class ServiceSummary
 
         // Managers set this label on every new service of processes; the summary lists the user's labels.
         Annotations? annotations = service.Spec?.Annotations?.Clone();
-        annotations?.Labels.Remove(WorkdirLabel.Name);
+        annotations?.Labels.Remove(SkepLabels.Workdir.Name);
         NamedObjectText.LabelLines(text, annotations);
         text.LineIf("Replicas", count);
         if (service.UpdateStatus is { } update)

@@ -4,7 +4,6 @@ using Skep.Specs;
 using Skep.Specs.Flags;
 using Swarmctl.Connection;
 using Swarmctl.Registries;
-using Swarmctl.Volumes;
 using F = Skep.Specs.Flags.ServiceFlags;
 
 namespace Swarmctl.Services;
@@ -30,7 +29,6 @@ internal static class SpecMerge
             // One registry's login must not be sent to another.
             task.Container!.PullOptions = null;
         }
-        await WarnAsync(s, before, spec, ct);
     }
 
     private static async Task ResolveAsync(Session s, GivenFlags flags, ServiceSpec spec, CancellationToken ct)
@@ -89,21 +87,6 @@ internal static class SpecMerge
             s.Around.Warn(
                 $"{logins.Path} has no credentials for {image.Domain}, so the nodes cannot authenticate: run docker "
                 + $"login {image.Domain} first");
-        }
-    }
-
-    // For an update, only warnings that the change causes are printed.
-    private static async Task WarnAsync(Session s, ServiceSpec before, ServiceSpec after, CancellationToken ct)
-    {
-        // An update that replaces tasks meets the problem immediately, and CapacityWarning reports it.
-        bool isNewOrKeepsTasks = before.ModeCase == ServiceSpec.ModeOneofCase.None || Equals(before.Task, after.Task);
-        IReadOnlyList<Node> nodes = ServiceAdvice.DependsOnNodes(after) && !after.Equals(before) && isNewOrKeepsTasks
-            ? (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes
-            : [];
-        foreach (string advice in ServiceAdvice.Of(after, nodes).Except(ServiceAdvice.Of(before, nodes))
-            .Concat(VolumeAdvice.Of(before, after)))
-        {
-            s.Around.Warn(advice);
         }
     }
 }

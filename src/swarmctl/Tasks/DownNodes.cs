@@ -12,7 +12,9 @@ internal sealed class DownNodes(IEnumerable<Node> nodes)
     public static async Task<DownNodes> ReadAsync(Session s, CancellationToken ct) =>
         new(await s.Names.AllNodesAsync(ct));
 
-    public bool IsLost(SwarmTask task) => LostTasks.IsLost(task, _down.GetValueOrDefault(task.NodeId));
+    public Node? NodeOf(SwarmTask task) => _down.GetValueOrDefault(task.NodeId);
 
-    public bool IsRunning(SwarmTask task) => LostTasks.IsRunning(task, _down.GetValueOrDefault(task.NodeId));
+    public bool IsLost(SwarmTask task) => LostTasks.IsLost(task, NodeOf(task));
+
+    public bool IsRunning(SwarmTask task) => LostTasks.IsRunning(task, NodeOf(task));
 }

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.Playwright;
 using Skep.Acceptance.Harness;
+using Skep.Specs.Labels;
 using Skep.V1;
 using static Microsoft.Playwright.Assertions;
 
@@ -134,7 +135,7 @@ public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixtu
         if (expected.Task.Generic is not null)
         {
             // Managers add it.
-            expected.Annotations.Labels[Skep.Api.WorkdirLabel.Name] = Skep.Api.WorkdirLabel.Private;
+            expected.Annotations.Labels[SkepLabels.Workdir.Name] = SkepLabels.Private;
         }
         Assert.True(expected.Equals(made), $"the file is {file}, and swarmctl made {made}");
     }

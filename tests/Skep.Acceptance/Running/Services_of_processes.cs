@@ -153,7 +153,7 @@ public sealed class Services_of_processes(ThreeNodes nodes) : IClassFixture<Thre
         said = await c.CtlAsync("service", "scale", "roomy=5");
         Assert.Equal((0, "roomy scaled to 5\n"), (said.Exit, said.Output));
         Assert.Equal(
-            "Warning: 2 of 5 tasks have no room: each requires host port 18080/tcp, which is in use on every suitable node. "
+            "Warning: 2 of 5 tasks do not fit: each requires host port 18080/tcp, which is in use on every suitable node. "
             + "More: swarmctl service why roomy\n",
             said.Errors);
         await Wait.Until(

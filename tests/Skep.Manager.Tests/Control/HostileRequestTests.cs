@@ -5,6 +5,7 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Why;
+using Skep.V1;
 
 namespace Skep.Manager.Tests.Control;
 
@@ -14,12 +15,15 @@ public sealed class HostileRequestTests : IDisposable
     private readonly ControlCluster _cluster = new();
 
     [Fact]
-    public void A_service_spec_with_flipped_bytes_is_accepted_or_refused() => Flipped(WholeSpec()).Sample(
+    public void A_service_spec_with_flipped_bytes_is_accepted_or_refused_as_its_plan_says() => Flipped(WholeSpec()).Sample(
         bytes =>
         {
             if (TryRead(ServiceSpec.Parser, bytes) is { } spec)
             {
+                PlanResponse plan = new PlansService(_cluster.Store, new(), _cluster.Time)
+                    .Plan(new() { Services = { new PlannedService { Spec = spec } } }, null!).GetAwaiter().GetResult();
                 Service? made = TakenOrRefused(() => _cluster.CreateService(spec));
+                Assert.Equal(made is not null, plan.Services[0].Errors.Count == 0);
                 if (made is not null)
                 {
                     // What was taken can be explained, shown and taken away again.

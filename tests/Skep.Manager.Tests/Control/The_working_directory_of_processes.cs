@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
-using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
 
 namespace Skep.Manager.Tests.Control;
 
@@ -14,9 +14,9 @@ public sealed class The_working_directory_of_processes : IDisposable
     public async Task Is_private_for_a_new_service_also_after_an_update_that_replaces_the_labels()
     {
         Service service = await _cluster.CreateService(Spec());
-        Assert.Equal(WorkdirLabel.Private, service.Spec.Annotations.Labels[WorkdirLabel.Name]);
+        Assert.Equal(SkepLabels.Private, service.Spec.Annotations.Labels[SkepLabels.Workdir.Name]);
 
-        Assert.Equal(WorkdirLabel.Private, (await UpdateAsync(service.Id)).Labels[WorkdirLabel.Name]);
+        Assert.Equal(SkepLabels.Private, (await UpdateAsync(service.Id)).Labels[SkepLabels.Workdir.Name]);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Manager.History;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Manager.Tests.Support;
+using Skep.Specs;
 using Skep.V1;
 using Kind = Skep.V1.HistoryRow.Types.Kind;
 using State = Docker.Swarmkit.V1.NodeStatus.Types.State;

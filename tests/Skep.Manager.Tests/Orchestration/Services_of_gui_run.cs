@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Connections;
 using Skep.Specs;
+using Skep.Specs.Labels;
 
 namespace Skep.Manager.Tests.Orchestration;
 
@@ -62,7 +63,7 @@ public sealed class Services_of_gui_run
 
     private static void OfRun(ServiceSpec spec)
     {
-        spec.Annotations.Labels[DisplayLabel.OfRun] = "ann@desk";
+        spec.Annotations.Labels[SkepLabels.GuiRun.Name] = "ann@desk";
         spec.Task.Restart.Condition = RestartPolicy.Types.RestartCondition.None;
         spec.Replicated.Replicas = 1;
     }

@@ -1,8 +1,8 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
-using Skep.Manager.Control.Rules;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Manager.Volumes;
+using Skep.Specs.Validation;
 using Skep.V1;
 
 namespace Skep.Manager.Tests.Volumes;
@@ -169,7 +169,7 @@ public sealed class Releasing_and_removing_volumes : VolumeCluster
         spec.Annotations.Labels["skep.volumes"] = "pernode";
         Assert.StartsWith(
             "label skep.volumes is \"pernode\": expected per-node",
-            Assert.Throws<RpcException>(() => ServiceRules.Check(spec)).Status.Detail,
+            Assert.Throws<RpcException>(() => ServiceRules.Check(spec).ThrowFirst()).Status.Detail,
             StringComparison.Ordinal);
     }
 }

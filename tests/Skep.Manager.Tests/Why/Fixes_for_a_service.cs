@@ -1,11 +1,11 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
-using Skep.Manager.Control.Rules;
 using Skep.Manager.Control.Services;
 using Skep.Manager.Tests.Control;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Manager.Tests.Support;
+using Skep.Specs.Validation;
 using Skep.V1;
 using Availability = Docker.Swarmkit.V1.NodeSpec.Types.Availability;
 
@@ -133,9 +133,10 @@ public sealed class Fixes_for_a_service : WatchedCluster
         }
         else
         {
-            ServiceRules.Check(fix.UpdateService.Spec);
+            Assert.Empty(ServiceRules.Check(fix.UpdateService.Spec).All);
             Assert.Equal(Cluster.Service().Meta.Version, fix.UpdateService.ServiceVersion);
-            Service updated = ServiceUpdate.Apply(Cluster.Service(), fix.UpdateService, Cluster.Now.ToTimestamp());
+            Service updated = ServiceUpdate.Apply(
+                Cluster.Service(), fix.UpdateService, fix.UpdateService.ServiceVersion, Cluster.Now.ToTimestamp());
             Cluster.Write(tx => tx.Update(updated));
         }
         Cluster.RunUntil(() => Explainer.ClusterStatus(new(), null!).Result.ServicesConverged == 1, "the service converges");

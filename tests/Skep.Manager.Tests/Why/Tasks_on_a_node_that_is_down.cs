@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Manager.Control.Services;
 using Skep.Manager.Tests.Support;
 using Skep.V1;
 using Kind = Skep.V1.Reason.Types.Kind;
@@ -20,7 +19,7 @@ public sealed class Tasks_on_a_node_that_is_down : WatchedCluster
         Become(NodeHealth.Down);
 
         Assert.Equal("Waiting 0/1, 1 lost", Standing());
-        Assert.Equal(0UL, Cluster.Store.Read(view => ServiceCount.Of(view, "web")).RunningTasks);
+        Assert.Equal(new() { ServiceId = "web", DesiredTasks = 1, LostTasks = 1 }, (await Rows.Counts(new(), null!)).Services.Single());
         ClusterStatusResponse status = await Explainer.ClusterStatus(new(), null!);
         Assert.Equal((0UL, 1UL), (status.TasksRunning, status.TasksLost));
         TaskRow lost = Assert.Single((await Rows.Tasks(new() { ServiceId = "web", Search = "lost" }, null!)).Rows);

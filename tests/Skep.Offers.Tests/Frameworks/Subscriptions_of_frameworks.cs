@@ -4,6 +4,7 @@ using Skep.Mesos.Scheduler;
 using Skep.Offers.Core;
 using Skep.Offers.Tests.Support;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using static Skep.Offers.Tests.Support.TestFramework;
 using Kind = Skep.Mesos.Scheduler.Call.Types.Type;
 
@@ -182,7 +183,7 @@ public sealed class Subscriptions_of_frameworks
         Assert.Equal(200, f.Call(Update(i => i.Role = "b")));
 
         f.Launch("t");
-        Assert.Equal("b", RolePaths.Of(_c.TaskOf("t").ServiceAnnotations));
+        Assert.Equal("b", SkepLabels.Of(_c.TaskOf("t")).Share);
     }
 
     [Fact]

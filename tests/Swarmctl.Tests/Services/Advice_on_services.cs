@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
-using Swarmctl.Services;
+using Skep.Specs.Validation;
 using Swarmctl.Tests.Support;
 
 namespace Swarmctl.Tests.Services;
@@ -38,8 +38,8 @@ public sealed class Advice_on_services
     [InlineData("\"task\": { \"container\": { \"command\": [ \"sleep 100\" ] } }", 1, "write --command sleep,100")]
     public void Is_given_where_it_is_needed(string spec, int nodes, string advice)
     {
-        string[] given = [.. ServiceAdvice.Of(
-            JsonParser.Default.Parse<ServiceSpec>($"{{ {spec} }}"), [.. Enumerable.Range(0, nodes).Select(_ => new Node())])];
+        string[] given = [.. ServiceWarnings
+            .Of(null, JsonParser.Default.Parse<ServiceSpec>($"{{ {spec} }}"), Enumerable.Repeat(new Node(), nodes)).Select(w => w.Message)];
         Assert.Equal(advice.Length == 0 ? 0 : 1, given.Length);
         Assert.All(given, g => Assert.Contains(advice, g, StringComparison.Ordinal));
     }

@@ -31,7 +31,7 @@ public sealed class Warnings_of_missing_room : IAsyncLifetime
         CommandResult result = await RunAsync(command);
 
         Assert.Equal((0, output + "\n"), (result.ExitCode, result.Output));
-        Assert.Equal($"Warning: 3 of 8 tasks have no room: {Summary}. More: swarmctl service why {name}\n", result.Errors);
+        Assert.Equal($"Warning: 3 of 8 tasks do not fit: {Summary}. More: swarmctl service why {name}\n", result.Errors);
         Assert.Single(_manager.Control.Changes);
         Assert.Equal(name == "web" ? "" : RedisCluster.ServiceId, Assert.Single(_manager.Why.Tried).ServiceId);
     }
@@ -43,7 +43,7 @@ public sealed class Warnings_of_missing_room : IAsyncLifetime
         _manager.Why.Fit.HeldTasks = 6;
 
         Assert.Equal(
-            $"Warning: 1 of 8 tasks has no room: {Summary}. The update waits for it, and 6 running tasks keep their old settings. "
+            $"Warning: 1 of 8 tasks does not fit: {Summary}. The update waits for it, and 6 running tasks keep their old settings. "
             + "More: swarmctl service why redis\n",
             (await RunAsync("service update redis --image redis:4")).Errors);
     }

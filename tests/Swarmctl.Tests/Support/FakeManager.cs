@@ -24,6 +24,10 @@ public sealed class FakeManager : IAsyncDisposable
 
     public FakeWhy Why { get; } = new();
 
+    public FakePlans Plans { get; } = new();
+
+    public FakeLists Lists { get; } = new();
+
     public FakeCa Ca { get; } = new();
 
     public FakeManagers Managers { get; } = new();
@@ -67,7 +71,7 @@ public sealed class FakeManager : IAsyncDisposable
         builder.Services.AddGrpc();
         builder.Services.AddSingleton(Control)
             .AddSingleton(Logs).AddSingleton(Why).AddSingleton(Ca).AddSingleton(Managers).AddSingleton(Unlocking).AddSingleton(Packages);
-        builder.Services.AddSingleton(Usage).AddSingleton(Streams);
+        builder.Services.AddSingleton(Usage).AddSingleton(Streams).AddSingleton(Plans).AddSingleton(Lists);
         _server = builder.Build();
         _server.Use((call, next) =>
         {
@@ -80,6 +84,8 @@ public sealed class FakeManager : IAsyncDisposable
         _server.MapGrpcService<FakeControl>();
         _server.MapGrpcService<FakeLogs>();
         _server.MapGrpcService<FakeWhy>();
+        _server.MapGrpcService<FakePlans>();
+        _server.MapGrpcService<FakeLists>();
         _server.MapGrpcService<FakeCa>();
         _server.MapGrpcService<FakeManagers>();
         _server.MapGrpcService<FakeUnlocking>();

@@ -121,3 +121,21 @@ public sealed class FakePackages : Packages.PackagesBase
     public override Task<PackageDescription> Describe(DescribePackageRequest request, ServerCallContext context) =>
         Task.FromResult(Own ?? throw new RpcException(new Status(StatusCode.Unimplemented, "unknown service skep.v1.Packages")));
 }
+
+/// <summary>Returns a given plan; without one, it is a manager that lacks the call.</summary>
+public sealed class FakePlans : Plans.PlansBase
+{
+    public SpecPlan? Result { get; set; }
+
+    public override Task<PlanResponse> Plan(PlanRequest request, ServerCallContext context) =>
+        Result is null ? base.Plan(request, context) : Task.FromResult(new PlanResponse { Services = { Result } });
+}
+
+/// <summary>Returns given counts; without them, it is a manager that lacks the call.</summary>
+public sealed class FakeLists : Lists.ListsBase
+{
+    public TaskCounts? Result { get; set; }
+
+    public override Task<TaskCountsResponse> Counts(TaskCountsRequest request, ServerCallContext context) =>
+        Result is null ? base.Counts(request, context) : Task.FromResult(new TaskCountsResponse { Services = { Result } });
+}

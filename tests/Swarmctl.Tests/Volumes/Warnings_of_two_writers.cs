@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs.Validation;
 using Swarmctl.Tests.Support;
-using Swarmctl.Volumes;
 
 namespace Swarmctl.Tests.Volumes;
 
@@ -48,10 +48,10 @@ public sealed class Warnings_of_two_writers
         };
         ServiceSpec after = before.Clone();
         after.Update.Parallelism = 2;
-        Assert.Empty(VolumeAdvice.Of(before, after));
+        Assert.Empty(ServiceWarnings.Of(before, after, []));
 
         after.Task.Container.Env.Add("LEVEL=debug");
-        Assert.Contains(StartFirst, Assert.Single(VolumeAdvice.Of(before, after)), StringComparison.Ordinal);
+        Assert.Contains(StartFirst, Assert.Single(ServiceWarnings.Of(before, after, [])).Message, StringComparison.Ordinal);
     }
 
     [Fact]

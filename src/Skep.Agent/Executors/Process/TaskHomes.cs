@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Linux;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Supervisor.Protocol;
 using Skep.V1;
 
@@ -39,7 +40,7 @@ internal sealed partial class TaskHomes(string stateDirectory, ILogger logger)
         bool Sets(string variable) => spec.Env.Any(e => e.StartsWith(variable, StringComparison.Ordinal));
         bool ofFramework = FrameworkTasks.FrameworkOf(task) is not null;
         bool isWorkdir = spec.Dir.Length == 0
-            && (ofFramework || task.ServiceAnnotations?.Labels.GetValueOrDefault(WorkdirLabel.Name) == WorkdirLabel.Private);
+            && (ofFramework || SkepLabels.Of(task).HasPrivateWorkdir);
         bool isHome = !Sets(Home) && !OwnsHome(request);
         bool mounts = Environment.IsPrivilegedProcess;
         if (!(isWorkdir || isHome) || !StartRequest.IsTaskId(task.Id)

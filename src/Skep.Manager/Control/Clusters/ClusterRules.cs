@@ -2,11 +2,11 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Identity.Certificates;
 using Skep.Manager.Certificates;
-using Skep.Manager.Control.Rules;
+using Skep.Specs.Validation;
 
 namespace Skep.Manager.Control;
 
-/// <summary>Validates cluster specs (facts: moby/swarmkit manager/controlapi/cluster.go).</summary>
+/// <summary>Validates cluster specs (source: moby/swarmkit manager/controlapi/cluster.go).</summary>
 internal static class ClusterRules
 {
     // With a shorter period, the nodes would call the managers all the time.
@@ -20,7 +20,7 @@ internal static class ClusterRules
             throw Refusal.Invalid();
         }
         long minExpiry = CertificateProfile.MinExpiry.Ticks * TimeSpan.NanosecondsPerTick;
-        if (DurationRules.Nanoseconds(spec.CaConfig?.NodeCertExpiry, "ClusterSpec: node certificate expiry") < minExpiry)
+        if (Nanoseconds(spec.CaConfig?.NodeCertExpiry, "ClusterSpec: node certificate expiry") < minExpiry)
         {
             throw Refusal.Invalid($"minimum certificate expiry time is: {GoDuration.Format(CertificateProfile.MinExpiry)}");
         }
@@ -33,7 +33,7 @@ internal static class ClusterRules
             }
         }
 #pragma warning restore CS0612
-        switch (DurationRules.Nanoseconds(spec.Dispatcher?.HeartbeatPeriod, "ClusterSpec: heartbeat period"))
+        switch (Nanoseconds(spec.Dispatcher?.HeartbeatPeriod, "ClusterSpec: heartbeat period"))
         {
             case < 0:
                 throw Refusal.Invalid("heartbeat time period cannot be a negative duration");
@@ -52,7 +52,15 @@ internal static class ClusterRules
         }
     }
 
-    /// <summary>Refuses a spec that asks for another root CA.</summary>
+    private static long? Nanoseconds(Google.Protobuf.WellKnownTypes.Duration? duration, string subject)
+    {
+        var errors = new SpecErrors();
+        long? nanoseconds = errors.Nanoseconds(duration, "", subject);
+        errors.ThrowFirst();
+        return nanoseconds;
+    }
+
+    /// <summary>Rejects a spec that requests another root CA.</summary>
     public static void CheckRoot(Cluster cluster, ClusterSpec wanted)
     {
         CAConfig config = wanted.CaConfig ?? new();

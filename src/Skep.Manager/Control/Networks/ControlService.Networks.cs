@@ -2,8 +2,8 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Allocation;
-using Skep.Manager.Control.Services;
 using Skep.Specs;
+using Skep.Specs.Validation;
 using Skep.Store;
 
 namespace Skep.Manager.Control;
@@ -40,22 +40,7 @@ public sealed partial class ControlService
 
     public override async Task<CreateNetworkResponse> CreateNetwork(CreateNetworkRequest request, ServerCallContext context)
     {
-        NetworkRules.Check(request.Spec);
-        var network = new Network { Id = Ids.New(), Spec = request.Spec.Clone() };
-        await WriteAsync(
-            tx =>
-            {
-                if (request.Spec.Ingress && tx.List<Network>().FirstOrDefault(IngressNetwork.Is) is { } present)
-                {
-                    throw Refusal.Exists($"ingress network ({present.Id}) is already present");
-                }
-                if (tx.ByName<Network>(request.Spec.Annotations.Name) is not null)
-                {
-                    throw Refusal.Exists($"name conflicts with an existing object: network {request.Spec.Annotations.Name} already exists");
-                }
-                tx.Create(network);
-            },
-            context);
+        Network network = await AdmitAsync(NetworkRules.Check(request.Spec), a => a.CreateNetwork(request.Spec, Ids.New()), context);
         LogChange("network", network.Spec.Annotations.Name, network.Id, "created");
         return new CreateNetworkResponse { Network = network };
     }
@@ -95,7 +80,7 @@ public sealed partial class ControlService
             }
             return;
         }
-        if (view.List<Service>().FirstOrDefault(s => ServiceReferences.NetworksOf(s.Spec).Any(n => n.Target == network.Id)) is { } user)
+        if (view.List<Service>().FirstOrDefault(s => SpecReferences.NetworksOf(s.Spec).Any(n => n.Target == network.Id)) is { } user)
         {
             throw Refusal.Precondition($"network {network.Id} is in use by service {user.Id}");
         }

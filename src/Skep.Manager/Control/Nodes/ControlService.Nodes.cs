@@ -3,6 +3,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Certificates;
 using Skep.Manager.Orchestration;
+using Skep.Specs.Validation;
 using Skep.Store;
 using Timestamp = Google.Protobuf.WellKnownTypes.Timestamp;
 
@@ -82,7 +83,7 @@ public sealed partial class ControlService
                     ?? throw new RpcException(new Status(StatusCode.Internal, "could not fetch cluster object"));
                 NodeBlacklist.Add(cluster, node, _time.GetUtcNow());
                 tx.Update(cluster);
-                orphans = [.. tx.TasksByNode(node.Id).Where(IsUnderWay).Select(t => t.Id)];
+                orphans = [.. tx.TasksByNode(node.Id).Where(IsLive).Select(t => t.Id)];
                 foreach (string id in orphans.Take(OrphansInOneTransaction))
                 {
                     Orphan(tx, id);
@@ -100,9 +101,11 @@ public sealed partial class ControlService
 
     private static void CheckNodeSpec(NodeSpec spec)
     {
-        Rules.EnumRules.CheckKnown(spec.Availability, "NodeSpec: availability");
-        Rules.EnumRules.CheckKnown(spec.DesiredRole, "NodeSpec: desired role");
-        Rules.EnumRules.CheckKnown(spec.Membership, "NodeSpec: membership");
+        var errors = new SpecErrors();
+        errors.CheckKnown(spec.Availability, "availability", "NodeSpec: availability");
+        errors.CheckKnown(spec.DesiredRole, "desired_role", "NodeSpec: desired role");
+        errors.CheckKnown(spec.Membership, "membership", "NodeSpec: membership");
+        errors.ThrowFirst();
     }
 
     private void CheckRoleChange(WriteTransaction view, Node node, NodeSpec wanted)
@@ -146,12 +149,12 @@ public sealed partial class ControlService
         }
     }
 
-    private static bool IsUnderWay(SwarmTask task) => (task.Status?.State ?? TaskState.New) < TaskState.Complete;
+    private static bool IsLive(SwarmTask task) => (task.Status?.State ?? TaskState.New) < TaskState.Complete;
 
     // No agent will report the task's end. It would count as running, and keep its network and its name, for ever.
     private void Orphan(WriteTransaction tx, string taskId)
     {
-        if (tx.Get<SwarmTask>(taskId) is { } stored && IsUnderWay(stored))
+        if (tx.Get<SwarmTask>(taskId) is { } stored && IsLive(stored))
         {
             SwarmTask task = stored.Clone();
             task.Status = new()

@@ -57,15 +57,14 @@ public sealed partial class ControlService
 
     public override Task<ListResourcesResponse> ListResources(ListResourcesRequest request, ServerCallContext context)
     {
-        ListResourcesRequest.Types.Filters? f = request.Filters;
+        ListResourcesRequest.Types.Filters f = request.Filters ?? new();
         return Task.FromResult(new ListResourcesResponse
         {
             Resources =
             {
                 List<Resource>(r =>
-                    Matching.AnyName(r.Id, r.Annotations?.Name ?? "", f?.Names, f?.NamePrefixes, f?.IdPrefixes)
-                    && Matching.HasLabels(r.Annotations?.Labels, f?.Labels)
-                    && (string.IsNullOrEmpty(f?.Kind) || r.Kind == f.Kind)),
+                    Matching.AnyName(r.Id, r.Annotations, f.Names, f.NamePrefixes, f.IdPrefixes, f.Labels)
+                    && (f.Kind.Length == 0 || r.Kind == f.Kind)),
             },
         });
     }

@@ -3,135 +3,131 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Grpc.Core;
 using Skep.Api;
-using Skep.Manager.Control.Rules;
-using Skep.Manager.Control.Services;
+using Skep.Specs;
+using Skep.Specs.Validation;
+using Version = Docker.Swarmkit.V1.Version;
 
 namespace Skep.Manager.Control;
 
+// Secrets and configs. They differ only in that a response never contains the data of a secret.
 public sealed partial class ControlService
 {
-    // The data of a secret must be smaller than this (moby/swarmkit api/validation).
-    private const int SecretLimitBytes = 500 * 1024;
+    public override Task<GetSecretResponse> GetSecret(GetSecretRequest request, ServerCallContext context) =>
+        Task.FromResult(new GetSecretResponse { Secret = ClientView.Of(GetFile<Secret>(request.SecretId)) });
 
-    public override Task<GetSecretResponse> GetSecret(GetSecretRequest request, ServerCallContext context)
-    {
-        if (request.SecretId.Length == 0)
-        {
-            throw Refusal.Invalid("secret ID must be provided");
-        }
-        Secret secret = _store.Read(view => view.Get<Secret>(request.SecretId))
-            ?? throw Refusal.NotFound($"secret {request.SecretId} not found");
-        return Task.FromResult(new GetSecretResponse { Secret = ClientView.Of(secret) });
-    }
+    public override Task<GetConfigResponse> GetConfig(GetConfigRequest request, ServerCallContext context) =>
+        Task.FromResult(new GetConfigResponse { Config = GetFile<Config>(request.ConfigId) });
 
     public override Task<ListSecretsResponse> ListSecrets(ListSecretsRequest request, ServerCallContext context)
     {
-        ListSecretsRequest.Types.Filters? f = request.Filters;
-        return Task.FromResult(new ListSecretsResponse
-        {
-            Secrets =
-            {
-                List<Secret>(s =>
-                    !s.Internal
-                    && Matching.AnyName(s.Id, s.Spec?.Annotations?.Name ?? "", f?.Names, f?.NamePrefixes, f?.IdPrefixes)
-                    && Matching.HasLabels(s.Spec?.Annotations?.Labels, f?.Labels))
-                    .Select(ClientView.Of),
-            },
-        });
+        ListSecretsRequest.Types.Filters f = request.Filters ?? new();
+        List<Secret> found = List<Secret>(
+            s => !s.Internal && Matching.AnyName(s.Id, s.Spec?.Annotations, f.Names, f.NamePrefixes, f.IdPrefixes, f.Labels));
+        return Task.FromResult(new ListSecretsResponse { Secrets = { found.Select(ClientView.Of) } });
+    }
+
+    public override Task<ListConfigsResponse> ListConfigs(ListConfigsRequest request, ServerCallContext context)
+    {
+        ListConfigsRequest.Types.Filters f = request.Filters ?? new();
+        List<Config> found = List<Config>(
+            c => Matching.AnyName(c.Id, c.Spec?.Annotations, f.Names, f.NamePrefixes, f.IdPrefixes, f.Labels));
+        return Task.FromResult(new ListConfigsResponse { Configs = { found } });
     }
 
     public override async Task<CreateSecretResponse> CreateSecret(CreateSecretRequest request, ServerCallContext context)
     {
-        CheckSecretSpec(request.Spec);
-        var secret = new Secret { Id = Ids.New(), Spec = request.Spec.Clone() };
-        await WriteAsync(
-            tx =>
-            {
-                if (tx.ByName<Secret>(request.Spec.Annotations.Name) is not null)
-                {
-                    throw Refusal.Exists($"secret {request.Spec.Annotations.Name} already exists");
-                }
-                tx.Create(secret);
-            },
-            context);
+        Secret secret = await AdmitAsync(FileRules.Check(request.Spec), a => a.CreateSecret(request.Spec, Ids.New()), context);
         LogChange("secret", secret.Spec.Annotations.Name, secret.Id, "created");
-        return new CreateSecretResponse { Secret = ClientView.Of(secret) };
+        return new() { Secret = ClientView.Of(secret) };
     }
 
-    public override async Task<UpdateSecretResponse> UpdateSecret(UpdateSecretRequest request, ServerCallContext context)
+    public override async Task<CreateConfigResponse> CreateConfig(CreateConfigRequest request, ServerCallContext context)
     {
-        if (request.SecretId.Length == 0 || request.SecretVersion is null || request.Spec is null)
-        {
-            throw Refusal.Invalid();
-        }
-        Secret? secret = null;
-        await WriteAsync(
-            tx =>
-            {
-                Secret stored = tx.Get<Secret>(request.SecretId) ?? throw Refusal.NotFound($"secret {request.SecretId} not found");
-                if (request.Spec.Annotations?.Name != stored.Spec.Annotations.Name
-                    || (!request.Spec.Data.IsEmpty
-                        && !CryptographicOperations.FixedTimeEquals(request.Spec.Data.Span, stored.Spec.Data.Span)))
-                {
-                    throw Refusal.Invalid("only updates to Labels are allowed");
-                }
-                secret = ToChange(stored, request.SecretVersion);
-                secret.Spec.Annotations.Labels.Clear();
-                secret.Spec.Annotations.Labels.Add(request.Spec.Annotations.Labels);
-                tx.Update(secret);
-            },
-            context);
-        LogChange("secret", secret!.Spec.Annotations.Name, secret.Id, "updated");
-        return new UpdateSecretResponse { Secret = ClientView.Of(secret) };
+        Config config = await AdmitAsync(FileRules.Check(request.Spec), a => a.CreateConfig(request.Spec, Ids.New()), context);
+        LogChange("config", config.Spec.Annotations.Name, config.Id, "created");
+        return new() { Config = config };
     }
+
+    public override async Task<UpdateSecretResponse> UpdateSecret(UpdateSecretRequest request, ServerCallContext context) =>
+        new() { Secret = ClientView.Of(await RelabelFileAsync<Secret>(request.SecretId, request.SecretVersion, request.Spec, context)) };
+
+    public override async Task<UpdateConfigResponse> UpdateConfig(UpdateConfigRequest request, ServerCallContext context) =>
+        new() { Config = await RelabelFileAsync<Config>(request.ConfigId, request.ConfigVersion, request.Spec, context) };
 
     public override async Task<RemoveSecretResponse> RemoveSecret(RemoveSecretRequest request, ServerCallContext context)
     {
-        if (request.SecretId.Length == 0)
-        {
-            throw Refusal.Invalid("secret ID must be provided");
-        }
-        await WriteAsync(
-            tx =>
-            {
-                Secret secret = tx.Get<Secret>(request.SecretId) ?? throw Refusal.NotFound($"could not find secret {request.SecretId}");
-                CheckUnused("secret", secret.Spec.Annotations.Name, ServiceReferences.UsingSecret(tx, secret.Id));
-                tx.Remove<Secret>(secret.Id);
-            },
-            context);
-        LogChange("secret", request.SecretId, request.SecretId, "removed");
-        return new RemoveSecretResponse();
+        await RemoveFileAsync<Secret>(request.SecretId, ResourceType.Secret, context);
+        return new();
     }
 
-    private static void CheckSecretSpec(SecretSpec? spec)
+    public override async Task<RemoveConfigResponse> RemoveConfig(RemoveConfigRequest request, ServerCallContext context)
     {
-        if (spec is null)
+        await RemoveFileAsync<Config>(request.ConfigId, ResourceType.Config, context);
+        return new();
+    }
+
+    private static string KindOf<T>() => typeof(T) == typeof(Secret) ? "secret" : "config";
+
+    private static string FileId<T>(string id) => id.Length > 0 ? id : throw Refusal.Invalid($"{KindOf<T>()} ID must be provided");
+
+    private static (Annotations? Annotations, ByteString Data) ContentOf(object file) => file switch
+    {
+        Secret secret => ContentOf(secret.Spec),
+        Config config => ContentOf(config.Spec),
+        SecretSpec spec => (spec.Annotations, spec.Data),
+        _ => (((ConfigSpec)file).Annotations, ((ConfigSpec)file).Data),
+    };
+
+    private T GetFile<T>(string id)
+        where T : class, IStoreObject =>
+        _store.Read(view => view.Get<T>(FileId<T>(id))) ?? throw Refusal.NotFound($"{KindOf<T>()} {id} not found");
+
+    private async Task<T> RelabelFileAsync<T>(string id, Version? version, IMessage? spec, ServerCallContext context)
+        where T : class, IStoreObject
+    {
+        if (id.Length == 0 || version is null || spec is null)
         {
             throw Refusal.Invalid();
         }
-        Names.CheckFileName(spec.Annotations);
-        if (spec.Driver is { } driver)
-        {
-            if (driver.Name.Length == 0)
+        (Annotations? wanted, ByteString wantedData) = ContentOf(spec);
+        T? file = null;
+        await WriteAsync(
+            tx =>
             {
-                throw Refusal.Invalid("secret driver must have a name");
-            }
-            throw Refusal.Unimplemented(
-                $"secret driver {driver.Name} cannot be used: managers have no secret plugins; give the secret's data");
-        }
-        if (spec.Data.IsEmpty || spec.Data.Length >= SecretLimitBytes)
-        {
-            throw Refusal.Invalid($"secret data must be larger than 0 and less than {SecretLimitBytes} bytes");
-        }
+                file = ToChange(tx.Get<T>(id) ?? throw Refusal.NotFound($"{KindOf<T>()} {id} not found"), version);
+                (Annotations? stored, ByteString data) = ContentOf(file);
+                if (wanted is null || wanted.Name != stored?.Name
+                    || (!wantedData.IsEmpty && !CryptographicOperations.FixedTimeEquals(wantedData.Span, data.Span)))
+                {
+                    throw Refusal.Invalid("only updates to Labels are allowed");
+                }
+                stored.Labels.Clear();
+                stored.Labels.Add(wanted.Labels);
+                tx.Update(file);
+            },
+            context);
+        LogChange(KindOf<T>(), wanted!.Name, id, "updated");
+        return file!;
     }
 
-    private static void CheckUnused(string kind, string name, List<string> services)
+    private async Task RemoveFileAsync<T>(string id, ResourceType type, ServerCallContext context)
+        where T : class, IStoreObject, new()
     {
-        if (services.Count > 0)
-        {
-            throw Refusal.Invalid(
-                $"{kind} '{name}' is in use by the following {(services.Count == 1 ? "service" : "services")}: "
-                + $"{string.Join(", ", services)}");
-        }
+        await WriteAsync(
+            tx =>
+            {
+                T file = tx.Get<T>(FileId<T>(id)) ?? throw Refusal.NotFound($"could not find {KindOf<T>()} {id}");
+                List<string> users = [.. tx.List<Service>().Where(s => SpecReferences.IdsOf(s.Spec?.Task, type).Contains(id))
+                    .Select(static s => s.Spec.Annotations.Name).Order(StringComparer.Ordinal)];
+                if (users.Count > 0)
+                {
+                    throw Refusal.Invalid(
+                        $"{KindOf<T>()} '{ContentOf(file).Annotations?.Name}' is in use by the following "
+                        + $"{(users.Count == 1 ? "service" : "services")}: {string.Join(", ", users)}");
+                }
+                tx.Remove<T>(id);
+            },
+            context);
+        LogChange(KindOf<T>(), id, id, "removed");
     }
 }

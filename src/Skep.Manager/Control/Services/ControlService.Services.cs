@@ -1,10 +1,10 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
-using Skep.Manager.Control.Rules;
-using Skep.Manager.Control.Services;
 using Skep.Specs;
+using Skep.Specs.Validation;
 using Skep.Store;
+using Skep.V1;
 
 namespace Skep.Manager.Control;
 
@@ -16,7 +16,8 @@ public sealed partial class ControlService
         {
             throw Refusal.Invalid();
         }
-        Service service = _store.Read(view => view.Get<Service>(request.ServiceId)) ?? throw ServiceNotFound(request.ServiceId);
+        Service service = _store.Read(view => view.Get<Service>(request.ServiceId))
+            ?? throw Refusal.NotFound($"service {request.ServiceId} not found");
         if (request.InsertDefaults)
         {
             service = service.Clone();
@@ -44,29 +45,7 @@ public sealed partial class ControlService
 
     public override async Task<CreateServiceResponse> CreateService(CreateServiceRequest request, ServerCallContext context)
     {
-        ServiceRules.Check(request.Spec);
-        var service = new Service
-        {
-            Id = Ids.New(),
-            Spec = ProcessWorkdir.OfNew(request.Spec),
-            SpecVersion = new(),
-        };
-        if (ServiceRules.IsJob(service.Spec))
-        {
-            service.JobStatus = new() { JobIteration = new(), LastExecution = Now };
-        }
-        await WriteAsync(
-            tx =>
-            {
-                if (tx.ByName<Service>(request.Spec.Annotations.Name) is not null)
-                {
-                    throw Refusal.Exists($"name conflicts with an existing object: service {request.Spec.Annotations.Name} already exists");
-                }
-                ServiceReferences.Check(tx, service.Spec);
-                PortConflicts.Check(tx, service.Spec.Endpoint, null);
-                tx.Create(service);
-            },
-            context);
+        Service service = await AdmitAsync(ServiceRules.Check(request.Spec), a => a.CreateService(request.Spec), context);
         LogChange("service", service.Spec.Annotations.Name, service.Id, "created");
         return new CreateServiceResponse { Service = service };
     }
@@ -77,24 +56,12 @@ public sealed partial class ControlService
         {
             throw Refusal.Invalid();
         }
-        EnumRules.CheckKnown(request.Rollback, "UpdateServiceRequest: rollback");
-        ServiceRules.Check(request.Spec);
-        Service? service = null;
-        await WriteAsync(
-            tx =>
-            {
-                Service stored = tx.Get<Service>(request.ServiceId) ?? throw ServiceNotFound(request.ServiceId);
-                CheckUpdate(tx, stored, request.Spec);
-                service = ServiceUpdate.Apply(stored, request, Now);
-                service.Meta.Version = request.ServiceVersion.Clone();
-                tx.Update(service);
-            },
-            context);
-        LogChange(
-            "service",
-            service!.Spec.Annotations.Name,
-            service.Id,
-            request.Rollback == UpdateServiceRequest.Types.Rollback.Previous ? "rolled back" : "updated");
+        var errors = new SpecErrors();
+        errors.CheckKnown(request.Rollback, "", "UpdateServiceRequest: rollback");
+        errors.ThrowFirst();
+        Service service = await AdmitAsync(ServiceRules.Check(request.Spec), a => a.UpdateService(request), context);
+        bool isRollback = request.Rollback == UpdateServiceRequest.Types.Rollback.Previous;
+        LogChange("service", service.Spec.Annotations.Name, service.Id, isRollback ? "rolled back" : "updated");
         return new UpdateServiceResponse { Service = service };
     }
 
@@ -112,32 +79,18 @@ public sealed partial class ControlService
     public override Task<ListServiceStatusesResponse> ListServiceStatuses(ListServiceStatusesRequest request, ServerCallContext context) =>
         Task.FromResult(_store.Read(view => new ListServiceStatusesResponse
         {
-            Statuses = { request.Services.Select(id => ServiceCount.Of(view, id)) },
+            Statuses = { request.Services.Select(id => StatusOf(view, id)) },
         }));
 
-    private static RpcException ServiceNotFound(string id) => Refusal.NotFound($"service {id} not found");
-
-    private static void CheckUpdate(WriteTransaction tx, Service stored, ServiceSpec wanted)
+    private static ListServiceStatusesResponse.Types.ServiceStatus StatusOf(IStoreView view, string id)
     {
-        ServiceSpec had = stored.Spec ?? new();
-#pragma warning disable CS0612 // what old clients wrote there must move to the task before it may change
-        if (!wanted.Networks.Equals(had.Networks) && wanted.Task.Networks.Equals(had.Task?.Networks))
+        TaskCounts counts = TaskCounting.Of(view.Get<Service>(id) ?? new(), view.TasksByService(id), t => view.Get<Node>(t.NodeId));
+        return new()
         {
-            throw Refusal.Unimplemented("networks must be migrated to TaskSpec before being changed");
-        }
-#pragma warning restore CS0612
-        ServiceReferences.Check(tx, wanted);
-        if (wanted.ModeCase != had.ModeCase)
-        {
-            throw Refusal.Unimplemented("service mode change is not allowed");
-        }
-        if (wanted.Annotations.Name != had.Annotations?.Name)
-        {
-            throw Refusal.Unimplemented("renaming services is not supported");
-        }
-        if (wanted.Endpoint is not null && !wanted.Endpoint.Equals(had.Endpoint))
-        {
-            PortConflicts.Check(tx, wanted.Endpoint, stored.Id);
-        }
+            ServiceId = id,
+            DesiredTasks = counts.DesiredTasks,
+            RunningTasks = counts.RunningTasks,
+            CompletedTasks = counts.CompletedTasks,
+        };
     }
 }

@@ -1,5 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Specs;
+using Version = Docker.Swarmkit.V1.Version;
 
 namespace Skep.Manager.Control.Services;
 
@@ -8,7 +10,8 @@ internal static class ServiceUpdate
 {
     /// <summary>Returns the service with the new spec or the previous one; its current spec moves to previous_spec.</summary>
     /// <param name="stored">The service, which is not changed.</param>
-    public static Service Apply(Service stored, UpdateServiceRequest request, Timestamp now)
+    /// <param name="specVersion">The version of the new spec; a rollback restores that of the previous spec.</param>
+    public static Service Apply(Service stored, UpdateServiceRequest request, Version specVersion, Timestamp now)
     {
         Service service = stored.Clone();
         if (service.JobStatus is { } job)
@@ -34,9 +37,8 @@ internal static class ServiceUpdate
         }
         service.PreviousSpec = service.Spec;
         service.PreviousSpecVersion = service.SpecVersion;
-        service.Spec = ProcessWorkdir.OfUpdate(request.Spec, stored.Spec);
-        // The version that the client has seen. It changes with each spec, and differs from the version that this write creates.
-        service.SpecVersion = request.ServiceVersion.Clone();
+        service.Spec = ServiceDefaults.WithLabels(request.Spec, stored.Spec);
+        service.SpecVersion = specVersion;
         service.UpdateStatus = null;
         return service;
     }

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Scheduling;
+using Skep.Specs.Labels;
 
 namespace Skep.Manager.Orchestration;
 
@@ -22,7 +23,7 @@ internal sealed class DirtyCheck(Service service)
         {
             return false;
         }
-        return !SameEndpoint(task) || !SameSpec(task, node);
+        return !SameEndpoint(task) || !SameSpec(task, node) || SkepLabels.Of(service).ReplacesTasksOf(SkepLabels.Of(task));
     }
 
     private bool SameEndpoint(SwarmTask task) => _endpoint.Equals(task.Endpoint?.Spec ?? new());

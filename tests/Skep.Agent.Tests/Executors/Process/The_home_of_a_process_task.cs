@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Agent.Executors;
 using Skep.Api;
+using Skep.Specs.Labels;
 using Skep.V1;
 using static Skep.Agent.Tests.Executors.Process.ProcessTasks;
 
@@ -9,13 +10,15 @@ namespace Skep.Agent.Tests.Executors.Process;
 [Integration]
 public sealed class The_home_of_a_process_task
 {
+    private const string Workdir = "skep.workdir";
+
     private const string Where = """echo "$HOME $PWD $MESOS_SANDBOX" """;
 
     [Theory]
-    [InlineData(WorkdirLabel.Name, "", "", "", "/run/skep-home /run/skep-home ")]
-    [InlineData(WorkdirLabel.Name, "/tmp", "", "", "/run/skep-home /tmp ")]
-    [InlineData(WorkdirLabel.Name, "", "HOME=/tmp", "", "/tmp /run/skep-home ")]
-    [InlineData(WorkdirLabel.Name, "", "", "nobody", "/run/skep-home /run/skep-home ")]
+    [InlineData(Workdir, "", "", "", "/run/skep-home /run/skep-home ")]
+    [InlineData(Workdir, "/tmp", "", "", "/run/skep-home /tmp ")]
+    [InlineData(Workdir, "", "HOME=/tmp", "", "/tmp /run/skep-home ")]
+    [InlineData(Workdir, "", "", "nobody", "/run/skep-home /run/skep-home ")]
     [InlineData("of.an.earlier.service", "", "", "", "/run/skep-home / ")]
     [InlineData("of.an.earlier.service", "", "", "root", "/root / ")]
     [InlineData(FrameworkTasks.FrameworkLabel, "", "", "", "/run/skep-home /run/skep-home /run/skep-home")]
@@ -62,10 +65,10 @@ public sealed class The_home_of_a_process_task
         Assert.Equal("/ / \n", await node.LogOf(await RunAsync(node, "t1", spec), new()));
     }
 
-    private static async Task<IController> RunAsync(ProcessTasks node, string id, ProcessSpec spec, string label = WorkdirLabel.Name)
+    private static async Task<IController> RunAsync(ProcessTasks node, string id, ProcessSpec spec, string label = Workdir)
     {
         IController controller =
-            node.Controller(Task(id, spec, t => t.ServiceAnnotations = new() { Labels = { [label] = WorkdirLabel.Private } }));
+            node.Controller(Task(id, spec, t => t.ServiceAnnotations = new() { Labels = { [label] = SkepLabels.Private } }));
         await controller.PrepareAsync(node.Ct);
         await controller.StartAsync(node.Ct);
         await controller.WaitAsync(node.Ct);

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging.Abstractions;
+using Skep.Manager.Control;
 using Skep.Manager.Moves;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
@@ -12,6 +13,9 @@ namespace Skep.Manager.Tests.Orchestration;
 internal sealed partial class LittleManager
 {
     public const string Web = "web";
+
+    /// <summary>Whether specs are stored as release 0.2.0 stores them, without a record of admission.</summary>
+    public bool AdmitsAsRelease { get; set; }
 
     /// <summary>Creates a service; three replicas that are restarted after 1 s by default.</summary>
     public void Create(Action<ServiceSpec>? change = null, string id = Web)
@@ -27,7 +31,7 @@ internal sealed partial class LittleManager
             Replicated = new() { Replicas = 3 },
         };
         change?.Invoke(spec);
-        Write(tx => tx.Create(new Service { Id = id, Spec = spec, SpecVersion = new() { Index = Store.Version } }));
+        Write(tx => tx.Create(new Service { Id = id, Spec = spec, SpecVersion = SpecVersionOf(spec, null, Store.Version) }));
     }
 
     /// <summary>Updates a service as the control API does.</summary>
@@ -37,7 +41,7 @@ internal sealed partial class LittleManager
         service.PreviousSpec = service.Spec.Clone();
         service.PreviousSpecVersion = service.SpecVersion;
         change(service.Spec);
-        service.SpecVersion = new() { Index = service.Meta.Version.Index };
+        service.SpecVersion = SpecVersionOf(service.Spec, tx.Get<Service>(id), service.Meta.Version.Index);
         service.UpdateStatus = null;
         StartJobAgain(service);
         tx.Update(service);
@@ -101,6 +105,9 @@ internal sealed partial class LittleManager
 
     /// <summary>An image, as the label of a version.</summary>
     public static Action<ServiceSpec> Image(string image) => s => s.Task.Container.Image = image;
+
+    private Docker.Swarmkit.V1.Version SpecVersionOf(ServiceSpec spec, Service? stored, ulong index) =>
+        AdmitsAsRelease ? new() { Index = index } : Store.Read(view => Admission.SpecVersionOf(view, spec, stored, index));
 
     private T Call<T>(Func<MovesService, Task<T>> call)
     {

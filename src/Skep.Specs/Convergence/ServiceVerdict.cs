@@ -1,13 +1,11 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
-using Skep.Specs;
-using Swarmctl.Output;
 using State = Docker.Swarmkit.V1.UpdateStatus.Types.UpdateState;
 
-namespace Swarmctl.Services;
+namespace Skep.Specs.Convergence;
 
 /// <summary>The result of waiting for a service.</summary>
-internal enum Outcome
+public enum Outcome
 {
     /// <summary>The service may still converge.</summary>
     Open,
@@ -24,29 +22,29 @@ internal enum Outcome
 /// Both outcomes must last for the monitor time in the service's update settings: running tasks may still fail, and if no node fits,
 /// another may join or a task may free resources.
 /// </remarks>
-internal sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string Reason, string Detail = "")
+public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string Reason, string Detail = "")
 {
     // The result that the tasks point to, and since when they have.
-    private string _standing = "";
+    private string _trend = "";
     private DateTimeOffset _since;
     private (string Message, string Ending)? _rolledBack;
 
     /// <summary>Decides for one moment.</summary>
-    /// <param name="asked">The service as the manager returned it after the change.</param>
+    /// <param name="requested">The service as the manager returned it after the change.</param>
     /// <param name="snapshot">Its current state.</param>
     /// <param name="before">The previous verdict, if there is one.</param>
-    public static ServiceVerdict Of(Service asked, ServiceSnapshot snapshot, DateTimeOffset now, ServiceVerdict? before)
+    public static ServiceVerdict Of(Service requested, ServiceSnapshot snapshot, DateTimeOffset now, ServiceVerdict? before)
     {
         var view = new ProgressView(snapshot);
         Service service = snapshot.Service;
         State? update = service.UpdateStatus?.State;
         string message = service.UpdateStatus?.Message ?? "";
         (string Message, string Ending)? rolledBack = before?._rolledBack;
-        if (IsRollback(service) && !IsRollback(asked))
+        if (IsRollback(service) && !IsRollback(requested))
         {
             rolledBack ??= (message, EndingIn(message, snapshot.Tasks));
         }
-        else if (!service.Spec.Equals(asked.Spec))
+        else if (!service.Spec.Equals(requested.Spec))
         {
             return new(view, Outcome.Failed, "another change replaced this one before the service had converged");
         }
@@ -56,10 +54,10 @@ internal sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string
             return new(view, Outcome.Failed, why, ending);
         }
 
-        string standing = view.IsConverged || view.IsStuck
-            ? string.Join(' ', view.Slots.Select(x => x.Task.Id).Prepend(view.IsStuck ? "stuck" : "as asked"))
+        string trend = view.IsConverged || view.IsStuck
+            ? string.Join(' ', view.Slots.Select(x => x.Task.Id).Prepend(view.IsStuck ? "stuck" : "as requested"))
             : "";
-        DateTimeOffset since = before is not null && before._standing == standing ? before._since : now;
+        DateTimeOffset since = before is not null && before._trend == trend ? before._since : now;
         bool updating = update is State.Updating or State.RollbackStarted;
         bool lasts = now - since >= MonitorTime(service, updating);
         ServiceVerdict verdict = view switch
@@ -75,7 +73,7 @@ internal sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string
                 view.Count,
                 string.Join(", ", view.Slots.Where(x => x.State != SlotState.Done).Take(3).Select(x => $"{x.Name} is {x.Text}"))),
         };
-        return verdict with { _standing = standing, _since = since, _rolledBack = rolledBack };
+        return verdict with { _trend = trend, _since = since, _rolledBack = rolledBack };
     }
 
     private static bool IsRollback(Service service) =>
@@ -99,7 +97,7 @@ internal sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string
         int alike = view.Slots.Count(x => x.State == blocked.State);
         string what = blocked.State switch
         {
-            SlotState.Refused => "cannot be placed",
+            SlotState.Unschedulable => "cannot be placed",
             SlotState.Lost => "are lost on nodes that are down",
             _ => "ended, and the restart policy does not allow another start",
         };
@@ -113,5 +111,5 @@ internal sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string
     private static string EndingIn(string message, IEnumerable<SwarmTask> tasks) =>
         tasks.FirstOrDefault(t => message.EndsWith(t.Id, StringComparison.Ordinal)) is { } failed ? EndingOf(failed) : "";
 
-    private static string EndingOf(SwarmTask task) => OneLine.Of(task.Status?.Err ?? "");
+    private static string EndingOf(SwarmTask task) => task.Status?.Err ?? "";
 }

@@ -1,24 +1,23 @@
 using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
-using Swarmctl.Output;
 
-namespace Swarmctl.Services;
+namespace Skep.Specs.Convergence;
 
 /// <summary>The progress of one slot of a service.</summary>
-internal enum SlotState
+public enum SlotState
 {
     /// <summary>Its task has an older spec, or it has no task yet: the manager will replace or create it.</summary>
     Waiting,
 
     /// <summary>Its task is starting.</summary>
-    Coming,
+    Starting,
 
     /// <summary>Its task runs, or is complete if it belongs to a job.</summary>
     Done,
 
     /// <summary>The manager reports why its task cannot be placed.</summary>
-    Refused,
+    Unschedulable,
 
     /// <summary>Its task ended, and the restart policy does not allow another start.</summary>
     GivenUp,
@@ -28,16 +27,16 @@ internal enum SlotState
 }
 
 /// <summary>A slot of a service with its newest task.</summary>
-internal sealed record SlotProgress(string Name, string Text, SlotState State, SwarmTask Task);
+public sealed record SlotProgress(string Name, string Text, SlotState State, SwarmTask Task);
 
 /// <summary>The state of a service at one moment, as the manager reports it.</summary>
 /// <param name="Tasks">All tasks of the service.</param>
 /// <param name="UpToDate">The ids of the tasks that match the current spec.</param>
-internal sealed record ServiceSnapshot(
+public sealed record ServiceSnapshot(
     Service Service, IReadOnlyCollection<SwarmTask> Tasks, IReadOnlySet<string> UpToDate, IReadOnlyCollection<Node> Nodes);
 
 /// <summary>The progress of a service at one moment. Pure.</summary>
-internal sealed class ProgressView
+public sealed class ProgressView
 {
     // A single failure may be an accident; after this many, the output says where to find the reason.
     private const int FailuresToMention = 2;
@@ -50,21 +49,20 @@ internal sealed class ProgressView
         _service = snapshot.Service;
         _nodes = snapshot.Nodes.ToDictionary(n => n.Id);
         ServiceSpec spec = _service.Spec;
-        IsJob = spec.ModeCase is ServiceSpec.ModeOneofCase.ReplicatedJob or ServiceSpec.ModeOneofCase.GlobalJob;
-        IsGlobal = spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob;
+        IsJob = spec.IsJob();
+        IsGlobal = spec.IsGlobal();
         List<SlotProgress> slots = [.. snapshot.Tasks
-            .Where(t => t.DesiredState < TaskState.Remove
-                && (_service.JobStatus is null || t.JobIteration?.Index == _service.JobStatus.JobIteration?.Index))
+            .Where(t => t.DesiredState < TaskState.Remove && _service.IsCurrent(t))
             .GroupBy(t => IsGlobal ? t.NodeId : t.Slot.ToString(CultureInfo.InvariantCulture))
             .Select(place => SlotOf(place.Key, [.. place.OrderBy(t => t.Meta?.CreatedAt?.ToDateTimeOffset())], snapshot))
             .OfType<SlotProgress>()
             .OrderBy(x => x.Name.Length).ThenBy(x => x.Name, StringComparer.Ordinal)];
-        ulong? asked = spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions;
+        ulong? requested = spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions;
 
         // A slot that was given up does not count if the service has been scaled down since.
         ulong filled = (ulong)slots.Count(x => x.State != SlotState.GivenUp);
-        Slots = asked is null ? slots : [.. slots.Where(x => x.State != SlotState.GivenUp || filled++ < asked)];
-        Wanted = asked ?? (ulong)slots.Count;
+        Slots = requested is null ? slots : [.. slots.Where(x => x.State != SlotState.GivenUp || filled++ < requested)];
+        Wanted = requested ?? (ulong)slots.Count;
         int ended = IsConverged
             ? 0
             : snapshot.Tasks.Count(t => t.Status?.State is TaskState.Failed or TaskState.Rejected && snapshot.UpToDate.Contains(t.Id));
@@ -95,12 +93,12 @@ internal sealed class ProgressView
 
     /// <summary>Whether no task is starting, and the missing ones cannot start.</summary>
     public bool IsStuck =>
-        !IsConverged && Slots.All(x => x.State != SlotState.Coming) && (Slots.Any(IsBlocked) || (IsGlobal && Slots.Count == 0));
+        !IsConverged && Slots.All(x => x.State != SlotState.Starting) && (Slots.Any(IsBlocked) || (IsGlobal && Slots.Count == 0));
 
     /// <summary>The first slot whose task cannot start.</summary>
     public SlotProgress? Blocked => Slots.FirstOrDefault(IsBlocked);
 
-    private static bool IsBlocked(SlotProgress slot) => slot.State is SlotState.Refused or SlotState.GivenUp or SlotState.Lost;
+    private static bool IsBlocked(SlotProgress slot) => slot.State is SlotState.Unschedulable or SlotState.GivenUp or SlotState.Lost;
 
     // Null for a slot that the service has no more, after scaling down or because its node is down or does not match any more.
     private SlotProgress? SlotOf(string key, List<SwarmTask> tasks, ServiceSnapshot snapshot)
@@ -110,7 +108,7 @@ internal sealed class ProgressView
         SwarmTask? wanted = tasks.FindLast(t => t.DesiredState <= TaskState.Complete);
         SwarmTask task = (IsJob ? tasks.Find(t => t.Status?.State == TaskState.Complete) : null) ?? wanted ?? tasks[^1];
         TaskState state = task.Status?.State ?? TaskState.New;
-        string why = task.Status?.Err is { Length: > 0 } err ? $" ({OneLine.Of(err)})" : "";
+        string why = task.Status?.Err is { Length: > 0 } err ? $" ({err})" : "";
         string text = WireNames.Of(state).ToLowerInvariant() + why;
         if (wanted is null && !(IsJob && state == TaskState.Complete))
         {
@@ -123,11 +121,11 @@ internal sealed class ProgressView
         {
             return IsGlobal ? null : new(name, "lost (its node is down)", SlotState.Lost, task);
         }
-        SlotState standing = !snapshot.UpToDate.Contains(task.Id) ? SlotState.Waiting
+        SlotState progress = !snapshot.UpToDate.Contains(task.Id) ? SlotState.Waiting
             : state == (IsJob ? TaskState.Complete : TaskState.Running) && (IsJob || task.DesiredState == TaskState.Running)
             ? SlotState.Done
-            : state <= TaskState.Pending && why.Length > 0 ? SlotState.Refused
-            : SlotState.Coming;
-        return new(name, standing == SlotState.Waiting ? text + ", to be replaced" : text, standing, task);
+            : state <= TaskState.Pending && why.Length > 0 ? SlotState.Unschedulable
+            : SlotState.Starting;
+        return new(name, progress == SlotState.Waiting ? text + ", to be replaced" : text, progress, task);
     }
 }

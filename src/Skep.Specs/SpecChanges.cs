@@ -5,14 +5,12 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
-using Skep.Manager.Control.Services;
-using Skep.Manager.Why;
 using Skep.V1;
 
-namespace Skep.Manager.History;
+namespace Skep.Specs;
 
 /// <summary>Tells in which fields two specs differ, without values that may be confidential. Pure.</summary>
-internal sealed class SpecChanges
+public sealed class SpecChanges
 {
     private const string Hidden = "(hidden)";
     private const int MaxTextChars = 200;
@@ -50,7 +48,7 @@ internal sealed class SpecChanges
         foreach (FieldDescriptor field in message?.Descriptor.Fields.InDeclarationOrder() ?? [])
         {
             object? value = field.Accessor.GetValue(message);
-            if (value is GenericRuntimeSpec && ServiceReferences.Process(message as TaskSpec) is { } process)
+            if (value is GenericRuntimeSpec && ProcessRuntime.Of(message as TaskSpec) is { } process)
             {
                 AddFields($"{prefix}process.", process, isHidden);
             }
@@ -106,8 +104,8 @@ internal sealed class SpecChanges
     private static string Text(FieldDescriptor field, object value) => value switch
     {
         Duration duration => GoDuration.Format(duration),
-        long bytes when field.Name.EndsWith("_bytes", StringComparison.Ordinal) => ResourceExplainer.Size(bytes),
-        long cpus when field.Name == "nano_cpus" => ResourceExplainer.Cpus(cpus),
+        long bytes when field.Name.EndsWith("_bytes", StringComparison.Ordinal) => AmountText.Size(bytes),
+        long cpus when field.Name == "nano_cpus" => AmountText.Cpus(cpus),
         System.Enum when field.EnumType.FindValueByNumber(NumberOf(value)) is { } known => known.Name,
         bool isSet => isSet ? "true" : "false",
         ByteString => Hidden,

@@ -1,10 +1,9 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
-using Swarmctl.Services;
-using Swarmctl.Tests.Support;
+using Skep.Specs.Convergence;
 using State = Docker.Swarmkit.V1.UpdateStatus.Types.UpdateState;
 
-namespace Swarmctl.Tests.Services;
+namespace Skep.Specs.Tests;
 
 /// <summary>When a service that is waited for is as it was asked for, and when it never will be.</summary>
 public sealed class VerdictTests
@@ -26,7 +25,7 @@ public sealed class VerdictTests
 
     private Service _service;
     private ServiceVerdict? _verdict;
-    private DateTimeOffset _now = RedisCluster.Start;
+    private DateTimeOffset _now = new(2026, 11, 23, 12, 0, 0, TimeSpan.Zero);
 
     public VerdictTests() => _service = _asked.Clone();
 
@@ -73,7 +72,7 @@ public sealed class VerdictTests
     [Fact]
     public void The_updates_own_monitor_time_counts_where_there_is_one()
     {
-        _asked.Spec.Update = _service.Spec.Update = new() { Monitor = RedisCluster.Seconds(20) };
+        _asked.Spec.Update = _service.Spec.Update = new() { Monitor = new() { Seconds = 20 } };
         Add("a", 1, TaskState.Running);
         Add("b", 2, TaskState.Running);
 
@@ -242,7 +241,7 @@ public sealed class VerdictTests
     [Fact]
     public void A_pause_between_two_tasks_of_an_update_is_not_its_end()
     {
-        _asked.Spec.Update = _service.Spec.Update = new() { Delay = RedisCluster.Seconds(30) };
+        _asked.Spec.Update = _service.Spec.Update = new() { Delay = new() { Seconds = 30 } };
         _service.UpdateStatus = new() { State = State.Updating };
         GiveUp(Add("a", 1, TaskState.Failed), "x");
         Add("b", 2, TaskState.Running).Spec = new();

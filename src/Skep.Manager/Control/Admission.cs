@@ -1,0 +1,189 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using Skep.Api;
+using Skep.Manager.Allocation;
+using Skep.Manager.Control.Services;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.Specs.Validation;
+using Skep.Store;
+using Mode = Docker.Swarmkit.V1.PortConfig.Types.PublishMode;
+using Version = Docker.Swarmkit.V1.Version;
+
+namespace Skep.Manager.Control;
+
+/// <summary>
+/// Checks one spec against the store, and writes it if it has no errors. The control API commits the transaction; a plan discards it.
+/// </summary>
+/// <param name="tx">The transaction.</param>
+/// <param name="errors">The result of validating the spec. Further errors are added to it.</param>
+/// <param name="now">The time of the request.</param>
+/// <param name="visible">The services that errors may name; null for all.</param>
+internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestamp now, LabelScope? visible = null)
+{
+    private const string Conflict = "name conflicts with an existing object: ";
+
+    /// <summary>The version of a spec that is admitted now.</summary>
+    /// <param name="index">The version of the service that the client has seen, which differs for each spec.</param>
+    public static Version SpecVersionOf(IStoreView view, ServiceSpec spec, Service? stored, ulong index)
+    {
+        // The manager that receives a user's request authorizes it, and cannot require the permission of a label that it does not know.
+        bool needsAllManagers = SkepLabels.GrantedBy(spec)
+            .Any(static l => l.Label is { Level: > LabelLevel.Initial, Permission: not LabelPermission.None });
+        IEnumerable<int> levels = (needsAllManagers ? view.List<Node>() : [])
+            .Where(static n => n.Role == NodeRole.Manager && n.Description is not null).Select(LabelLevel.Of);
+        int level = Math.Max(LabelLevel.Initial, levels.Append(SkepLabels.Level).Min());
+        return SkepLabels.SpecVersionOf(ServiceDefaults.WithLabels(spec, stored?.Spec), stored, index, level);
+    }
+
+    /// <summary>Creates a service; null if there are errors.</summary>
+    public Service? CreateService(ServiceSpec spec)
+    {
+        CheckName<Service>(spec.Annotations, $"{Conflict}service");
+        CheckReferences(spec);
+        CheckPorts(spec.Endpoint, null);
+        return Create(new Service
+        {
+            Id = Ids.New(),
+            Spec = ServiceDefaults.WithLabels(spec, null),
+            SpecVersion = SpecVersionOf(tx, spec, null, 0),
+            JobStatus = spec.IsJob() ? new() { JobIteration = new(), LastExecution = now } : null,
+        });
+    }
+
+    /// <summary>Updates or rolls back a service; null if there are errors.</summary>
+    public Service? UpdateService(UpdateServiceRequest request)
+    {
+        if (tx.Get<Service>(request.ServiceId) is not { } stored)
+        {
+            errors.Add("", $"service {request.ServiceId} not found", StatusCode.NotFound);
+            return null;
+        }
+        (ServiceSpec had, ServiceSpec wanted) = (stored.Spec ?? new(), request.Spec);
+#pragma warning disable CS0612 // old clients still set it
+        errors.AddIf(
+            !wanted.Networks.Equals(had.Networks) && Equals(wanted.Task?.Networks, had.Task?.Networks),
+            "networks",
+            "networks must be migrated to TaskSpec before being changed",
+            StatusCode.Unimplemented);
+#pragma warning restore CS0612
+        CheckReferences(wanted);
+        errors.AddIf(wanted.ModeCase != had.ModeCase, "", "service mode change is not allowed", StatusCode.Unimplemented);
+        bool isRenamed = wanted.Annotations?.Name != had.Annotations?.Name;
+        errors.AddIf(isRenamed, "annotations.name", "renaming services is not supported", StatusCode.Unimplemented);
+        CheckPorts(Equals(wanted.Endpoint, had.Endpoint) ? null : wanted.Endpoint, stored.Id);
+        if (errors.All.Count > 0)
+        {
+            return null;
+        }
+        Service service = ServiceUpdate.Apply(stored, request, SpecVersionOf(tx, wanted, stored, request.ServiceVersion.Index), now);
+        service.Meta.Version = request.ServiceVersion.Clone();
+        tx.Update(service);
+        return service;
+    }
+
+    /// <summary>Creates a network; null if there are errors.</summary>
+    public Network? CreateNetwork(NetworkSpec spec, string id)
+    {
+        if (spec.Ingress && tx.List<Network>().FirstOrDefault(IngressNetwork.Is) is { } present)
+        {
+            errors.Add("ingress", $"ingress network ({present.Id}) is already present", StatusCode.AlreadyExists);
+        }
+        CheckName<Network>(spec.Annotations, $"{Conflict}network");
+        return Create(new Network { Id = id, Spec = spec.Clone() });
+    }
+
+    /// <summary>Creates a secret; null if there are errors.</summary>
+    public Secret? CreateSecret(SecretSpec spec, string id)
+    {
+        CheckName<Secret>(spec.Annotations, "secret");
+        return Create(new Secret { Id = id, Spec = spec.Clone() });
+    }
+
+    /// <summary>Creates a config; null if there are errors.</summary>
+    public Config? CreateConfig(ConfigSpec spec, string id)
+    {
+        CheckName<Config>(spec.Annotations, "config");
+        return Create(new Config { Id = id, Spec = spec.Clone() });
+    }
+
+    private T? Create<T>(T created)
+        where T : class, IStoreObject
+    {
+        if (errors.All.Count > 0)
+        {
+            return null;
+        }
+        tx.Create(created);
+        return created;
+    }
+
+    private void CheckName<T>(Annotations? annotations, string subject)
+        where T : class, IStoreObject => errors.AddIf(
+        tx.ByName<T>(annotations?.Name ?? "") is not null,
+        "annotations.name",
+        $"{subject} {annotations?.Name} already exists",
+        StatusCode.AlreadyExists);
+
+    private void CheckReferences(ServiceSpec spec)
+    {
+        foreach ((NetworkAttachmentConfig attachment, SpecErrors at) in errors.Each("task.networks", SpecReferences.NetworksOf(spec)))
+        {
+            if (tx.Get<Network>(attachment.Target) is not { } network)
+            {
+                at.Add("target", $"network {attachment.Target} not found");
+            }
+            else if (IngressNetwork.Is(network))
+            {
+                string name = UserText.Quote(network.Spec.Annotations.Name);
+                at.Add("target", $"Service cannot be explicitly attached to the ingress network {name}");
+            }
+        }
+        CheckFiles("secret", SpecReferences.SecretsOf(spec.Task), id => tx.Get<Secret>(id)?.Spec?.Annotations);
+        CheckFiles("config", SpecReferences.ConfigsOf(spec.Task), id => tx.Get<Config>(id)?.Spec?.Annotations);
+
+        // References to tasks belong to volumes of plugins, which a manager cannot check.
+        foreach ((ResourceReference reference, SpecErrors at) in errors.Each("task.resource_references", spec.Task?.ResourceReferences))
+        {
+            bool isMissing = (reference.ResourceType == ResourceType.Secret && tx.Get<Secret>(reference.ResourceId) is null)
+                || (reference.ResourceType == ResourceType.Config && tx.Get<Config>(reference.ResourceId) is null);
+            at.AddIf(isMissing, "", $"resource {reference.ResourceId} not found");
+        }
+
+        void CheckFiles(string kind, IEnumerable<(string Id, string Name)> references, Func<string, Annotations?> find)
+        {
+            List<string> missing = [.. references.Where(r => find(r.Id)?.Name != r.Name).Select(static r => r.Name)];
+            errors.AddIf(
+                missing.Count > 0,
+                $"task.{(spec.Task?.Container is null ? "process" : "container")}.{kind}s",
+                $"{kind}{(missing.Count == 1 ? "" : "s")} not found: {string.Join(", ", missing)}");
+        }
+    }
+
+    // An ingress port belongs to one service. Several may publish a port in host mode: the scheduler puts them on different nodes.
+    private void CheckPorts(EndpointSpec? endpoint, string? serviceId)
+    {
+        var wanted = new Dictionary<(uint, PortConfig.Types.Protocol), (Mode Mode, SpecErrors At)>();
+        foreach ((PortConfig port, SpecErrors at) in errors.Each("endpoint.ports", endpoint?.Ports).Where(p => p.Item.PublishedPort != 0))
+        {
+            wanted[(port.PublishedPort, port.Protocol)] = (port.PublishMode, at);
+        }
+        foreach (Service other in wanted.Count == 0 ? [] : tx.List<Service>().Where(s => s.Id != serviceId))
+        {
+            foreach (PortConfig port in (other.Spec?.Endpoint?.Ports ?? []).Concat(other.Endpoint?.Ports ?? []))
+            {
+                if (wanted.TryGetValue((port.PublishedPort, port.Protocol), out (Mode Mode, SpecErrors At) mine)
+                    && (mine.Mode == Mode.Ingress || port.PublishMode == Mode.Ingress))
+                {
+                    string user = visible?.Allows(other.Spec?.Annotations) == false
+                        ? "another service"
+                        : $"service '{other.Spec?.Annotations?.Name}' ({other.Id})";
+                    string kind = port.PublishMode == Mode.Ingress ? "an ingress port" : "a host-published port";
+                    mine.At.Add("published_port", $"port '{port.PublishedPort}' is already in use by {user} as {kind}");
+                    wanted.Remove((port.PublishedPort, port.Protocol));
+                }
+            }
+        }
+    }
+}

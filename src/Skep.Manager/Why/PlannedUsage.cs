@@ -1,0 +1,19 @@
+using Skep.Scheduling;
+
+namespace Skep.Manager.Why;
+
+/// <summary>The nodes and shares as the earlier services of a plan leave them.</summary>
+internal sealed class PlannedUsage
+{
+    private readonly Dictionary<string, NodeState> _changed = new(StringComparer.Ordinal);
+
+    /// <summary>The shares; null before the first service.</summary>
+    public RoleLedger? Shares { get; set; }
+
+    /// <summary>A node of the fleet with the planned changes.</summary>
+    public NodeState Of(NodeState node) => _changed.GetValueOrDefault(node.Node.Id, node);
+
+    /// <summary>The private copy of a node, to be changed.</summary>
+    public NodeState ToChange(NodeState node) =>
+        _changed.TryGetValue(node.Node.Id, out NodeState? copy) ? copy : _changed[node.Node.Id] = node.Copy();
+}

@@ -1,0 +1,40 @@
+using System.Text.RegularExpressions;
+using Skep.Specs.Labels;
+
+namespace Skep.Specs.Tests;
+
+public sealed partial class The_reference_of_labels
+{
+    private static readonly string Root = RootOf(AppContext.BaseDirectory);
+    private static readonly string Page = File.ReadAllText(Path.Combine(Root, "docs/reference/labels.md"));
+
+    [Fact]
+    public void Agrees_with_each_row_of_the_catalogue() => Assert.All(SkepLabels.All, label =>
+    {
+        string permission = label.Permission == LabelPermission.ClusterOperator ? "cluster operator" : $"{label.Permission}";
+        Assert.Contains(
+            $"| `{label.Name}` | {permission} | {(label.ReplacesTasks ? "yes" : "no")} | {(label.NeedsNode ? "Skep" : "any |")}",
+            Page,
+            StringComparison.OrdinalIgnoreCase);
+    });
+
+    [Fact]
+    public void Lists_exactly_the_labels_that_the_sources_declare()
+    {
+        string[] noLabels = ["skep.caller", "skep.dataplane", "skep.group"];
+        IEnumerable<string> declared = Directory.EnumerateFiles(Path.Combine(Root, "src"), "*.cs", SearchOption.AllDirectories)
+            .Where(static file => !file.Contains("/obj/", StringComparison.Ordinal))
+            .SelectMany(static file => Constant().Matches(File.ReadAllText(file))).Select(static match => match.Groups[1].Value)
+            .Concat(SkepLabels.All.Select(static label => label.Name)).Except(noLabels);
+
+        Assert.Equal(declared.Order(), Row().Matches(Page).Select(static match => match.Groups[1].Value).Distinct().Order());
+    }
+
+    private static string RootOf(string path) => File.Exists(Path.Combine(path, "Skep.slnx")) ? path : RootOf(Path.GetDirectoryName(path)!);
+
+    [GeneratedRegex("""const string \w+ = "(skep\.[a-z0-9.-]*[a-z0-9])";""")]
+    private static partial Regex Constant();
+
+    [GeneratedRegex(@"^\| `(skep\.[^`]+)` \|", RegexOptions.Multiline)]
+    private static partial Regex Row();
+}

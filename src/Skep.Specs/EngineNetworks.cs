@@ -19,14 +19,14 @@ public static class EngineNetworks
 
     private const string None = "none";
 
-    /// <summary>Whether a network stands for the host's own network.</summary>
+    /// <summary>Whether a network represents the host's own network.</summary>
     public static bool IsHost(Network? network) => Has(network) && network!.Spec.Annotations.Name == Host;
 
     /// <summary>Whether a network has the label.</summary>
     public static bool IsPredefined(Network? network) =>
         network?.Spec?.Annotations?.Labels.TryGetValue(PredefinedLabel, out string? value) == true && value == "true";
 
-    /// <summary>Whether a network stands for one that every engine provides. A task on it can run on any node with an engine.</summary>
+    /// <summary>Whether a network represents one that every engine provides. A task on it can run on any node with an engine.</summary>
     public static bool Has(Network? network) =>
         network?.Spec?.Annotations?.Name is Host or Bridge or None
         && (IsPredefined(network) || network.DriverState?.Name is "host" or "bridge" or "null");

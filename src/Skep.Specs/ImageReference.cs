@@ -4,7 +4,7 @@ namespace Skep.Specs;
 
 /// <summary>
 /// The name of a container image, <c>[domain/]path[:tag][@digest]</c>, by Docker's rules: the default domain is docker.io, where a path
-/// without a slash begins with library/ (source: distribution/reference).
+/// without a slash starts with library/ (source: distribution/reference).
 /// </summary>
 public sealed record ImageReference
 {

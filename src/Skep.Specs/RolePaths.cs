@@ -2,7 +2,7 @@ using Skep.Api;
 
 namespace Skep.Specs;
 
-/// <summary>The names of the roles that share a cluster. A name is a path, as in Mesos: <c>eng/web</c> lies below <c>eng</c>.</summary>
+/// <summary>The names of shares. A name is a path, like a role in Mesos: <c>eng/web</c> is a child of <c>eng</c>.</summary>
 public static class RolePaths
 {
     /// <summary>The label by which a service names its role.</summary>
@@ -20,15 +20,15 @@ public static class RolePaths
     /// <summary>The role above a role; null for one at the top.</summary>
     public static string? ParentOf(string role) => role.LastIndexOf('/') is > 0 and int slash ? role[..slash] : null;
 
-    /// <summary>Whether a role is another one, or lies below it.</summary>
+    /// <summary>Whether a share equals another one, or is a descendant of it.</summary>
     public static bool IsWithin(string role, string other) =>
         role.StartsWith(other, StringComparison.Ordinal) && (role.Length == other.Length || role[other.Length] == '/');
 
     /// <summary>What is wrong with a name; null if nothing is.</summary>
     public static string? Fault(string role) => role == OfFrameworks || IsPath(role)
         ? null
-        : $"'{UserText.Short(role)}' is no name of a role: expected a word such as team-a, or up to {MaxParts} of them with slashes "
-            + $"between, in at most {Longest} characters. A word has no white space, does not begin with -, and is not ., .. or *";
+        : $"'{UserText.Short(role)}' is not a valid share name: expected a word such as team-a, or up to {MaxParts} words separated by "
+            + $"slashes, in at most {Longest} characters. A word has no whitespace, does not start with -, and is not ., .. or *";
 
     private static bool IsPath(ReadOnlySpan<char> role)
     {

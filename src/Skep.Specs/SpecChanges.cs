@@ -9,13 +9,13 @@ using Skep.V1;
 
 namespace Skep.Specs;
 
-/// <summary>Tells in which fields two specs differ, without values that may be confidential. Pure.</summary>
+/// <summary>Computes the diff of two specs, and hides values that may be confidential. Pure.</summary>
 public sealed class SpecChanges
 {
     private const string Hidden = "(hidden)";
     private const int MaxTextChars = 200;
 
-    // People put passwords into variables, command lines, health checks and the options of drivers.
+    // Users put passwords into variables, command lines, health checks and the options of drivers.
     private static readonly string[] Confidential = ["env", "command", "args", "test", "options", "pull_options", "payload"];
 
     // By path. A default value is compared as null, since it means the same as no value.

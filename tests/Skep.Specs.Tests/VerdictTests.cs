@@ -130,7 +130,7 @@ public sealed class VerdictTests
 
         After(0);
         Assert.Equal(Outcome.Failed, After(5));
-        Assert.Equal("the program exited by itself, which only tasks of jobs should do", _verdict!.Detail);
+        Assert.Equal("the process exited; only tasks of jobs are expected to", _verdict!.Detail);
     }
 
     [Fact]

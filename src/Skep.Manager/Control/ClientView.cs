@@ -4,8 +4,8 @@ using Google.Protobuf;
 namespace Skep.Manager.Control;
 
 /// <summary>
-/// What clients see of the objects that hold secrets. The control API and the watch API both show objects through it; those that
-/// have no method here, nodes among them, are shown whole.
+/// Redacts objects that contain secrets, for the control API and the watch API. Objects without a method here, such as nodes, are returned
+/// in full.
 /// </summary>
 internal static class ClientView
 {
@@ -28,7 +28,7 @@ internal static class ClientView
         };
         if (shown.Spec?.CaConfig is { } config)
         {
-            // The certificate is no secret, but who writes back what was read must not be taken to ask for another root.
+            // The certificate is not secret, but a client that writes it back must not appear to request another root CA.
             config.SigningCaKey = ByteString.Empty;
             config.SigningCaCert = ByteString.Empty;
         }

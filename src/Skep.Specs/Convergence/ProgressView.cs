@@ -38,7 +38,7 @@ public sealed record ServiceSnapshot(
 /// <summary>The progress of a service at one moment. Pure.</summary>
 public sealed class ProgressView
 {
-    // A single failure may be an accident; after this many, the output says where to find the reason.
+    // A single failure may be transient; after this many, the output refers to the command that explains them.
     private const int FailuresToMention = 2;
 
     private readonly Service _service;
@@ -59,7 +59,7 @@ public sealed class ProgressView
             .OrderBy(x => x.Name.Length).ThenBy(x => x.Name, StringComparer.Ordinal)];
         ulong? requested = spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions;
 
-        // A slot that was given up does not count if the service has been scaled down since.
+        // A slot without further restarts does not count if the service has been scaled down since.
         ulong filled = (ulong)slots.Count(x => x.State != SlotState.GivenUp);
         Slots = requested is null ? slots : [.. slots.Where(x => x.State != SlotState.GivenUp || filled++ < requested)];
         Wanted = requested ?? (ulong)slots.Count;

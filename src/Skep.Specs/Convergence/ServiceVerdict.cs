@@ -102,7 +102,7 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
             _ => "ended, and the restart policy does not allow another start",
         };
         string detail = blocked.Task.Status?.State == TaskState.Complete
-            ? "the program exited by itself, which only tasks of jobs should do"
+            ? "the process exited; only tasks of jobs are expected to"
             : EndingOf(blocked.Task);
         return new(view, Outcome.Failed, rolledBack ?? $"{view.Count}; {alike} of {view.Wanted} tasks {what}", detail);
     }

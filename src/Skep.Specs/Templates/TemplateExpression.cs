@@ -78,7 +78,7 @@ internal sealed class TemplateExpression(string source, IReadOnlySet<string> fun
             commands.Add(OneCommand());
             if (commands[^1].First is not Function)
             {
-                throw new TemplateException($"only a function can stand behind | in {{{{{source}}}}}");
+                throw new TemplateException($"only a function can follow | in {{{{{source}}}}}");
             }
         }
         _depth--;

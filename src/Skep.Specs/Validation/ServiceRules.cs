@@ -155,7 +155,7 @@ public static class ServiceRules
         {
             errors.Add(
                 "ports",
-                $"EndpointSpec: port {led.PublishedPort} in host mode cannot lead to {led.TargetPort}, because a process listens on the "
+                $"EndpointSpec: port {led.PublishedPort} in host mode cannot map to {led.TargetPort}, because a process listens on the "
                 + "host itself; publish the port that it listens on, or use ingress mode");
         }
     }

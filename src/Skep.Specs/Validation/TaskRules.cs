@@ -73,8 +73,8 @@ internal static class TaskRules
         {
             errors.Add(
                 "",
-                $"invalid generic resource {Quote(generic.NamedResourceSpec?.Kind ?? "")}: a task must ask for an amount, "
-                + "not for a certain piece");
+                $"invalid generic resource {Quote(generic.NamedResourceSpec?.Kind ?? "")}: a task must request an amount, "
+                + "not a named resource");
         }
         else if (discrete.Kind.Length == 0 || discrete.Value < 0)
         {

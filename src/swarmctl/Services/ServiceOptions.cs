@@ -7,7 +7,7 @@ namespace Swarmctl.Services;
 /// <summary>The options of <c>service create</c> and <c>service update</c>: those that control the command, then the spec's.</summary>
 internal static class ServiceOptions
 {
-    private static readonly Option[] Own = FollowFlags.All;
+    private static readonly Option[] Own = [.. FollowFlags.All, PlannedChange.DryRun];
 
     public static IEnumerable<Option> ForCreate => Own.Concat(SpecOptions.Of(ServiceFlags.ForCreate));
 

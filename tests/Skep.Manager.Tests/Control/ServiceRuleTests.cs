@@ -118,7 +118,7 @@ public sealed class ServiceRuleTests : IDisposable
         }
         await ControlCluster.RefusedAbout(
             StatusCode.InvalidArgument,
-            "port 8080 in host mode cannot lead to 80, because a process listens on the host itself",
+            "port 8080 in host mode cannot map to 80, because a process listens on the host itself",
             () => _cluster.CreateService(With(Publish)));
         port.PublishMode = PortConfig.Types.PublishMode.Ingress;
         await _cluster.CreateService(With(Publish));

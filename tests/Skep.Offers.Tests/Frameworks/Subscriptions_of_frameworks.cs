@@ -62,7 +62,7 @@ public sealed class Subscriptions_of_frameworks
     }
 
     [Theory]
-    [InlineData("""{"role":"a b"}""", "is no name of a role")]
+    [InlineData("""{"role":"a b"}""", "is not a valid share name")]
     [InlineData("""{"roles":["a"]}""", "`roles` needs the capability MULTI_ROLE")]
     [InlineData("""{"role":"a","capabilities":[{"type":"MULTI_ROLE"}]}""", "must set `roles`, not `role`")]
     [InlineData("""{"roles":["a","a"],"capabilities":[{"type":"MULTI_ROLE"}]}""", "lists a role twice")]

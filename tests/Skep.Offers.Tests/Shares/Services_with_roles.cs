@@ -118,9 +118,9 @@ public sealed class Services_with_roles
     }
 
     [Theory]
-    [InlineData("a b", 1, 0, "is no name of a role")]
-    [InlineData("a//b", 1, 0, "is no name of a role")]
-    [InlineData("a/*", 1, 0, "is no name of a role")]
+    [InlineData("a b", 1, 0, "is not a valid share name")]
+    [InlineData("a//b", 1, 0, "is not a valid share name")]
+    [InlineData("a/*", 1, 0, "is not a valid share name")]
     [InlineData("a", 0, 0, "the weight is 0")]
     [InlineData("a", double.NaN, 0, "the weight is NaN")]
     [InlineData("a", 1, -5, "expected 0 to 1000000 CPUs")]

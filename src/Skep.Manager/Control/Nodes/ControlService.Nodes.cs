@@ -11,7 +11,7 @@ namespace Skep.Manager.Control;
 
 public sealed partial class ControlService
 {
-    // The transaction that removes a node also marks its tasks as orphaned; this is how many it has room for.
+    // The transaction that removes a node also marks its tasks as orphaned, up to this many.
     private const int OrphansInOneTransaction = ClusterStore.MaxChanges - 8;
 
     public override Task<GetNodeResponse> GetNode(GetNodeRequest request, ServerCallContext context)

@@ -106,7 +106,8 @@ public sealed partial class ControlService
                 tx.Update(file);
             },
             context);
-        LogChange(KindOf<T>(), wanted!.Name, id, "updated");
+        string kind = KindOf<T>();
+        LogChange(kind, wanted!.Name, id, "updated");
         return file!;
     }
 
@@ -128,6 +129,7 @@ public sealed partial class ControlService
                 tx.Remove<T>(id);
             },
             context);
-        LogChange(KindOf<T>(), id, id, "removed");
+        string kind = KindOf<T>();
+        LogChange(kind, id, id, "removed");
     }
 }

@@ -17,7 +17,7 @@ internal static class ServiceCount
         Func<Service, TaskCounts> countsOf;
         try
         {
-            Dictionary<string, TaskCounts> counts = (await new Lists.ListsClient(s.Connection.Invoker)
+            var counts = (await new Lists.ListsClient(s.Connection.Invoker)
                 .CountsAsync(new() { ServiceId = only }, cancellationToken: ct)).Services.ToDictionary(c => c.ServiceId);
             countsOf = service => counts.GetValueOrDefault(service.Id) ?? new();
         }

@@ -16,4 +16,7 @@ internal static partial class AccessLog
 
     [LoggerMessage(EventId = 2908, Level = LogLevel.Debug, Message = "Users are not synchronized with streams yet: {Reason}")]
     public static partial void SyncDelayed(this ILogger logger, string reason);
+
+    [LoggerMessage(EventId = 2909, Level = LogLevel.Warning, Message = "The audit log could not store '{Entry}': {Reason}")]
+    public static partial void AuditNotStored(this ILogger logger, string entry, string reason);
 }

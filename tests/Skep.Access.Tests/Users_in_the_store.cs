@@ -32,11 +32,11 @@ public sealed class Users_in_the_store : IDisposable
     [Fact]
     public async Task Of_the_console_get_no_SCRAM_credential_until_that_is_requested()
     {
-        await _users.Put(new() { Name = "ann", Password = "password 1", IsNew = true, ForStreams = false }, null!);
+        await _users.Put(new() { Name = "ann", Password = "password 1", IsNew = true, ForStreams = false }, CallOf.ControlSocket);
         await PutAsync("ann", "password 2", isNew: false);
         Assert.Empty(_streams.Find("ann")!.Proofs);
 
-        await _users.Put(new() { Name = "ann", Password = "password 3", ForStreams = true }, null!);
+        await _users.Put(new() { Name = "ann", Password = "password 3", ForStreams = true }, CallOf.ControlSocket);
         await PutAsync("ann", "password 4", isNew: false);
         Assert.Equal("password 4", _streams.PasswordOf("ann"));
     }
@@ -111,6 +111,20 @@ public sealed class Users_in_the_store : IDisposable
         await _sync.SyncAsync();
 
         Assert.Empty(_sync.Names());
+        Assert.Null(_streams.Find("ann"));
+    }
+
+    [Fact]
+    public async Task Lose_their_account_immediately_if_they_are_removed_while_streams_is_unavailable()
+    {
+        await PutAsync("ann", "password 1");
+        _streams.IsLeading = false;
+
+        Assert.Contains("the change is saved", (await Assert.ThrowsAsync<RpcException>(() => RemoveAsync("ann"))).Status.Detail);
+
+        Assert.Null(Account("ann"));
+        _streams.IsLeading = true;
+        await _sync.SyncAsync();
         Assert.Null(_streams.Find("ann"));
     }
 

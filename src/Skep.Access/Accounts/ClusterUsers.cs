@@ -37,13 +37,13 @@ public sealed class ClusterUsers(Passwords passwords, UserSync sync) : Users.Use
             // Every broker gets the SCRAM credentials, and Kafka's clients limit their iterations: console users are safer without.
             bool forStreams = request.HasForStreams ? request.ForStreams : request.IsNew || previous is { Proofs.Count: > 0 };
             return new() { Next = new() { Name = name, Proofs = { forStreams ? proofs : [] } }, PasswordSalt = hash.Salt };
-        });
+        }, context.CancellationToken);
         return new PutUserResponse();
     }
 
     public override async Task<RemoveUserResponse> Remove(RemoveUserRequest request, ServerCallContext context)
     {
-        await sync.ChangeAsync(request.Name, (tx, _) =>
+        await sync.RemoveAsync(request.Name, tx =>
         {
             // The rule has checked this too, but two administrators may remove each other concurrently.
             if (Principal.Of(context).IsUser)
@@ -51,8 +51,7 @@ public sealed class ClusterUsers(Passwords passwords, UserSync sync) : Users.Use
                 StoredAccounts.RequireAdministratorAfter(tx, request.Name, new Grant());
             }
             StoredAccounts.Remove(tx, request.Name);
-            return new();
-        });
+        }, context.CancellationToken);
         return new RemoveUserResponse();
     }
 

@@ -35,7 +35,7 @@ public sealed class PeopleService(ClusterStore store, UserSync sync) : People.Pe
         }
         if (store.Read(view => StoredAccounts.Find(view, request.Name)) is null)
         {
-            await sync.SyncAsync(request.Name);
+            await sync.SyncAsync(request.Name, context.CancellationToken);
         }
         Person person = null!;
         await store.WriteAsync(tx =>

@@ -49,13 +49,66 @@ public sealed class UserSync(ClusterStore store, IScramCredentials streams, Time
     internal Task<PasswordProof[]> DeriveAsync(string password) => Task.Run(() => streams.Derive(password));
 
     /// <summary>Completes pending changes, and imports one user or all.</summary>
-    internal Task SyncAsync(string? name = null, CancellationToken ct = default) =>
-        AfterSyncAsync(name, static () => Task.CompletedTask, ct);
+    internal Task SyncAsync(string? name = null, CancellationToken ct = default) => ExclusivelyAsync(() => CatchUpAsync(name, ct), ct);
 
     /// <summary>Commits a change to a user, and applies it to streams.</summary>
     /// <param name="name">The user.</param>
     /// <param name="change">Changes the store, given the user's record in streams, and returns the change for streams.</param>
-    internal Task ChangeAsync(string name, Func<WriteTransaction, User?, StoredUserChange> change) => AfterSyncAsync(name, async () =>
+    internal Task ChangeAsync(string name, Func<WriteTransaction, User?, StoredUserChange> change, CancellationToken ct) =>
+        ExclusivelyAsync(
+            async () =>
+            {
+                await CatchUpAsync(name, ct);
+                await CommitAsync(name, change);
+            },
+            ct);
+
+    /// <summary>Commits the removal of a user. It revokes sessions and roles even while streams is unavailable.</summary>
+    internal Task RemoveAsync(string name, Action<WriteTransaction> remove, CancellationToken ct) =>
+        ExclusivelyAsync(
+            async () =>
+            {
+                if (store.Read(view => StoredAccounts.Find(view, name)) is null)
+                {
+                    await CatchUpAsync(name, ct);
+                }
+                await CommitAsync(name, (tx, _) =>
+                {
+                    remove(tx);
+                    return new();
+                });
+            },
+            ct);
+
+    private static bool IsTransient(RpcException e) => e.StatusCode is StatusCode.Unavailable or StatusCode.ResourceExhausted;
+
+    private async Task ExclusivelyAsync(Func<Task> work, CancellationToken ct)
+    {
+        await _one.WaitAsync(ct);
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            _one.Release();
+        }
+    }
+
+    // Pending changes come first, so a user who is created again finds the previous one's ACLs gone.
+    private async Task CatchUpAsync(string? name, CancellationToken ct)
+    {
+        await streams.RequireLeaderAsync(ct);
+        await ApplyPendingAsync();
+        IEnumerable<string> names = streams.Names.Where(n => name is null || n.Equals(name, StringComparison.OrdinalIgnoreCase));
+        foreach (string[] batch in Unimported(names).Chunk(ImportBatch))
+        {
+            ct.ThrowIfCancellationRequested();
+            await store.WriteAsync(tx => batch.Where(n => IsUnimported(tx, n)).ToList().ForEach(n => StoredAccounts.Add(tx, n)));
+        }
+    }
+
+    private async Task CommitAsync(string name, Func<WriteTransaction, User?, StoredUserChange> change)
     {
         await store.WriteAsync(tx =>
         {
@@ -66,35 +119,12 @@ public sealed class UserSync(ClusterStore store, IScramCredentials streams, Time
         });
         try
         {
+            await streams.RequireLeaderAsync(CancellationToken.None);
             await ApplyPendingAsync();
         }
         catch (RpcException e) when (IsTransient(e))
         {
             throw Refusal.Of(e.StatusCode, $"the change is saved, and will be applied to streams later: {e.Status.Detail}");
-        }
-    });
-
-    private static bool IsTransient(RpcException e) => e.StatusCode is StatusCode.Unavailable or StatusCode.ResourceExhausted;
-
-    // Pending changes come first, so a user who is created again finds the previous one's ACLs gone.
-    private async Task AfterSyncAsync(string? name, Func<Task> then, CancellationToken ct = default)
-    {
-        await _one.WaitAsync(ct);
-        try
-        {
-            await streams.RequireLeaderAsync(ct);
-            await ApplyPendingAsync();
-            IEnumerable<string> names = streams.Names.Where(n => name is null || n.Equals(name, StringComparison.OrdinalIgnoreCase));
-            foreach (string[] batch in Unimported(names).Chunk(ImportBatch))
-            {
-                ct.ThrowIfCancellationRequested();
-                await store.WriteAsync(tx => batch.Where(n => IsUnimported(tx, n)).ToList().ForEach(n => StoredAccounts.Add(tx, n)));
-            }
-            await then();
-        }
-        finally
-        {
-            _one.Release();
         }
     }
 

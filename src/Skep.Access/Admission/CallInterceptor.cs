@@ -24,13 +24,22 @@ public sealed class CallInterceptor(ClusterStore store, AuditService audit, Time
             ? AuditedCall.RunAsync(Describe(method, request, context), audit.RecordAsync, () => continuation(request, context))
             : continuation(request, context);
 
-    public override Task ServerStreamingServerHandler<TRequest, TResponse>(
+    // Streaming calls are backups and connections to tasks, which an operator needs most when the manager's disk is full.
+    public override async Task ServerStreamingServerHandler<TRequest, TResponse>(
         TRequest request, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
-        ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
-        Admit(context) is { } method
-            ? AuditedCall.RunAsync(
-                Describe(method, request, context), audit.RecordAsync, () => continuation(request, responseStream, context))
-            : continuation(request, responseStream, context);
+        ServerStreamingServerMethod<TRequest, TResponse> continuation)
+    {
+        AuditEntry? stored = Admit(context) is { } method ? await audit.RecordUnlessFullAsync(Describe(method, request, context)) : null;
+        try
+        {
+            await continuation(request, responseStream, context);
+        }
+        catch (RpcException e) when (stored is not null)
+        {
+            await AuditedCall.NoteErrorAsync(stored, e, audit.RecordAsync);
+            throw;
+        }
+    }
 
     public override async Task<TResponse> ClientStreamingServerHandler<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requestStream, ServerCallContext context,
@@ -87,7 +96,7 @@ public sealed class CallInterceptor(ClusterStore store, AuditService audit, Time
             AuditEntry entry = Describe(method, first, context);
             bool repeats = first is ClientFrame { Request: { Port: not null } or { Display: not null } }
                 && store.Read(view => AuditLog.Repeats(view, entry, time.GetUtcNow()));
-            stored = repeats ? null : await audit.RecordAsync(entry);
+            stored = repeats ? null : await audit.RecordUnlessFullAsync(entry);
         }
     }
 

@@ -23,10 +23,10 @@ internal static class AuditLog
     public static AuditEntry? Find(IStoreView view, ulong number) =>
         Entries.Find(view, KeyOf(number)) is { } entry && entry.Number == number ? entry : null;
 
-    /// <summary>Whether one of the newest entries has the same content and is recent.</summary>
+    /// <summary>Whether one of the newest entries has the same content, is recent, and did not fail.</summary>
     public static bool Repeats(IStoreView view, AuditEntry entry, DateTimeOffset now) =>
         Enumerable.Range(0, RepeatWindowEntries).Select(age => Find(view, Last(view) - (ulong)age)).Any(e =>
-            e is not null && now - e.Time.ToDateTimeOffset() < RepeatWindow
+            e is { Error: "" } && now - e.Time.ToDateTimeOffset() < RepeatWindow
             && (e.Who, e.Method, e.TargetId, e.Detail) == (entry.Who, entry.Method, entry.TargetId, entry.Detail));
 
     /// <summary>Adds an entry, and returns it as it is stored.</summary>

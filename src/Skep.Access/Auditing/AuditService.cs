@@ -31,6 +31,20 @@ public sealed class AuditService(ClusterStore store, TimeProvider time, ILogger<
 
     internal Task<AuditEntry> RecordAsync(AuditEntry entry) => WriteAsync(_ => entry);
 
+    /// <summary>Records an entry, or only logs it if the disk is full.</summary>
+    internal async Task<AuditEntry?> RecordUnlessFullAsync(AuditEntry entry)
+    {
+        try
+        {
+            return await RecordAsync(entry);
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.ResourceExhausted)
+        {
+            logger.AuditNotStored(LogText.Printable($"{entry.Who} {entry.Method} {entry.Target} {entry.Detail}"), e.Status.Detail);
+            return null;
+        }
+    }
+
     /// <summary>Commits a change together with the entry that it returns.</summary>
     internal async Task<AuditEntry> WriteAsync(Func<WriteTransaction, AuditEntry> change)
     {

@@ -122,7 +122,8 @@ public static class CallCatalogue
             ("RebalanceService", Write(On<Service, RebalanceServiceRequest>(Operate, static r => r.ServiceId)))),
         .. Own(
             nameof(Managers), static () => Managers.Descriptor,
-            ("Status", Read(Everywhere(View))), ("MarkSilentNodesDown", Write(Everywhere(Operate))), ("CannotManage Backup", OfManagers)),
+            ("Status", Read(Everywhere(View))), ("MarkSilentNodesDown", Write(Everywhere(Operate))),
+            ("CannotManage", OfManagers), ("Backup", Write(Closed))),
         .. Own(
             nameof(Volumes), static () => Volumes.Descriptor,
             ("List Inspect", Read(Everywhere(View))), ("Release Remove", Write(Everywhere(Operate)))),
@@ -212,7 +213,7 @@ public static class CallCatalogue
         .. Own(nameof(ExpiredCertificates), static () => ExpiredCertificates.Descriptor, ("Renew", OfAnybody)),
         .. Own(
             nameof(Packages), static () => Packages.Descriptor,
-            ("Describe", OfNodes), ("Fetch", OfNodes with { HasOwnConnection = true }), ("Keep", Piped(OfManagers))),
+            ("Describe", OfNodes), ("Fetch", OfNodes with { HasOwnConnection = true }), ("Keep", Piped(Write(Closed)))),
         .. Own(nameof(StreamsManagers), static () => StreamsManagers.Descriptor, ("Serve", Piped(OfAgentSession))),
     ];
 

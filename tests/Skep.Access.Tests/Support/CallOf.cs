@@ -9,7 +9,9 @@ internal sealed class CallOf : ServerCallContext
 
     public CallOf(Principal caller) => UserState[Principal.Key] = caller;
 
-    protected override string MethodCore => "";
+    public string Path { get; init; } = "";
+
+    protected override string MethodCore => Path;
 
     protected override string HostCore => "";
 

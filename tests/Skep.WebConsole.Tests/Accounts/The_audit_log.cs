@@ -87,6 +87,20 @@ public sealed class The_audit_log : TestConsole
         Assert.Equal(["(control socket)|port 80", "(control socket)|port 81", "(control socket)|port 80"], await EntriesAsync("Forward"));
     }
 
+    [Fact]
+    public async Task Has_another_entry_for_a_connection_that_follows_a_failed_one()
+    {
+        await UserAsync("ann");
+
+        for (int i = 0; i < 2; i++)
+        {
+            await Assert.ThrowsAsync<RpcException>(() => ConnectAsync(
+                new TaskConnections.TaskConnectionsClient(ControlSocket).Forward(), new() { TaskId = "gone", Port = new() { Port = 80 } }));
+        }
+
+        Assert.Equal(2, (await Audit.List(new() { Search = "gone" }, null!)).Entries.Count);
+    }
+
     [Theory]
     [InlineData("{'exec': {'command': ['/bin/sh', '-c', SCRIPT, 'sh', '/etc']}}", "lists /etc")]
     [InlineData("{'exec': {'command': ['/bin/sh', '-c', SCRIPT, 'sh', '/etc'], 'env': ['PATH=/tmp']}}", "runs /bin/sh")]

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# eng/package.sh PROGRAMS FOLDER: packs the programs in PROGRAMS as a Debian package and as a tarball, which it puts into FOLDER.
+# eng/package.sh BINARIES DIRECTORY: builds a Debian package and a tarball of BINARIES in DIRECTORY.
 # The same programs and sources give the same bytes: names are sorted, owners and times fixed. The projects must have been restored.
 set -euo pipefail
-[ $# = 2 ] || { echo "usage: eng/package.sh PROGRAMS FOLDER" >&2; exit 2; }
+[ $# = 2 ] || { echo "usage: eng/package.sh BINARIES DIRECTORY" >&2; exit 2; }
 programs=$(realpath "$1") target=$(realpath -m "$2")
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 umask 022
@@ -41,10 +41,10 @@ linked_packages() {
 
 # One file for each library: whose it is, and the licence. Some packages hold its text, others only name it.
 add_licences() {
-  local folder=$work/usr/share/doc/skep package id source licence file
-  install -D -m 644 LICENSE "$folder/copyright"
-  gzip -9nc CHANGELOG.md >"$folder/changelog.gz"
-  mkdir "$folder/libraries"
+  local directory=$work/usr/share/doc/skep package id source licence file
+  install -D -m 644 LICENSE "$directory/copyright"
+  gzip -9nc CHANGELOG.md >"$directory/changelog.gz"
+  mkdir "$directory/libraries"
   linked_packages | sort -u >"$work/linked"
   [ -s "$work/linked" ] || { echo "no restored packages are in src/swarmd/obj: run dotnet restore first" >&2; exit 1; }
   while read -r package; do
@@ -63,18 +63,18 @@ add_licences() {
         *) cat "packaging/licences/$licence" ;;
       esac
       find "$source" -maxdepth 1 -iname 'THIRD-PARTY-NOTICES*' -exec cat {} +
-    } >"$folder/libraries/$id"
+    } >"$directory/libraries/$id"
   done <"$work/linked"
   # The page that shows displays in a browser has its viewer from npm.
   local novnc=web/node_modules/@novnc/novnc
   [ ! -e $novnc ] || {
     sed -nE 's/^ *"(name|version|homepage)": "(.*)".*/\2/p' $novnc/package.json
     cat $novnc/{LICENSE.txt,vendor/pako/LICENSE}
-  } >"$folder/libraries/novnc"
+  } >"$directory/libraries/novnc"
   # The console's libraries come from npm, too.
   for package in preact uplot modern-tar @xterm/xterm @xterm/addon-fit; do
     source=web/node_modules/$package
-    [ ! -e "$source" ] || { echo "$package"; cat "$source/LICENSE"; } >"$folder/libraries/${package#*/}"
+    [ ! -e "$source" ] || { echo "$package"; cat "$source/LICENSE"; } >"$directory/libraries/${package#*/}"
   done
 }
 
@@ -93,7 +93,7 @@ make_deb() {
   dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$target/skep_${deb_version}_amd64.deb" >/dev/null
 }
 
-# For /usr/local, or any folder: what is found by its place stands where programs look below /usr/local.
+# For /usr/local, or any directory: manual pages and completion scripts are in their usual places below it.
 make_tarball() {
   local name=skep-$version-linux-amd64
   local root=$work/$name

@@ -26,7 +26,8 @@ try
             Member = self,
             Dial = static (_, _) => throw new IOException("the group has no other members"),
         });
-        ReplicaGroup group = await host.OpenGroupAsync(new ReplicaGroupOptions { GroupId = 1, Founders = [self] }, new NullMachine());
+        ReplicaGroup group = await host.OpenGroupAsync(
+            new ReplicaGroupOptions { GroupId = 1, BootstrapMembers = [self] }, new NullMachine());
         await group.WaitForAsync(static s => s.IsReady);
         await RunAsync(group, callers, TimeSpan.FromSeconds(1));
         long syncs = group.Metrics.Syncs;

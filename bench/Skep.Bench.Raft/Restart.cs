@@ -45,7 +45,7 @@ internal static class Restart
     private static ReplicaGroupOptions Options => new()
     {
         GroupId = 1,
-        Founders = [new RaftMember(1, "")],
+        BootstrapMembers = [new RaftMember(1, "")],
         SnapshotEveryEntries = ulong.MaxValue / 2,
         SnapshotEverySizeBytes = long.MaxValue,
     };

@@ -45,7 +45,7 @@ public sealed class A_full_disk : IProposer, IDisposable
 
     Task<ulong> IProposer.ProposeAsync(ReadOnlyMemory<byte> transaction, ulong term, CancellationToken ct)
     {
-        _store.Apply(++_index, transaction);
+        _store.Apply(++_index, transaction.Span);
         return Task.FromResult(_index);
     }
 }

@@ -12,6 +12,6 @@ public sealed partial class Names_of_test_classes
         where !name.EndsWith("Tests", StringComparison.Ordinal) && !name.Contains('_', StringComparison.Ordinal)
         select name);
 
-    [GeneratedRegex(@"^public [a-z ]*class (?<name>\w+).*\n((?!\}).*\n)*?    \[(Fact|Theory)", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^public [a-z ]*class (?<name>\w+)\b.*(?<!;)\n((?!\}).*\n)*?    \[(Fact|Theory)", RegexOptions.Multiline)]
     private static partial Regex ClassWithTests();
 }

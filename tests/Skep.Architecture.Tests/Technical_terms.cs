@@ -39,6 +39,9 @@ public sealed partial class Technical_terms
         ("AuditList", "AuditLog"),
     ];
 
+    // A JSON value, an alias, and a parameter of a NuGet package.
+    private static readonly string[] ReleasedTexts = ["\"does not answer\"", "(also rights)", "leastElementBytes"];
+
     private static readonly Regex AnyParaphrase = new(
         $@"(?<![\w./=-])({string.Join('|', Prose.Select(static row => row.Paraphrase))})(?![\w/=(]|\.\w)",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.Compiled);
@@ -48,12 +51,15 @@ public sealed partial class Technical_terms
         from file in Files("*.md", "src/*.cs", "src/*.proto", "bench/*.cs", "docs/*.cs", "web/console/*.ts*", "eng/*", "run", "test")
         from line in File.ReadLines(Path.Combine(Repository.Root, file)).Index()
         from finding in ParaphrasesIn(line.Item, Path.GetExtension(file))
+        where !ReleasedTexts.Any(line.Item.Contains)
         select $"{file}:{line.Index + 1}: {finding}");
 
     [Fact]
     public void Are_used_in_identifiers() => AssertNone(
         from file in Files("src/*.cs")
-        let code = File.ReadAllText(Path.Combine(Repository.Root, file))
+        from line in File.ReadLines(Path.Combine(Repository.Root, file))
+        where !ReleasedTexts.Any(line.Contains)
+        let code = TextInCode().Replace(line, "")
         from row in Identifiers
         from match in Regex.Matches(code, row.Paraphrase)
         select $"{file}: write {row.Term}, not {match.Value}");

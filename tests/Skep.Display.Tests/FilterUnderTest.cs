@@ -30,7 +30,7 @@ internal sealed class FilterUnderTest
     public const byte NoOperation = 127;
 
     private readonly RequestFilter _requests;
-    private readonly AnswerFilter _answers;
+    private readonly ReplyFilter _answers;
 
     public FilterUnderTest(bool isBigEndian = false, bool hasCompositor = true, bool hasKeyboard = false, bool sharesClipboard = true)
     {
@@ -61,7 +61,7 @@ internal sealed class FilterUnderTest
         };
         var transfers = new SelectionTransfers();
         _requests = new RequestFilter(isBigEndian, Resources, facts, transfers);
-        _answers = new AnswerFilter(isBigEndian, facts, transfers);
+        _answers = new ReplyFilter(isBigEndian, facts, transfers);
     }
 
     public OwnResources Resources { get; } = new(0x001f_ffff);

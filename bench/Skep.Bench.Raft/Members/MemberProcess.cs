@@ -33,7 +33,7 @@ internal static class MemberProcess
             new ReplicaGroupOptions
             {
                 GroupId = 1,
-                Founders = founders,
+                BootstrapMembers = founders,
                 SnapshotEveryEntries = SnapshotEveryEntries,
                 SnapshotEverySizeBytes = long.MaxValue,
             },

@@ -134,7 +134,7 @@ internal sealed partial class ManagerLog : IAsyncDisposable
         ulong? known = MemberFile.Read(state, nodeId);
         if (hasLog && known is { } member)
         {
-            return (member, member == MemberIds.OfFounder(nodeId));
+            return (member, member == MemberIds.OfBootstrapper(nodeId));
         }
         bool bootstraps = hasLog || ClusterBootstrap.IsUnderWay(state);
         if (!bootstraps && known is not null && options.JoinAddress is null && KnownManagers.Load(state).All(m => m.NodeId == nodeId))
@@ -143,7 +143,7 @@ internal sealed partial class ManagerLog : IAsyncDisposable
                 $"the Raft log in {MemberFile.LogDirectoryIn(state)} is missing, and no other manager is known: restore a backup into "
                 + "an empty directory with --restore FILE");
         }
-        ulong created = bootstraps ? MemberIds.OfFounder(nodeId) : MemberIds.OfJoiner(nodeId, Random.Shared);
+        ulong created = bootstraps ? MemberIds.OfBootstrapper(nodeId) : MemberIds.OfJoiner(nodeId, Random.Shared);
         MemberFile.Write(state, created);
         return (created, bootstraps);
     }

@@ -49,7 +49,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, ILogger<Forced
                 $"{Flag}: no Raft log in {directory}; use the state directory of a manager that has "
                 + "one, or restore a backup with --restore FILE");
         }
-        ulong member = MemberFile.Read(state, self.NodeId) ?? MemberIds.OfFounder(self.NodeId);
+        ulong member = MemberFile.Read(state, self.NodeId) ?? MemberIds.OfBootstrapper(self.NodeId);
         RaftRecovered found;
         try
         {

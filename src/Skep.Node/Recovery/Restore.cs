@@ -156,7 +156,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         System.IO.File.Delete(MemberFile.PathIn(state));
         state.Create();
         (byte[] dataKey, byte[]? unlockKey) = RestoredManager.Write(state, restored, time);
-        ulong member = MemberIds.OfFounder(restored.NodeId);
+        ulong member = MemberIds.OfBootstrapper(restored.NodeId);
         MemberFile.Write(state, member);
         await RaftRecovery.SeedAsync(
             new RaftRecoveryOptions

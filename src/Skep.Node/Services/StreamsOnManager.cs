@@ -61,12 +61,12 @@ internal sealed class StreamsOnManager : IManagerService
     public Task Failure { get; private set; } = Task.CompletedTask;
 
     public void AddRouteServices(IServiceCollection services) =>
-        services.AddSingleton(_service).AddSingleton(_overview).AddSingleton(new StreamsRightsService(_service));
+        services.AddSingleton(_service).AddSingleton(_overview).AddSingleton(new StreamsAclService(_service));
 
     public void MapRoutes(IEndpointRouteBuilder routes)
     {
         routes.MapGrpcService<StreamsService>();
-        routes.MapGrpcService<StreamsRightsService>();
+        routes.MapGrpcService<StreamsAclService>();
         routes.MapGrpcService<StreamsOverviewService>();
     }
 

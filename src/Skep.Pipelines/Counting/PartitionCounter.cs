@@ -10,7 +10,7 @@ namespace Skep.Pipelines.Counting;
 public sealed class PartitionCounter
 {
     private readonly CountingRules _rules;
-    private readonly BatchUnpacker _decompress;
+    private readonly BatchDecompressor _decompress;
     private readonly long _windowMs;
     private readonly long _graceMs;
     private RecordCounter _counter = null!;
@@ -23,7 +23,7 @@ public sealed class PartitionCounter
     /// <summary>Resumes from a committed position.</summary>
     /// <param name="place">The committed position.</param>
     /// <param name="decompress">Decompresses batches.</param>
-    public PartitionCounter(CountingRules rules, int partition, Place place, BatchUnpacker decompress)
+    public PartitionCounter(CountingRules rules, int partition, Place place, BatchDecompressor decompress)
     {
         (_rules, _decompress, Partition) = (rules, decompress, partition);
         (_windowMs, _graceMs) = ((long)rules.Window.TotalMilliseconds, (long)rules.Grace.TotalMilliseconds);

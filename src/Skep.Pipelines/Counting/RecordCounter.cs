@@ -7,7 +7,7 @@ namespace Skep.Pipelines.Counting;
 
 /// <summary>Decompresses the records of a batch.</summary>
 /// <exception cref="InvalidDataException">The batch is corrupt.</exception>
-public delegate ReadOnlyMemory<byte> BatchUnpacker(in RecordBatch batch);
+public delegate ReadOnlyMemory<byte> BatchDecompressor(in RecordBatch batch);
 
 /// <summary>Counts records: skips those that the filter rejects, and extracts the field from the others.</summary>
 /// <param name="filter">Which records are counted; null for all.</param>

@@ -10,7 +10,7 @@ namespace Skep.Pipelines.Running;
 /// <param name="slot">The slot of the service, from 1 on.</param>
 /// <param name="decompress">Decompresses batches.</param>
 public sealed class CountingTask(
-    PipelineDefinition definition, int slot, IPipelineStreams streams, BatchUnpacker decompress, TimeProvider time)
+    PipelineDefinition definition, int slot, IPipelineStreams streams, BatchDecompressor decompress, TimeProvider time)
 {
     private static readonly TimeSpan LookForPartitions = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LookAtOthers = TimeSpan.FromMilliseconds(500);

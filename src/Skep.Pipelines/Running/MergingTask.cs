@@ -7,7 +7,7 @@ namespace Skep.Pipelines.Running;
 
 /// <summary>Merges the parts of each window when all partitions have ended it, and writes the result.</summary>
 /// <param name="decompress">Decompresses batches.</param>
-public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams streams, BatchUnpacker decompress)
+public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams streams, BatchDecompressor decompress)
 {
     // Results are written together until they have this many bytes.
     private const int MaxBytes = 1024 * 1024;

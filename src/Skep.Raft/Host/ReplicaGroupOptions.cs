@@ -10,7 +10,7 @@ public sealed record ReplicaGroupOptions
     /// The members that bootstrap the group, the same list on each. It is used only if the log is empty. A member that is added later
     /// passes none: the leader sends it the configuration.
     /// </summary>
-    public IReadOnlyList<RaftMember> Founders { get; init; } = [];
+    public IReadOnlyList<RaftMember> BootstrapMembers { get; init; } = [];
 
     /// <summary>
     /// The minimum election timeout, in milliseconds: each timeout is drawn from this to twice this. At least six times

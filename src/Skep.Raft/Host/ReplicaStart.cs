@@ -24,9 +24,9 @@ internal sealed record ReplicaStart(HardState HardState, SnapshotMeta? Snapshot,
         ulong group = options.GroupId;
         (ulong last, HardState hard) = log.Engine.Read(group, static g => (g.LastIndex, g.HardState));
         // A bootstrap that was interrupted between the two records is repeated.
-        if (last == 0 && hard is { Term: <= 1, Vote: 0 } && options.Founders.Count > 0)
+        if (last == 0 && hard is { Term: <= 1, Vote: 0 } && options.BootstrapMembers.Count > 0)
         {
-            var initial = new RaftConfiguration(options.Founders, [], []);
+            var initial = new RaftConfiguration(options.BootstrapMembers, [], []);
             await log.AppendAsync([new HardState(1, 0, 0).ToRecord(group), LogRecord.Configuration(group, 1, 1, initial.Encode())], ct);
         }
 

@@ -112,7 +112,7 @@ public static class FeasibilityReport
                 });
                 break;
             case FeasibilityFilters.Engine:
-                to.Add(new(filter, "container engine", "one for the image", Nothing));
+                to.Add(new(filter, "runtime", "a container engine", Nothing));
                 break;
             case FeasibilityFilters.Runtime:
                 to.Add(new(filter, "runtime", task.RuntimeKind!, "not offered by this node"));

@@ -1,4 +1,6 @@
+using System.Collections;
 using Docker.Swarmkit.V1;
+using Google.Protobuf;
 using Skep.Api;
 using Skep.Specs.Flags;
 using Skep.Specs.Notations;
@@ -16,6 +18,7 @@ public sealed class SpecTranslator
 {
     private const int MaxRequestBytes = 3 * 1024 * 1024;
     private const int MaxEntries = 2000;
+    private const int MaxHostLength = 512;
 
     private readonly ServiceSpec? _stored;
     private readonly ObjectIndex _secrets = new(), _configs = new(), _networks = new();
@@ -38,6 +41,10 @@ public sealed class SpecTranslator
         {
             return new() { Error = $"the specs and the edit exceed the limit of {ByteSizes.Format(MaxRequestBytes)}" };
         }
+        if (IsTooLong(request.Spec) || IsTooLong(request.Stored))
+        {
+            return new() { Error = $"the editor's limits are {MaxEntries} entries per list and {MaxHostLength} characters per host" };
+        }
         try
         {
             var translator = new SpecTranslator(request);
@@ -54,7 +61,7 @@ public sealed class SpecTranslator
         {
             return new() { Error = e.Reason };
         }
-        catch (Exception e) when (e is FlagException or Google.Protobuf.InvalidProtocolBufferException)
+        catch (Exception e) when (e is FlagException or InvalidProtocolBufferException)
         {
             return new() { Error = e.Message };
         }
@@ -175,6 +182,21 @@ public sealed class SpecTranslator
         program.Configs.ToList().ForEach(r => _configs.Add(r.ConfigId, r.ConfigName));
         task?.Networks.ToList().ForEach(n => _networks.Add(n.Target, n.Target));
     }
+
+    // Flags are applied to lists entry by entry, and a hosts line becomes one flag for each name, so both need a limit.
+    private static bool IsTooLong(ServiceSpec? spec)
+    {
+        ContainerSpec program = ProcessForm.ProgramOf(spec?.Task ?? new());
+        return HasLongList(spec) || HasLongList(program)
+            || program.Hosts.SelectMany(HostSyntax.Format).Index().Any(static h => h.Index >= MaxEntries || h.Item.Length > MaxHostLength);
+    }
+
+    private static bool HasLongList(object? value) => value switch
+    {
+        IMessage message => message.Descriptor.Fields.InDeclarationOrder().Any(field => HasLongList(field.Accessor.GetValue(message))),
+        ICollection list => list.Count > MaxEntries || list.OfType<IMessage>().Any(HasLongList),
+        _ => false,
+    };
 
     private static bool IsCommand(Flag flag) => flag == F.Command || flag == F.Args;
 }

@@ -21,7 +21,7 @@ public sealed class DurableStore
 
     private DurableStore(ClusterStore store, RaftHost host, ReplicaGroup group, bool founds)
     {
-        (Store, _group, MemberId, IsFounder) = (store, group, host.Member.Id, founds);
+        (Store, _group, MemberId, IsBootstrapper) = (store, group, host.Member.Id, founds);
         Members = new(group, host);
     }
 
@@ -35,7 +35,7 @@ public sealed class DurableStore
     public ulong MemberId { get; }
 
     /// <summary>Whether this manager bootstrapped the cluster.</summary>
-    public bool IsFounder { get; }
+    public bool IsBootstrapper { get; }
 
     /// <summary>
     /// Receives out-of-band messages from other managers. It runs on the receiving thread and must return immediately. Release 0.1.0 sends
@@ -70,7 +70,7 @@ public sealed class DurableStore
                 new ReplicaGroupOptions
                 {
                     GroupId = GroupId,
-                    Founders = options.Founds ? [host.Member] : [],
+                    BootstrapMembers = options.Founds ? [host.Member] : [],
                     SnapshotEveryEntries = options.SnapshotEveryEntries,
                     ExtraTimeoutMs = () => Math.Clamp((store.NodeCount - NodesWithoutTimeout) * TimeoutPerNodeMs, 0, MaxTimeoutMs),
                     Aside = (from, message) => opened?.Heard?.Invoke(from, message),

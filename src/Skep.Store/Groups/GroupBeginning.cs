@@ -36,7 +36,7 @@ internal sealed class GroupBeginning
 
     /// <summary>Whether a group has started. Those of release 0.1.0 start with the cluster.</summary>
     public bool IsOver(ulong groupId) =>
-        groupId <= NewestOfFirstRelease || _host.Holds(groupId) || _store.Store.Read(view => GroupFounders.Of(groupId, view)) is not null;
+        groupId <= NewestOfFirstRelease || _host.Holds(groupId) || _store.Store.Read(view => GroupBootstrap.Of(groupId, view)) is not null;
 
     /// <summary>Returns when the group has started. Until then this manager reports that it knows the group.</summary>
     public async Task WaitAsync(ulong groupId, CancellationToken ct)
@@ -55,7 +55,7 @@ internal sealed class GroupBeginning
                 }
                 try
                 {
-                    await _store.Store.UpdateAsync(tx => GroupFounders.Note(groupId, view.Voters, tx), ct);
+                    await _store.Store.UpdateAsync(tx => GroupBootstrap.Note(groupId, view.Voters, tx), ct);
                 }
                 catch (StoreException)
                 {
@@ -71,15 +71,15 @@ internal sealed class GroupBeginning
     }
 
     /// <summary>The group's initial members if the log has nothing of it; none on a manager that the group's leader adds.</summary>
-    public IReadOnlyList<RaftMember> Founders(ulong groupId)
+    public IReadOnlyList<RaftMember> BootstrapMembers(ulong groupId)
     {
         // No other manager is left that could have bootstrapped it.
         bool isAlone = _store.Members.View.Members is [{ Kind: MemberKind.Voter } only] && only.Id == _host.Member.Id;
-        if (isAlone || (groupId <= NewestOfFirstRelease && _store.IsFounder))
+        if (isAlone || (groupId <= NewestOfFirstRelease && _store.IsBootstrapper))
         {
             return [_host.Member];
         }
-        IReadOnlyList<RaftMember> founders = _store.Store.Read(view => GroupFounders.Of(groupId, view)) ?? [];
+        IReadOnlyList<RaftMember> founders = _store.Store.Read(view => GroupBootstrap.Of(groupId, view)) ?? [];
         return founders.Any(f => f.Id == _host.Member.Id) ? founders : [];
     }
 

@@ -43,7 +43,7 @@ public sealed class ServiceGroups(RaftHost host, DurableStore store, TimeProvide
     {
         await _beginning.WaitAsync(plan.Options.GroupId, ct);
         ReplicaGroup group = await host.OpenGroupAsync(
-            plan.Options with { Founders = _beginning.Founders(plan.Options.GroupId) }, plan.Machine, ct);
+            plan.Options with { BootstrapMembers = _beginning.BootstrapMembers(plan.Options.GroupId) }, plan.Machine, ct);
         var opened = new ServiceGroup(plan.Name, group, new GroupMembers(group, host));
         lock (_gate)
         {

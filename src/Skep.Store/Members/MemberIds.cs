@@ -14,7 +14,7 @@ public static class MemberIds
     private const ulong DrawnBits = 0xFFFF;
 
     /// <summary>The id of a node that bootstraps a cluster.</summary>
-    public static ulong OfFounder(string nodeId)
+    public static ulong OfBootstrapper(string nodeId)
     {
         ArgumentException.ThrowIfNullOrEmpty(nodeId);
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
@@ -25,7 +25,7 @@ public static class MemberIds
     /// <summary>The id of a joining node: different each time, and never the bootstrap id.</summary>
     public static ulong OfJoiner(string nodeId, Random random)
     {
-        ulong founder = OfFounder(nodeId);
+        ulong founder = OfBootstrapper(nodeId);
         ulong joiner;
         do
         {
@@ -36,5 +36,5 @@ public static class MemberIds
     }
 
     /// <summary>Whether a member is this node.</summary>
-    public static bool IsOf(ulong memberId, string nodeId) => ((memberId ^ OfFounder(nodeId)) & ~DrawnBits) == 0;
+    public static bool IsOf(ulong memberId, string nodeId) => ((memberId ^ OfBootstrapper(nodeId)) & ~DrawnBits) == 0;
 }

@@ -154,11 +154,11 @@ internal sealed class JournalFiles : IDisposable
         return position + block.Length;
     }
 
-    private JournalFile? TakeFree(long leastBytes)
+    private JournalFile? TakeFree(long minBytes)
     {
         lock (_gate)
         {
-            JournalFile? free = _free.Where(f => f.LengthBytes >= leastBytes).MaxBy(static f => f.LengthBytes);
+            JournalFile? free = _free.Where(f => f.LengthBytes >= minBytes).MaxBy(static f => f.LengthBytes);
             if (free is not null)
             {
                 _free.Remove(free);

@@ -116,7 +116,7 @@ internal sealed class JournalReader
     }
 
     // The position of the next valid block with at least a number; -1 if there is none.
-    private long FindBlock(long position, long leastNumber, out long number)
+    private long FindBlock(long position, long minNumber, out long number)
     {
         byte[] piece = new byte[Math.Min(ScanBytes, _length)];
         for (; position + JournalBlock.HeaderBytes <= _length; position += piece.Length - JournalBlock.HeaderBytes + 1)
@@ -126,7 +126,7 @@ internal sealed class JournalReader
             {
                 // Numbers rise by one or two with each file, which rules out nearly all bytes that only look like a header.
                 number = JournalBlock.NumberOf(piece.AsSpan(at + found));
-                if (number >= leastNumber && number - leastNumber < int.MaxValue && !ReadBlock(position + at + found, out _).IsEmpty)
+                if (number >= minNumber && number - minNumber < int.MaxValue && !ReadBlock(position + at + found, out _).IsEmpty)
                 {
                     return position + at + found;
                 }

@@ -144,7 +144,7 @@ internal static class ClusterUpgradeCommand
             }
             await call.RequestStream.CompleteAsync();
         }
-        catch (RpcException)
+        catch (Exception e) when (e is RpcException or CallEndedException)
         {
             // The response explains why the leader stopped the upload.
         }

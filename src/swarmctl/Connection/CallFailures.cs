@@ -88,9 +88,21 @@ internal sealed class CallFailures : Interceptor
 
         public Task WriteAsync(T message) => WriteAsync(message, CancellationToken.None);
 
-        public Task WriteAsync(T message, CancellationToken cancellationToken) =>
-            TranslateAsync(inner.WriteAsync(message, cancellationToken), call, cancellationToken);
+        public async Task WriteAsync(T message, CancellationToken cancellationToken)
+        {
+            try
+            {
+                await TranslateAsync(inner.WriteAsync(message, cancellationToken), call, cancellationToken);
+            }
+            catch (RpcException e) when (e.StatusCode is StatusCode.OK or StatusCode.Cancelled)
+            {
+                throw new CallEndedException(e);
+            }
+        }
 
         public Task CompleteAsync() => inner.CompleteAsync();
     }
 }
+
+/// <summary>A write came after the manager had ended the call, as on a closed socket. The response has the outcome.</summary>
+internal sealed class CallEndedException(RpcException cause) : IOException("the manager has ended the call", cause);

@@ -152,7 +152,7 @@ internal sealed class DisplayViewer(Session s, UserDisplay display, string taskI
             await channel.SendAllAsync(server, ct);
             return;
         }
-        var filter = new AnswerFilter(isBigEndian, guard.Facts, transfers);
+        var filter = new ReplyFilter(isBigEndian, guard.Facts, transfers);
         var passed = new ArrayBufferWriter<byte>(TaskChannel.PieceBytes);
         byte[] piece = new byte[TaskChannel.PieceBytes];
         int read;

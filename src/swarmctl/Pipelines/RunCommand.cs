@@ -37,7 +37,7 @@ internal static class RunCommand
 
         // Counting and merging run concurrently, so each has its own client.
         using var ofMerging = new StreamsRun(run.Flags);
-        BatchUnpacker decompress = BatchContent.Within(definition.MemoryBytes / PartOfMemory);
+        BatchDecompressor decompress = BatchContent.Within(definition.MemoryBytes / PartOfMemory);
         var counting = new CountingTask(definition, slot, new BrokerStreams(run.Kafka, definition), decompress, run.Around.Time);
         var merging = new MergingTask(definition, new BrokerStreams(ofMerging.Kafka, definition), BatchContent.Of);
         Task first = RepeatAsync(run, counting.StepAsync, ct);

@@ -13,7 +13,7 @@ internal static class BatchContent
     public static ReadOnlyMemory<byte> Of(in RecordBatch batch) => BatchCodec.Decompress(batch, MaxBytes);
 
     /// <summary>Decompresses batches up to a size, and treats larger ones as corrupt.</summary>
-    public static BatchUnpacker Within(long maxBytes)
+    public static BatchDecompressor Within(long maxBytes)
     {
         int limit = (int)Math.Min(maxBytes, MaxBytes);
         return (in RecordBatch batch) => BatchCodec.Decompress(batch, limit);

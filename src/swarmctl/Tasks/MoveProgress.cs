@@ -67,7 +67,8 @@ internal sealed class MoveProgress(Session s, IEnumerable<MovedTask> moves)
         List<string> nodeIds = [.. _open.Keys.Select(static m => m.Task.NodeId).Distinct()];
         List<string> serviceIds =
             [.. _open.Keys.Where(static m => m.Kind != MoveKind.Stop).Select(static m => m.Task.ServiceId).Distinct()];
-        var nodes = (await s.Control.ListNodesAsync(new() { Filters = new() { IdPrefixes = { nodeIds } } }, cancellationToken: ct)).Nodes.ToDictionary(static n => n.Id);
+        var nodes = (await s.Control.ListNodesAsync(new() { Filters = new() { IdPrefixes = { nodeIds } } }, cancellationToken: ct))
+            .Nodes.ToDictionary(static n => n.Id);
         var moved = (await ListAsync(new() { NodeIds = { nodeIds } }, ct)).ToDictionary(static t => t.Id);
         ILookup<(string, ulong), SwarmTask> slots =
             (serviceIds.Count == 0 ? [] : await ListAsync(new() { ServiceIds = { serviceIds } }, ct))

@@ -12,8 +12,8 @@ namespace Skep.Manager.Tests.Membership;
 public sealed class ManagersStatusTests
 {
     private const string Other = "node0000000000000000000002";
-    private static readonly ulong Self = MemberIds.OfFounder(ControlCluster.ManagerId);
-    private static readonly ulong Second = MemberIds.OfFounder(Other);
+    private static readonly ulong Self = MemberIds.OfBootstrapper(ControlCluster.ManagerId);
+    private static readonly ulong Second = MemberIds.OfBootstrapper(Other);
     private static readonly DateTimeOffset Now = new(2026, 11, 23, 12, 0, 0, TimeSpan.Zero);
 
     [Fact]

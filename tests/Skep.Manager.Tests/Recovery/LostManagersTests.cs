@@ -14,7 +14,7 @@ public sealed class LostManagersTests : IDisposable
     private const string Worker = "worker000000000000000000a1";
     private const string Promoted = "promoted0000000000000000a1";
 
-    private static readonly ulong[] GivenUp = [MemberIds.OfFounder(Lost), MemberIds.OfFounder(Learning)];
+    private static readonly ulong[] GivenUp = [MemberIds.OfBootstrapper(Lost), MemberIds.OfBootstrapper(Learning)];
     private readonly ControlCluster _cluster = new();
 
     public LostManagersTests()
@@ -95,7 +95,7 @@ public sealed class LostManagersTests : IDisposable
     private Task<IReadOnlyList<Node>> DropAsync(params string[] members)
     {
         var view = new MembersView(
-            1, true, 3, 1, [.. members.Select(n => new ClusterMember(MemberIds.OfFounder(n), "", MemberKind.Voter))], 9, 9, 9);
+            1, true, 3, 1, [.. members.Select(n => new ClusterMember(MemberIds.OfBootstrapper(n), "", MemberKind.Voter))], 9, 9, 9);
         return LostManagers.DropAsync(
             _cluster.Store, view, ControlCluster.ManagerId, GivenUp, _cluster.Time, TestContext.Current.CancellationToken);
     }

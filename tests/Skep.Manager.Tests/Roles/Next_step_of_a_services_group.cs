@@ -249,7 +249,7 @@ public sealed class Next_step_of_a_services_group
 
     private void Add(string nodeId)
     {
-        ulong id = MemberIds.OfFounder(nodeId);
+        ulong id = MemberIds.OfBootstrapper(nodeId);
         var member = new ClusterMember(id, $"10.0.0.{_managers.Count + 1}:4242", MemberKind.Voter);
         _managers.Add(member);
         _members.Add(member);

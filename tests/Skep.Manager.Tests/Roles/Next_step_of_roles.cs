@@ -300,7 +300,7 @@ public sealed class Next_step_of_roles
 
     private void Add(string nodeId, MemberKind kind = MemberKind.Voter, bool caughtUp = true)
     {
-        ulong id = MemberIds.OfFounder(nodeId);
+        ulong id = MemberIds.OfBootstrapper(nodeId);
         string address = $"10.0.0.{_members.Count + 1}:4242";
         _members.Add(new(id, address, kind));
         _standings[id] = new(id, 0, TimeSpan.Zero, caughtUp);

@@ -197,7 +197,7 @@ internal sealed class ManagerGroups : IAsyncDisposable
     private async Task<One> StartAsync(string nodeId)
     {
         bool founds = _all.Count == 0;
-        ulong id = MemberIds.OfFounder(nodeId);
+        ulong id = MemberIds.OfBootstrapper(nodeId);
         RaftHost log = await RaftHost.OpenAsync(
             new RaftHostOptions
             {

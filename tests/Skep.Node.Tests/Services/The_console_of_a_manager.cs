@@ -39,7 +39,7 @@ public sealed class The_console_of_a_manager
         var description = new NodeDescription { Engine = new() { Labels = { [OtherConsoles.Label] = url } } };
         await store.UpdateAsync(tx => tx.Create(new Docker.Swarmkit.V1.Node { Id = "other", Role = role, Description = description }));
         ClusterMember[] members =
-            [new(1, "192.0.2.1:4242", MemberKind.Voter), new(MemberIds.OfFounder("other"), address, MemberKind.Voter)];
+            [new(1, "192.0.2.1:4242", MemberKind.Voter), new(MemberIds.OfBootstrapper("other"), address, MemberKind.Voter)];
 
         var others = new OtherConsoles(store, () => new MembersView(SelfId: 1, true, 1, 1, members, 0, 0, 0), TimeProvider.System);
 

@@ -59,7 +59,7 @@ internal sealed class Solo : IAsyncDisposable
                 new ReplicaGroupOptions
                 {
                     GroupId = options.GroupId,
-                    Founders = [options.Member],
+                    BootstrapMembers = [options.Member],
                     SnapshotEveryEntries = options.SnapshotEveryEntries,
                     SnapshotEverySizeBytes = options.SnapshotEverySizeBytes,
                 }, machine, ct);

@@ -160,7 +160,7 @@ public sealed class SoloTests : IDisposable
         await ProposeAsync(group, "once");
 
         ReplicaGroup busy = await group.OpenGroupAsync(
-            new ReplicaGroupOptions { GroupId = 2, Founders = [options.Member], SnapshotEverySizeBytes = SnapshotEverySizeBytes },
+            new ReplicaGroupOptions { GroupId = 2, BootstrapMembers = [options.Member], SnapshotEverySizeBytes = SnapshotEverySizeBytes },
             new CommandList());
         await busy.WaitForAsync(static s => s.IsReady).WaitAsync(Timeout);
         for (int i = 0; quiet.SnapshotsCaptured < 1 || group.Metrics.Segments > 12; i++)

@@ -71,7 +71,7 @@ internal sealed class Members : IAsyncDisposable
             new ReplicaGroupOptions
             {
                 GroupId = 7,
-                Founders = bootstrap ?? [],
+                BootstrapMembers = bootstrap ?? [],
                 ElectionTimeoutMs = ElectionTimeoutMs,
                 HeartbeatMs = 50,
                 SnapshotEveryEntries = snapshotEveryEntries ?? SnapshotEveryEntries,

@@ -240,7 +240,7 @@ public sealed class RaftRecoveryTests
             }, Cancelled);
         var commands = new CommandList();
         ReplicaGroup group = await host.OpenGroupAsync(
-            new ReplicaGroupOptions { GroupId = Group, Founders = [Members.Address(1)] }, commands, Cancelled);
+            new ReplicaGroupOptions { GroupId = Group, BootstrapMembers = [Members.Address(1)] }, commands, Cancelled);
         await group.WaitForAsync(static s => s.IsReady, Cancelled).WaitAsync(Members.Timeout, Cancelled);
         ulong index = await group.ProposeAsync("third"u8.ToArray(), group.Status.Term, Cancelled);
 

@@ -184,6 +184,23 @@ public sealed class Edits_of_a_spec
     public void An_oversized_request_is_rejected() => Assert.EndsWith(
         "exceed the limit of 3.0 MiB", SpecTranslator.Translate(new() { CommandLine = new('a', 3 << 20) }).Error, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData(100_000, 1_000, 0)]
+    [InlineData(8, 100_000, 0)]
+    [InlineData(8, 1, 100_000)]
+    public void A_spec_that_would_expand_too_much_is_rejected(int addressLength, int names, int variables)
+    {
+        var container = new ContainerSpec
+        {
+            Hosts = { new string('1', addressLength) + string.Concat(Enumerable.Repeat(" a", names)) },
+            Env = { Enumerable.Repeat("A=1", variables) },
+        };
+
+        TranslateResponse response = SpecTranslator.Translate(new() { Stored = new() { Task = new() { Container = container } } });
+
+        Assert.StartsWith("the editor's limits are 2000 entries", response.Error, StringComparison.Ordinal);
+    }
+
     private static TranslateResponse RandomSpec(Random random)
     {
         const string Characters = "ab ,\"'=\\$\n\e-ü";

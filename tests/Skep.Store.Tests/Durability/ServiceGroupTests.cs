@@ -84,7 +84,7 @@ public sealed class ServiceGroupTests : IDisposable
         await using (Opened store = await Opened.AsLeaderAsync(Options))
         {
             ClusterMember[] lost = [new(7, "10.0.0.7:4242", MemberKind.Voter), new(8, "10.0.0.8:4242", MemberKind.Voter)];
-            await store.Store.UpdateAsync(tx => GroupFounders.Note(3, lost, tx), Cancelled);
+            await store.Store.UpdateAsync(tx => GroupBootstrap.Note(3, lost, tx), Cancelled);
         }
 
         await using Opened again = await Opened.AsLeaderAsync(Options);

@@ -151,7 +151,7 @@ public sealed class Logging_in : TestConsole
         await UserAsync("ann");
         string link = await LinkAsync(new() { User = "ann" });
         await Users.Remove(new() { Name = "ann" }, CallOf.ControlSocket);
-        await Users.Put(new() { Name = "ann", Password = Password, IsNew = true }, null!);
+        await Users.Put(new() { Name = "ann", Password = Password, IsNew = true }, CallOf.ControlSocket);
 
         (await LogInAsync("ann", Password)).Is(Forbidden, "has no role");
         (await LogInAsync(link: link)).Is(Unauthorized, "has been used");

@@ -16,7 +16,7 @@ public sealed class Users_below_administrator : TestConsole
         using RestrictedUsers following = new(Store), fresh = new(Store);
         Assert.False(following.Exist());
 
-        await Users.Put(new() { Name = "ann", Password = Password, IsNew = true }, null!);
+        await Users.Put(new() { Name = "ann", Password = Password, IsNew = true }, CallOf.ControlSocket);
         await GrantAsync("ann", grant);
 
         Assert.Equal((isRestricted, isRestricted), (following.Exist(), fresh.Exist()));

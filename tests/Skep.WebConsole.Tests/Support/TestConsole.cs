@@ -97,7 +97,7 @@ public abstract class TestConsole : IAsyncLifetime
     /// <summary>Adds a user, and returns the token of a session.</summary>
     protected async Task<string> UserAsync(string name, string grant = "administrator+shell")
     {
-        await Users.Put(new() { Name = name, Password = Password, IsNew = true }, null!);
+        await Users.Put(new() { Name = name, Password = Password, IsNew = true }, CallOf.ControlSocket);
         await GrantAsync(name, grant);
         return (await LogInAsync(name, Password))["token"];
     }

@@ -13,7 +13,7 @@ internal static class MachineAddresses
     /// <summary>The addresses of all devices that are up, without the loopback.</summary>
     public static IReadOnlyList<DeviceAddress> All()
     {
-        HashSet<IPAddress> leased = [.. RouteNetlink.Addresses().Where(static a => a.IsLeased).Select(static a => a.Address)];
+        HashSet<IPAddress> leased = Leased();
         return
         [
             .. from device in Devices()
@@ -36,6 +36,19 @@ internal static class MachineAddresses
         : Text("/sys/class/dmi/id/product_name").Contains("VirtualBox", StringComparison.OrdinalIgnoreCase) ? "VirtualBox"
         : Text("/sys/class/dmi/id/sys_vendor").Contains("QEMU", StringComparison.OrdinalIgnoreCase) ? "QEMU"
         : null;
+
+    private static HashSet<IPAddress> Leased()
+    {
+        try
+        {
+            return [.. RouteNetlink.Addresses().Where(static a => a.IsLeased).Select(static a => a.Address)];
+        }
+        catch (IOException)
+        {
+            // A sandbox may deny netlink. Only the warning about DHCP depends on it, and the other address checks must still run.
+            return [];
+        }
+    }
 
     private static IEnumerable<NetworkInterface> Devices() => NetworkInterface.GetAllNetworkInterfaces().Where(IsUsual);
 

@@ -1,0 +1,55 @@
+using Docker.Swarmkit.V1;
+using Skep.Acceptance.Harness;
+
+namespace Skep.Acceptance.Managers;
+
+public sealed class A_quorum_lost_permanently
+{
+    private const string Sleep = "exec sleep 100000";
+
+    [Fact]
+    public async Task The_manager_that_is_left_is_forced_to_continue_alone_keeps_what_ran_takes_new_managers_and_ignores_dropped_ones()
+    {
+        await using SkepCluster c = await SkepCluster.StartManagersAsync(3);
+        await c.CreateAsync("stay", Sleep, "--replicas", "3");
+        IReadOnlyList<SwarmTask> before = await c.RunsAsync("stay", 3);
+        Daemon[] lost = [c.Daemons[0], c.Daemons[1]];
+        Daemon left = c.Daemons[2];
+        Node own = await c.NodeAsync(left.Name);
+        c.Ask(left);
+        await Task.WhenAll(lost.Select(d => d.KillAsync()));
+        Said refused = await c.CtlAsync("service", "create", "--name", "during", "--image", "redis", "--replicas", "0");
+        Assert.Equal(255, refused.Exit);
+        Assert.All(lost, d => Assert.Contains($"{d.Name} ({d.Address})", refused.Errors, StringComparison.Ordinal));
+        Assert.Contains("swarmd --force-new-cluster", await c.OkAsync("cluster", "status"), StringComparison.Ordinal);
+
+        left.Signal(Posix.Terminate);
+        Assert.Equal(0, await left.EndedAsync());
+        left.Start("--force-new-cluster");
+        await c.WrittenAsync(() => c.OkAsync("service", "create", "--name", "alone", "--image", "redis", "--replicas", "0"));
+        Assert.All(
+            lost,
+            d => Assert.Contains(
+                $"Manager {NodeCertificate.MemberOf(d):x} at {d.Address} is evicted", left.Log, StringComparison.Ordinal));
+        Assert.Matches(
+            "This manager continues alone with [0-9]+ log entries. [0-9]+ are known to be committed; the [0-9]+ after them are kept",
+            left.Log);
+        await Wait.Until(
+            "the nodes of the lost managers are gone", async () => (await c.NodesAsync()).Select(n => n.Id).SequenceEqual([own.Id]));
+        SwarmTask kept = before.Single(t => t.NodeId == own.Id);
+        Assert.Contains(await c.RunsAsync("stay", 3), t => t.Id == kept.Id && t.Status.Container.Pid == kept.Status.Container.Pid);
+        Assert.True(Posix.Runs(kept.Status.Container.Pid));
+
+        string token = await c.ManagerTokenAsync();
+        c.JoinManager("node-4", token);
+        c.JoinManager("node-5", token);
+        await c.ReachableAsync(3);
+
+        int said = lost[1].Log.Length;
+        lost[1].Start();
+        await Wait.Until(
+            "a manager that was given up hears why it is refused",
+            () => lost[1].Log[said..].Contains("was removed from swarm", StringComparison.Ordinal));
+        Assert.Equal(3, (await c.NodesAsync()).Count(n => n.ManagerStatus is not null));
+    }
+}

@@ -28,8 +28,8 @@ public sealed class MergeRefusedException : InvalidOperationException
         }
         throw new MergeRefusedException((ours, theirs) switch
         {
-            (null, _) => "the first sketch has the compatible profile, the second is keyed: they use different hash functions",
-            (_, null) => "the first sketch is keyed, the second has the compatible profile: they use different hash functions",
+            (null, _) => "the first sketch is unkeyed, the second is keyed: they use different hash functions",
+            (_, null) => "the first sketch is keyed, the second is unkeyed: they use different hash functions",
             _ => $"the sketches have different seeds (fingerprints {ours.Fingerprint:x16} and {theirs.Fingerprint:x16}), so the same "
                 + "key has different hashes",
         });

@@ -54,7 +54,7 @@ internal static class DaemonCommand
     internal static RootCommand Make()
     {
         RootCommand root = new RootCommand(
-            "Run a node of a Skep cluster. Without --join-addr, it bootstraps a new cluster or continues the one in its state directory")
+            "Run a node of a Skep cluster. Without --join-addr, it bootstraps a new cluster or resumes the one in its state directory")
         {
             ShowVersion, LogLevelName, Config,
         }.WithNodeFlags().Examples(

@@ -223,7 +223,7 @@ public sealed partial class Permissions_of_users : IAsyncLifetime
         Update("operator for team=a", static r => r.Spec.Replicated = new() { Replicas = 9 });
 
         RpcException refusal = Assert.Throws<RpcException>(() => Update("operator", static r => r.Spec.Task.Container.Args.Add("cat")));
-        Assert.Contains("needs the permission secrets", refusal.Status.Detail);
+        Assert.Contains("needs the secrets permission", refusal.Status.Detail);
     }
 
     [Fact]
@@ -242,7 +242,7 @@ public sealed partial class Permissions_of_users : IAsyncLifetime
 
         await ChangeServiceAsync(static spec => spec.Task.Container.Mounts.Add(new Mount { Source = "/run" }));
 
-        Assert.Contains("a mount of the host", Assert.Throws<RpcException>(() => Update("operator", Move)).Status.Detail);
+        Assert.Contains("a host mount", Assert.Throws<RpcException>(() => Update("operator", Move)).Status.Detail);
     }
 
     [Fact]

@@ -130,7 +130,7 @@ public sealed class VerdictTests
 
         After(0);
         Assert.Equal(Outcome.Failed, After(5));
-        Assert.Equal("the process exited; only tasks of jobs are expected to", _verdict!.Detail);
+        Assert.Equal("the process exited, but only job tasks are expected to exit", _verdict!.Detail);
     }
 
     [Fact]

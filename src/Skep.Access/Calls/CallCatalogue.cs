@@ -18,7 +18,7 @@ namespace Skep.Access.Calls;
 public static class CallCatalogue
 {
     private const string Session = "a session";
-    private const string Reach = "the role operator, and permissions for what the service uses";
+    private const string Reach = "the operator role, and permissions for what the service uses";
 
     private static readonly CallRule Local = new(NodeAccess.Managers, Responder.Local);
     private static readonly CallRule OfManagers = new(NodeAccess.Managers, Responder.Leader);

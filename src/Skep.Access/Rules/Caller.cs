@@ -41,7 +41,7 @@ internal sealed record Caller(Person Person, LoginSession Session, IStoreView Vi
         : Person.Grants.Where(permission.IsIn).Select(static g => g.Label).ToArray() is { Length: > 0 } labels ? labels
         : throw Lacks("this", permission.Name);
 
-    /// <summary>Requires the role operator for a share, as frameworks do.</summary>
+    /// <summary>Requires the operator role for a share, as frameworks do.</summary>
     public void RequireShare(string share)
     {
         if (!Person.Grants.Any(g => Permission.Operate.IsIn(g) && ShareGrants.Covers(g.Label, share)))

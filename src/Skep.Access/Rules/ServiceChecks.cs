@@ -188,15 +188,15 @@ internal static class ServiceChecks
     // These give a task control of its machine. On a manager it could reach the control socket, and so gain all permissions.
     private static string? HostAccess(TaskSpec task) => (task.Container ?? (IMessage?)ProcessRuntime.Of(task)) switch
     {
-        ContainerSpec container when container.Mounts.Any(IsOfHost) => "a mount of the host",
-        ProcessSpec process when process.Mounts.Any(IsOfHost) => "a mount of the host",
+        ContainerSpec container when container.Mounts.Any(IsOfHost) => "a host mount",
+        ProcessSpec process when process.Mounts.Any(IsOfHost) => "a host mount",
         ContainerSpec { CapabilityAdd.Count: > 0 } or ProcessSpec { CapabilityAdd.Count: > 0 } => "added capabilities",
         ContainerSpec { OomScoreAdj: < 0 } or ProcessSpec { OomScoreAdj: < 0 } => "a negative OOM score",
         ContainerSpec container when container.Ulimits.Any(IsPrivileged) => PrivilegedUlimit,
         ProcessSpec process when process.Ulimits.Any(IsPrivileged) => PrivilegedUlimit,
         ContainerSpec { Privileges: not (null or { CredentialSpec: null, SelinuxContext: null, Seccomp: null, Apparmor: null }) } =>
             "security options",
-        ProcessSpec { User.Length: > 0 } or ProcessSpec { Groups.Count: > 0 } => "a user or group of the host",
+        ProcessSpec { User.Length: > 0 } or ProcessSpec { Groups.Count: > 0 } => "a host user or group",
         null when task.RuntimeCase != TaskSpec.RuntimeOneofCase.None => "another runtime",
         _ => null,
     };

@@ -156,7 +156,7 @@ public unsafe class PacketPool : IDisposable
         if (packet.Header->Owner != _memory)
         {
             throw new InvalidOperationException(
-                "a packet was returned to another pool than its own: all ports of a worker must use the same pool");
+                "a packet was returned to the wrong pool: all ports of a worker must use the same pool");
         }
         ref bool rented = ref _rented[packet.Buffer];
         if (!rented)

@@ -31,7 +31,7 @@ internal static class CaptureRequests
         };
         Require(request.Port <= ushort.MaxValue, $"port {request.Port}: expected 1 to 65535");
         Require(
-            request.MaxFrameBytes <= MaxFrameBytes, $"{request.MaxFrameBytes} bytes of a frame: the maximum is {MaxFrameBytes}");
+            request.MaxFrameBytes <= MaxFrameBytes, $"{request.MaxFrameBytes} bytes per frame: the maximum is {MaxFrameBytes}");
         IpAddr? host = null;
         try
         {

@@ -45,7 +45,7 @@ public sealed class DataPlaneService(
     {
         if (request.Count > MaxTop)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, $"the first {request.Count}: the maximum is {MaxTop}"));
+            throw new RpcException(new Status(StatusCode.InvalidArgument, $"count {request.Count}: the maximum is {MaxTop}"));
         }
         engine.Collect();
         (Telemetry.TrafficSketch traffic, TimeSpan window) = engine.Traffic.Read(request.SinceStart);

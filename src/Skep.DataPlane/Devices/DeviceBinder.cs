@@ -115,7 +115,7 @@ public sealed class DeviceBinder(DeviceTree tree, Action<string, string>? write 
             string end = Restore(device, overriding, before);
             throw new DeviceRefusedException(e is UnauthorizedAccessException
                 ? $"{device.Address} cannot be bound: this needs root ({end})"
-                : $"{device.Address} cannot be bound to {driver ?? "its kernel's driver"}: {e.Message}; {end}", e);
+                : $"{device.Address} cannot be bound to {driver ?? "its kernel driver"}: {e.Message}; {end}", e);
         }
         return tree.List().FirstOrDefault(d => d.Address == device.Address) ?? device;
     }

@@ -15,7 +15,7 @@ internal static partial class DataPlaneLog
     [LoggerMessage(EventId = 6003, Level = LogLevel.Information, Message = "Backend {Address} port {Port} is up")]
     public static partial void Up(ILogger logger, IpAddr address, ushort port);
 
-    [LoggerMessage(EventId = 6004, Level = LogLevel.Information, Message = "Port {Device} by {Driver}, {Mac}")]
+    [LoggerMessage(EventId = 6004, Level = LogLevel.Information, Message = "Port {Device} uses driver {Driver}, MAC {Mac}")]
     public static partial void Opened(ILogger logger, string device, string driver, MacAddress mac);
 
     [LoggerMessage(EventId = 6005, Level = LogLevel.Warning, Message = "Port {Device}: {Note}")]

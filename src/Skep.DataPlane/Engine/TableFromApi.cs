@@ -116,7 +116,7 @@ internal static class TableFromApi
         }
         catch (InvalidOperationException)
         {
-            throw new BalancerConfigException($"{which} has an {what} that is not a duration");
+            throw new BalancerConfigException($"{which} has an invalid {what}: expected a duration");
         }
         return time >= ShortestInterval && time <= MaxInterval
             ? time

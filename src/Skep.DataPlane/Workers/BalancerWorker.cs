@@ -73,7 +73,7 @@ public sealed class BalancerWorker<TWait> : IBalancerWorker where TWait : struct
         if (ports.Any(p => p.Wire.Pool != pool || (p.Kernel?.Pool ?? pool) != pool))
         {
             throw new ArgumentException(
-                "a port uses another pool than the worker, but packets go from one port to another in their buffers", nameof(ports));
+                "a port and its worker use different pools, but packets are forwarded between ports without copying", nameof(ports));
         }
         (_ports, _tables, _pool, _time) = ([.. ports], tables, pool, time);
         _wires = [.. ports.Select(p => new Outbox(p.Wire, Burst))];

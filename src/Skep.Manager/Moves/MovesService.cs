@@ -123,7 +123,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
     [LoggerMessage(
         EventId = 1301,
         Level = LogLevel.Information,
-        Message = "Draining node {NodeId} with deadline {Deadline}; {Tied} tasks are tied to its volumes and stop immediately")]
+        Message = "Draining node {NodeId} with deadline {Deadline}; {Tied} tasks are pinned to its volumes and stop immediately")]
     private static partial void LogDrain(ILogger logger, string nodeId, Timestamp deadline, int tied);
 
     [LoggerMessage(EventId = 1302, Level = LogLevel.Information, Message = "Rebalancing service {Service}: moving {Count} tasks")]

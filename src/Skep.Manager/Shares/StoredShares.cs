@@ -34,9 +34,9 @@ public static class StoredShares
         { LimitNanoCpus: < 0 or > MaxNanoCpus } or { KeepNanoCpus: < 0 or > MaxNanoCpus } => "expected 0 to 1000000 CPUs",
         { LimitMemoryBytes: < 0 or > MaxMemoryBytes } or { KeepMemoryBytes: < 0 or > MaxMemoryBytes } => "expected 0 to 4 PiB of memory",
         _ when setting.KeepNanoCpus > setting.LimitNanoCpus || setting.KeepMemoryBytes > setting.LimitMemoryBytes =>
-            $"the resources kept for {setting.Name} would exceed its limit",
+            $"the resources guaranteed to {setting.Name} would exceed its limit",
         _ when setting.KeepNanoCpus + setting.KeepMemoryBytes > 0 && RolePaths.ParentOf(setting.Name) is not null =>
-            $"resources can be kept only for a top-level share, such as {setting.Name.Split('/')[0]}",
+            $"resources can be guaranteed only to a top-level share, such as {setting.Name.Split('/')[0]}",
         _ when roles > MaxRoles && !setting.Equals(Default(setting.Name)) => $"only {MaxRoles} shares can have settings: remove one",
         _ => null,
     };

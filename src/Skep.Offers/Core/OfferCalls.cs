@@ -185,7 +185,7 @@ internal sealed class OfferCalls(Books books, TaskKeeper tasks, Reservations res
             || !fleet.Roles.CapacityFor(task.Role).Contains(task.Resources.Unreserved.Quantities))
         {
             return new(
-                "the offer was rescinded: its resources are not free any more", StatusReason.ReasonInvalidOffers, RunState.TaskDropped);
+                "the offer was rescinded: its resources are no longer free", StatusReason.ReasonInvalidOffers, RunState.TaskDropped);
         }
         var asked = TaskRequirements.Of(task.Stored);
         if (Feasibility.FirstFailure(asked, state, FeasibilityFilters.NodeOnly) is not FeasibilityFilters.None and var failure)

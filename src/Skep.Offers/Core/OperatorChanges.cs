@@ -63,7 +63,7 @@ internal sealed class OperatorChanges(Books books, Subscriptions subscriptions, 
     private static (long? NanoCpus, long? MemoryBytes) Amounts(MapField<string, Scalar> quota)
     {
         return quota.Keys.FirstOrDefault(static name => name is not (ResourceMessages.Cpus or ResourceMessages.Memory)) is { } other
-            ? throw new CallRefusedException(400, $"Skep has no quota of '{UserText.Short(other)}': expected cpus or mem")
+            ? throw new CallRefusedException(400, $"unsupported quota resource '{UserText.Short(other)}': expected cpus or mem")
             : (Of(ResourceMessages.Cpus), Of(ResourceMessages.Memory));
 
         long? Of(string name) => quota.TryGetValue(name, out Scalar? scalar) ? ResourceMessages.Amount(name, scalar.Value) : null;

@@ -13,7 +13,7 @@ internal sealed class Logins(OffersOptions options, TimeProvider time, ILogger l
     private const string Scheme = "Basic ";
     private const string LoopbackRefusal =
         "the loopback requires a login, because the cluster has a user with a role below administrator and tasks can reach this port; "
-        + "log in by HTTP Basic as a user of the cluster (swarmctl user add NAME; swarmctl user role NAME operator)";
+        + "use HTTP Basic authentication as a cluster user (swarmctl user add NAME; swarmctl user role NAME operator)";
 
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
@@ -38,7 +38,7 @@ internal sealed class Logins(OffersOptions options, TimeProvider time, ILogger l
     public async Task<Caller> OperatorAsync(HttpContext http) =>
         await LogInAsync(http) is var caller && caller.IsOperator
             ? caller
-            : throw new CallRefusedException(403, $"this call needs an operator of the cluster: swarmctl user role {caller.Name} operator");
+            : throw new CallRefusedException(403, $"this call needs a cluster operator: swarmctl user role {caller.Name} operator");
 
     private static string[] CredentialsOf(HttpContext http)
     {
@@ -68,7 +68,7 @@ internal sealed class Logins(OffersOptions options, TimeProvider time, ILogger l
     {
         if (CredentialsOf(http) is not [var name, var password])
         {
-            throw new CallRefusedException(401, "log in by HTTP Basic as a user of the cluster (swarmctl user add)");
+            throw new CallRefusedException(401, "use HTTP Basic authentication as a cluster user (swarmctl user add)");
         }
         try
         {

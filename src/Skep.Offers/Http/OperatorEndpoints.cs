@@ -132,6 +132,6 @@ internal sealed class OperatorEndpoints(OffersLoop loop, Logins logins, TimeProv
 
         async Task<IMessage> BeatAsync() => (await logins.CallerAsync(http)).SeesAll
             ? Heartbeat
-            : throw new CallRefusedException(403, "SUBSCRIBE needs a viewer of the whole cluster");
+            : throw new CallRefusedException(403, "SUBSCRIBE needs the cluster-wide viewer role");
     }
 }

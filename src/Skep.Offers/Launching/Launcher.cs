@@ -16,7 +16,7 @@ internal sealed record Launcher(string User, bool MayReachHost, bool AllowsRoot,
         if (!MayReachHost)
         {
             throw new LaunchRefusedException(
-                $"{what} needs the login of an administrator of the cluster; {otherwise}", StatusReason.ReasonTaskUnauthorized);
+                $"{what} requires authentication as a cluster administrator; {otherwise}", StatusReason.ReasonTaskUnauthorized);
         }
     }
 

@@ -41,7 +41,7 @@ internal static class TaskRules
         { Check: not null } => "Skep does not run checks: leave out `check`",
         { Container.NetworkInfos: { } networks } when networks.Any(static n => n.Name.Length > 0) =>
             "Skep does not attach tasks of frameworks to named networks: use the network HOST or BRIDGE",
-        { Container.LinuxInfo: not null } or { Container.RlimitInfo: not null } => "Skep reads neither linux_info nor rlimit_info",
+        { Container.LinuxInfo: not null } or { Container.RlimitInfo: not null } => "Skep supports neither linux_info nor rlimit_info",
         _ => null,
     };
 }

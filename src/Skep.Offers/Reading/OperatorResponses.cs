@@ -44,7 +44,7 @@ internal static class OperatorResponses
         Kind.GetMaintenanceSchedule =>
             new() { Type = Parts.Type.GetMaintenanceSchedule, GetMaintenanceSchedule = new() { Schedule = new() } },
         _ => throw new CallRefusedException(
-            501, "Skep does not have this call: it has no files, volumes, operations or maintenance schedules"),
+            501, "Skep does not support this call: it has no files, volumes, operations or maintenance schedules"),
     };
 
     public static double Seconds(DateTimeOffset time) => time.ToUnixTimeMilliseconds() / 1000.0;

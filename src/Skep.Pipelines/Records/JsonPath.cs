@@ -52,7 +52,7 @@ public readonly struct JsonPath
 
         if (path.Length > 0 && names.Contains(""))
         {
-            throw new FormatException($"\"{path}\" lacks a name beside a dot: expected names with a dot between them, as in user.id");
+            throw new FormatException($"\"{path}\" has an empty segment: expected names separated by dots, as in user.id");
         }
 
         Text = path;

@@ -28,6 +28,6 @@ internal static partial class GroupMessages
     [LoggerMessage(6, LogLevel.Information, "raft group {Group}: the disk has free space again, accepting proposals")]
     public static partial void SpaceAvailable(ILogger logger, ulong group);
 
-    [LoggerMessage(7, LogLevel.Critical, "raft group {Group} stops")]
+    [LoggerMessage(7, LogLevel.Critical, "raft group {Group} is stopping")]
     public static partial void Stopped(ILogger logger, ulong group, Exception error);
 }

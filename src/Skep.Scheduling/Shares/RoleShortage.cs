@@ -27,10 +27,10 @@ public sealed record RoleShortage(string Status, string Summary, string Advice, 
     }
 
     internal static RoleShortage OfKept(RoleSetting keeper, Quantities free, bool ofCpu) => new(
-        $"the free {(ofCpu ? "CPUs are" : "memory is")} kept for share {keeper.Name}",
-        $"the cluster has {Amount(Math.Max(0, ofCpu ? free.NanoCpus : free.MemoryBytes), ofCpu)} free, and keeps "
-            + $"{Amount(ofCpu ? keeper.KeepNanoCpus : keeper.KeepMemoryBytes, ofCpu)} for share {keeper.Name}",
-        $"Add a node, or keep less: swarmctl share set {Quoted(keeper.Name)} --keep-{Flag(ofCpu)} …",
+        $"the free {(ofCpu ? "CPUs are" : "memory is")} guaranteed to share {keeper.Name}",
+        $"the cluster has {Amount(Math.Max(0, ofCpu ? free.NanoCpus : free.MemoryBytes), ofCpu)} free, and guarantees "
+            + $"{Amount(ofCpu ? keeper.KeepNanoCpus : keeper.KeepMemoryBytes, ofCpu)} to share {keeper.Name}",
+        $"Add a node, or lower the guarantee: swarmctl share set {Quoted(keeper.Name)} --guarantee-{Flag(ofCpu)} …",
         IsKeptForOthers: true);
 
     private static string Amount(long amount, bool ofCpu) =>

@@ -96,7 +96,7 @@ internal static class Envelope
             case SketchProfile.Compatible when fingerprint == 0:
                 if (seed is not null)
                 {
-                    throw new SketchFormatException("saved in the compatible profile: read it without a seed");
+                    throw new SketchFormatException("saved as an unkeyed sketch: read it without a seed");
                 }
                 break;
             case SketchProfile.Keyed when fingerprint != 0:

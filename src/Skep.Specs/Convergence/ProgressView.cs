@@ -115,7 +115,7 @@ public sealed class ProgressView
             bool givenUp = state is TaskState.Complete or TaskState.Failed or TaskState.Rejected && snapshot.UpToDate.Contains(task.Id)
                 && (!IsGlobal
                     || node is { Status.State: NodeStatus.Types.State.Ready, Spec.Availability: not NodeSpec.Types.Availability.Drain });
-            return givenUp ? new(name, text + ", and is not started again", SlotState.GivenUp, task) : null;
+            return givenUp ? new(name, text + ", and will not be restarted", SlotState.GivenUp, task) : null;
         }
         if (LostTasks.IsLost(task, _nodes.GetValueOrDefault(task.NodeId)))
         {

@@ -102,7 +102,7 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
             _ => "ended, and the restart policy does not allow another start",
         };
         string detail = blocked.Task.Status?.State == TaskState.Complete
-            ? "the process exited; only tasks of jobs are expected to"
+            ? "the process exited, but only job tasks are expected to exit"
             : EndingOf(blocked.Task);
         return new(view, Outcome.Failed, rolledBack ?? $"{view.Count}; {alike} of {view.Wanted} tasks {what}", detail);
     }

@@ -29,7 +29,7 @@ public static class FileRules
         {
             errors.Add(
                 "driver",
-                $"secret driver {driver.Name} cannot be used: managers have no secret plugins; give the secret's data",
+                $"secret driver {driver.Name} cannot be used: managers have no secret plugins; provide the secret's data",
                 StatusCode.Unimplemented);
         }
         return errors;

@@ -41,8 +41,8 @@ internal static class MountRules
             case Mount.Types.Type.Cluster:
                 errors.Add(
                     "type",
-                    $"ContainerSpec: mount {mount.Target} is a cluster volume, and cluster (CSI) volumes are not supported; mount a "
-                    + "volume of a driver, or a directory of the node",
+                    $"ContainerSpec: mount {mount.Target} is a cluster volume, and cluster (CSI) volumes are not supported; use a "
+                    + "named volume or a bind mount",
                     StatusCode.Unimplemented);
                 break;
         }

@@ -67,14 +67,14 @@ public static class ServiceWarnings
             yield return Warning(
                 "endpoint.ports",
                 $"the process listens on port {taken.TargetPort} of its node, and the node's load balancer listens there, too, "
-                + $"for ingress port {taken.PublishedPort}; only one of them can: publish another port, or this one in host mode");
+                + $"for ingress port {taken.PublishedPort}; these conflict: publish another port, or this one in host mode");
         }
         if (HeldHostPort(spec) is { } port && nodes > 0 && (spec.Global is not null || spec.Replicated?.Replicas >= (ulong)nodes))
         {
             yield return Warning(
                 "update.order",
                 $"updates start the new task first, but the old one still holds port {port.PublishedPort} of its node, and "
-                + $"{(nodes == 1 ? "there is one node" : $"there are {nodes} nodes")}: no update will get past this; choose "
+                + $"{(nodes == 1 ? "there is one node" : $"there are {nodes} nodes")}: every update will stall; choose "
                 + "--update-order stop-first, or publish the port in ingress mode");
         }
     }

@@ -158,7 +158,7 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
     [LoggerMessage(EventId = 2652, Level = LogLevel.Information, Message = "Resolved: {Fault}; {How}")]
     private static partial void LogResolved(ILogger logger, string fault, string how);
 
-    [LoggerMessage(EventId = 2653, Level = LogLevel.Error, Message = "Unexpected error in {Part}, which restarts")]
+    [LoggerMessage(EventId = 2653, Level = LogLevel.Error, Message = "Unexpected error in {Part}; restarting it")]
     private static partial void LogUnexpected(ILogger logger, string part, Exception error);
 
     private sealed record Entry(string Detail, DateTimeOffset Since, DateTimeOffset? Resolved);

@@ -25,7 +25,7 @@ internal sealed class BrokerMetrics : IDisposable
         _meter.CreateObservableGauge(
             "skep.streams.managers_connected",
             () => broker.Managers.IsConnected ? 1 : 0,
-            description: "Whether this broker is connected to the leading manager");
+            description: "Whether this broker is connected to the managers' leader");
         _meter.CreateObservableGauge("skep.streams.disk.free", () => broker.Disk.FreeBytes, "By", "Free space on this broker's disk");
         _meter.CreateObservableGauge("skep.streams.disk.size", () => broker.Disk.TotalBytes, "By", "Size of this broker's disk");
         _meter.CreateObservableGauge("skep.streams.active_faults", ActiveFaults, description: "Unresolved faults of this broker");

@@ -181,7 +181,7 @@ internal sealed partial class LocalBroker
         {
             Faults.Raise(
                 new FaultKey(Kind.DiskFull),
-                $"{Directory} has {Disk.FreeBytes >> 20} MiB free, and records must leave {Disk.MarginBytes >> 20} MiB");
+                $"{Directory} has {Disk.FreeBytes >> 20} MiB free, and {Disk.MarginBytes >> 20} MiB must stay free");
         }
         else
         {

@@ -97,8 +97,8 @@ internal sealed class MetadataCalls(LocalBroker broker)
             : request.KeyType != OfGroup ? KafkaError.ClusterAuthorizationFailed
             : KafkaError.CoordinatorNotAvailable;
         string? message = request.KeyType == OfGroup ? null
-            : request.KeyType == OfTransaction ? "Skep has no transactions, whatever the permissions: remove the setting transactional.id"
-            : "Skep has no share groups, whatever the permissions: use a consumer group";
+            : request.KeyType == OfTransaction ? "Skep has no transactions (not an ACL problem): remove the setting transactional.id"
+            : "Skep has no share groups (not an ACL problem): use a consumer group";
         (int id, host, port) = isKnown ? (broker.Self!.Id, host, port) : (-1, "", -1);
         pending.Complete(new FindCoordinatorResponse
         {

@@ -353,7 +353,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         return null;
     }
 
-    [LoggerMessage(EventId = 2603, Level = LogLevel.Error, Message = "Unexpected error in the streams controller loop, which continues")]
+    [LoggerMessage(EventId = 2603, Level = LogLevel.Error, Message = "Unexpected error in the streams controller loop; continuing")]
     private static partial void LogTickFailed(ILogger logger, Exception error);
 
     [LoggerMessage(

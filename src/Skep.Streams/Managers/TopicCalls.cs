@@ -60,7 +60,7 @@ internal sealed class TopicCalls(
         foreach (IGrouping<string, NewTopic> named in request.Topics.GroupBy(static t => t.Name))
         {
             created.Add(named.Count() > 1
-                ? new CreatedTopic { Name = named.Key, ErrorCode = KafkaError.InvalidRequest, ErrorMessage = "the request names it twice" }
+                ? new CreatedTopic { Name = named.Key, ErrorCode = KafkaError.InvalidRequest, ErrorMessage = "duplicate topic name" }
                 : refusal(StreamsOperation.Create, named.Key) is { } no
                 ? new CreatedTopic { Name = named.Key, ErrorCode = no.Error, ErrorMessage = no.Message }
                 : await CreateAsync(named.First(), request.ValidateOnly));
@@ -115,8 +115,8 @@ internal sealed class TopicCalls(
                     && b.All(now.Brokers.ContainsKey));
             return isRight ? (null, given) : (new Outcome(
                 KafkaError.InvalidReplicaAssignment,
-                "expected for each partition from 0 on the same number of different brokers, and no other number of partitions or "
-                + "replicas"), []);
+                "expected consecutive partitions from 0, each with the same number of distinct, existing brokers, and no separate "
+                + "partition count or replication factor"), []);
         }
 
         int partitions = topic.NumPartitions == -1 ? now.Defaults.Partitions : topic.NumPartitions;

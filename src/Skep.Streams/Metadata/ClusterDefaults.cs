@@ -13,7 +13,7 @@ internal sealed class ClusterDefaults(ImmutableSortedDictionary<string, string> 
     /// <summary>All settings.</summary>
     public static readonly IReadOnlyList<KnownSetting> All =
     [
-        new("auto.create.topics.enable", SettingType.Boolean, "true", "Whether a topic is created when a client first names it."),
+        new("auto.create.topics.enable", SettingType.Boolean, "true", "Whether a topic is created when a client first uses it."),
         new(ReplicationFactorName, SettingType.Int, "",
             "The number of replicas of a new topic. Without a value: 3, or the number of brokers if that is lower.", 1, short.MaxValue),
         new("delete.topic.enable", SettingType.Boolean, "true", "Whether topics can be deleted."),

@@ -33,7 +33,7 @@ internal sealed record KnownSetting(
     /// <summary>All settings of a topic.</summary>
     public static readonly IReadOnlyList<KnownSetting> All =
     [
-        new("cleanup.policy", SettingType.List, "delete", "The retention policy. Skep deletes them, and does not compact."),
+        new("cleanup.policy", SettingType.List, "delete", "The retention policy. Only delete is supported; Skep does not compact."),
         new("compression.gzip.level", SettingType.Int, "-1", NoEffect),
         new("compression.lz4.level", SettingType.Int, "9", NoEffect),
         new("compression.type", SettingType.Text, "producer",
@@ -82,8 +82,8 @@ internal sealed record KnownSetting(
         ("cleanup.policy", ["delete"], "records are deleted by age or size, and Skep does not compact"),
         ("remote.storage.enable", ["false"], "Skep has no remote storage"),
         ("unclean.leader.election.enable", ["false"], "a replica that is not in sync would lose acknowledged records"),
-        ("message.timestamp.type", ["CreateTime", "LogAppendTime"], "there are no others"),
-        ("compression.type", ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"], "there are no others"),
+        ("message.timestamp.type", ["CreateTime", "LogAppendTime"], "no other values exist"),
+        ("compression.type", ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"], "no other values exist"),
     ];
 
     /// <summary>For a cluster default: the topic setting that it is the default of.</summary>

@@ -59,7 +59,7 @@ internal static class MoveRules
             ? new Outcome(
                 KafkaError.InvalidReplicaAssignment,
                 now.Brokers.ContainsKey(dead) ? $"broker {dead} does not respond: start its node, or choose another broker"
-                    : $"there is no broker {dead}: expected some of {string.Join(", ", now.Brokers.Keys)}")
+                    : $"there is no broker {dead}: the brokers are {string.Join(", ", now.Brokers.Keys)}")
             : null;
     }
 

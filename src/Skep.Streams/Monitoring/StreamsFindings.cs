@@ -105,7 +105,7 @@ internal sealed class StreamsFindings(
     private IEnumerable<Found> Unreachable(Broker[] brokers) => brokers
         .Where(b => ClusterCounts.IsUnreachable(b) && !Has(b.Id, Kind.DiskFailed))
         .Select(b => new Found("unreachable_broker", () =>
-            $"Broker {NameOf(b)} does not respond{(b.Standing == BrokerStanding.Lost ? ", and counts as lost" : "")}. Check that swarmd "
+            $"Broker {NameOf(b)} does not respond{(b.Standing == BrokerStanding.Lost ? " and is presumed lost" : "")}. Check that swarmd "
             + $"runs there and reaches the managers. If the node is permanently gone, remove it: swarmctl node rm --force {b.NodeId}")
         {
             Broker = b.Id,

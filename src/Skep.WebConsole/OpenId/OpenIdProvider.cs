@@ -48,10 +48,10 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
         if (Text(claims, options.Claim) is null && Text(tokens, "access_token") is { } access)
         {
             JsonElement info = await AskAsync(Endpoint(provider, "userinfo_endpoint"), ct, new("Bearer", access));
-            claims = Text(info, "sub") == Text(claims, "sub") ? info : throw Refusal.Denied("the provider described another user");
+            claims = Text(info, "sub") == Text(claims, "sub") ? info : throw Refusal.Denied("the userinfo subject does not match");
         }
         string name = Text(claims, options.Claim)
-            ?? throw Refusal.Denied($"the provider sent no claim '{options.Claim}': name another with --console-openid-claim");
+            ?? throw Refusal.Denied($"the provider sent no claim '{options.Claim}': select another with --console-openid-claim");
 
         // At many providers anybody can enter any address.
         return options.Claim != "email" || string.Equals(Text(claims, "email_verified"), "true", StringComparison.OrdinalIgnoreCase)
@@ -67,7 +67,7 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
 
     private static Uri Endpoint(JsonElement provider, string name) => OpenIdOptions.IsSafe(Text(provider, name))
         ? new Uri(Text(provider, name)!)
-        : throw Refusal.Denied($"the provider names no {name} with https");
+        : throw Refusal.Denied($"the provider's discovery document has no https {name}");
 
     private async Task<JsonElement> DiscoverAsync(CancellationToken ct)
     {
@@ -75,7 +75,7 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
         JsonElement provider = await AskAsync(new Uri(issuer + "/.well-known/openid-configuration"), ct);
         return Text(provider, "issuer")?.TrimEnd('/') == issuer
             ? provider
-            : throw Refusal.Denied($"the provider calls itself '{Text(provider, "issuer")}': expected --console-openid-issuer {issuer}");
+            : throw Refusal.Denied($"the provider's issuer is '{Text(provider, "issuer")}': expected --console-openid-issuer {issuer}");
     }
 
     private async Task<JsonElement> RedeemAsync(JsonElement provider, string code, LoginAttempt attempt, CancellationToken ct)

@@ -23,7 +23,7 @@ internal sealed class RequestGuard(ConsoleOptions? options, Func<IReadOnlyList<s
         headers["Referrer-Policy"] = "no-referrer";
         if (!IsOwnHost(http))
         {
-            throw Refusal.Denied($"this console is not at {http.Request.Host}: if it should be, start swarmd with --console-url");
+            throw Refusal.Denied($"unknown host {http.Request.Host}: to allow it, start swarmd with --console-url");
         }
         string? origin = http.Request.Headers.Origin;
         if (origin is null || origin == $"{http.Request.Scheme}://{http.Request.Host}" || origin == options?.Url)
@@ -33,7 +33,7 @@ internal sealed class RequestGuard(ConsoleOptions? options, Func<IReadOnlyList<s
         if (!otherConsoles().Contains(origin)
             && !otherConsoles().Contains(origin.Replace("//localhost:", "//127.0.0.1:", StringComparison.Ordinal)))
         {
-            throw Refusal.Denied($"pages of {LogText.Printable(origin)} may not call this console: expected one of its own pages");
+            throw Refusal.Denied($"cross-origin requests from {LogText.Printable(origin)} are not allowed");
         }
         headers.AccessControlAllowOrigin = origin;
         headers.AccessControlAllowHeaders = "Authorization, Content-Type";

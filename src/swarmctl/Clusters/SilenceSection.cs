@@ -25,7 +25,7 @@ internal static class SilenceSection
             $"Silent nodes: {status.SilentNodes} of {status.TotalNodes} "
             + $"({string.Join(", ", status.Names.Select(UserText.Short))}{(unnamed > 0 ? $" and {unnamed} more" : "")})");
         output.WriteLine(
-            "  Most nodes became unreachable together, possibly by a network partition. These nodes keep their tasks and get no new ones");
+            "  Most nodes became unreachable together, possibly due to a network partition. They keep their tasks and get no new ones");
         output.WriteLine(
             GoDuration.ToNanoseconds(status.DownIn) > 0
                 ? $"  They will be marked down in {GoDuration.Format(status.DownIn)}. If they are really down, run "

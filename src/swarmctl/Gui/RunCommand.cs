@@ -53,7 +53,7 @@ internal static partial class RunCommand
         if (words.Length == 0)
         {
             throw new UserException(
-                "run needs an image, such as: swarmctl gui run debian/xcalc; or a program of the nodes, such as: swarmctl gui run "
+                "run needs an image, such as: swarmctl gui run debian/xcalc; or a binary on the nodes, such as: swarmctl gui run "
                 + "--runtime process xcalc");
         }
         using UserDisplay? display = s.Flags.GetValue(Browser) ? null : await ScreenFlags.OpenDisplayAsync(s, ct);

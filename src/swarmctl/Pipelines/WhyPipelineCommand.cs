@@ -50,7 +50,7 @@ internal static class WhyPipelineCommand
         foreach (PartitionLag lag in (await GroupCommands.ReadAsync(streams, definition.Group, ct)).Where(
             l => l.Topic == definition.Source && l.Lag > 0).OrderByDescending(static l => l.Lag).Take(5))
         {
-            reasons.Add($"{lag.Topic}, partition {lag.Partition}: {lag.Lag} records are not in a result yet.");
+            reasons.Add($"{lag.Topic}, partition {lag.Partition}: {lag.Lag} records have not been aggregated yet.");
         }
         if (await LastResult.FindAsync(streams, definition, ct) is not { } last)
         {

@@ -37,7 +37,7 @@ internal static class RebalanceCommand
         }
         else if (plan.Moves.Count == 0)
         {
-            s.Output.WriteLine($"No task of {name} can move to a node that has at least 2 fewer.");
+            s.Output.WriteLine($"No task of {name} can move: no eligible node runs at least 2 fewer of its tasks.");
         }
         else
         {

@@ -186,7 +186,7 @@ internal static class ServiceProgress
         foreach (Followed one in all)
         {
             bool watched = one.IsOpen && one.Verdict!.View.IsConverged;
-            grid.AddRow(new Text(one.Name), new Text(one.Verdict!.View.Headline + (watched ? "; watched for its monitor time" : "")));
+            grid.AddRow(new Text(one.Name), new Text(one.Verdict!.View.Headline + (watched ? "; verifying that tasks are stable" : "")));
 
             // As many slots as fit on the screen.
             foreach (SlotProgress slot in one.Verdict.View.Slots.Take(rows))

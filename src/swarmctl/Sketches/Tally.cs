@@ -45,7 +45,7 @@ internal sealed class Tally : ITally
     {
         if (Without > 0)
         {
-            output.WriteLine($"{Without:N0} of {Lines:N0} lines had no such field, or a key too long to keep, and were skipped.");
+            output.WriteLine($"{Without:N0} of {Lines:N0} lines had no such field, or a key that is too long, and were skipped.");
         }
     }
 }

@@ -98,7 +98,7 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
             }
             catch (IOException e)
             {
-                _problems.Add($"Broker {broker} counts as alive, but this client cannot reach it: {e.Message.TrimEnd('.')}.");
+                _problems.Add($"Broker {broker} is reported as alive, but this client cannot reach it: {e.Message.TrimEnd('.')}.");
                 if (++silent == MaxSilentBrokers)
                 {
                     return;
@@ -148,7 +148,7 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
             foreach (BrokerState broker in moves.Brokers.Where(b => b.Standing != "Active" && partition.ReplicaNodes.Contains(b.Id)))
             {
                 yield return $"{where} has a replica on broker {broker.Id}, which is {broker.Standing.ToLowerInvariant()}. It will be "
-                    + "reassigned in turn, once a broker without a replica has enough free space.";
+                    + "queued for reassignment once a broker without a replica has enough free space.";
             }
         }
         foreach (int missing in partition.ReplicaNodes.Except(partition.IsrNodes).Except(added))

@@ -58,7 +58,7 @@ internal sealed class TopicTally : ITally
         {
             PartitionCounter busiest = _partitions.MaxBy(static p => p.Tally.Records)!;
             output.WriteLine($"Of {_partitions.Length} partitions, {busiest.Partition} has the most records: {busiest.Tally.Records:N0}, "
-                + $"{Skew:0.0} times an even share.");
+                + $"{Skew:0.0} times the average.");
         }
     }
 }

@@ -29,7 +29,7 @@ internal sealed class MoveProgress(Session s, IEnumerable<MovedTask> moves)
             && limit.IsCancellationRequested)
         {
             s.Fail(
-                $"{_open.Count} tasks have not moved after {GoDuration.Format(timeout)}, and the managers continue: "
+                $"{_open.Count} tasks have not moved after {GoDuration.Format(timeout)}; the operation continues in the background: "
                 + string.Join("; ", _open.Take(3).Select(static m => $"{ObjectNames.ServiceAndSlot(m.Key.Task)}: {m.Value}")));
         }
         if (!s.HasFailed)

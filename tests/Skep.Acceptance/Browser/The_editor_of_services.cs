@@ -68,7 +68,7 @@ public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixtu
 
         byte[] saved = Encoding.Unicode.GetBytes($"\uFEFF{Spec}\r\n");
         await tab.Field("Load").SetInputFilesAsync(new FilePayload { Name = "rare.json", MimeType = "text/plain", Buffer = saved });
-        await tab.ShowsAsync("The line does not set task.placement.platforms.0.os");
+        await tab.ShowsAsync("The command line omits task.placement.platforms.0.os");
         await tab.Field("Memory limit").FillAsync("much");
         await tab.Field("Image").FillAsync("b");
         await tab.ShowsAsync("expected a size such as 512m");

@@ -124,7 +124,7 @@ public sealed class Services_with_roles
     [InlineData("a", 0, 0, "the weight is 0")]
     [InlineData("a", double.NaN, 0, "the weight is NaN")]
     [InlineData("a", 1, -5, "expected 0 to 1000000 CPUs")]
-    [InlineData("a/b", 1, 1, "only for a top-level share")]
+    [InlineData("a/b", 1, 1, "only to a top-level share")]
     public async Task Cannot_have_settings_without_sense(string name, double weight, long kept, string message)
     {
         RpcException e = await Assert.ThrowsAsync<RpcException>(

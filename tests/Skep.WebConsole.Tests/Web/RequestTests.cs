@@ -23,7 +23,7 @@ public sealed class RequestTests : TestConsole
     public async Task Need_a_session_and_its_permissions()
     {
         (await PostAsync("", "People/List")).Is(Unauthorized, "log in first");
-        (await PostAsync(await UserAsync("bob", "viewer"), "People/List")).Is(Forbidden, "needs the role administrator; bob has: viewer");
+        (await PostAsync(await UserAsync("bob", "viewer"), "People/List")).Is(Forbidden, "needs the administrator role; bob has: viewer");
     }
 
     [Theory]

@@ -44,7 +44,7 @@ public sealed class The_socket_of_a_tab : TestConsole
 
         await GrantAsync("ann", "administrator");
 
-        Assert.Contains("needs the permission shell", (string?)(await NextAsync("error"))["message"]);
+        Assert.Contains("needs the shell permission", (string?)(await NextAsync("error"))["message"]);
         await Tasks.ShellClosed.Task.WaitAsync(_timeout.Token);
     }
 

@@ -29,7 +29,7 @@ public sealed class Silent_nodes : IAsyncLifetime
 
             The leader was paused or overloaded for 30s, until 5 minutes ago. That time does not count toward the nodes' heartbeat timeouts
             Silent nodes: 7 of 10 (node-4, node?-5 and 5 more)
-              Most nodes became unreachable together, possibly by a network partition. These nodes keep their tasks and get no new ones
+              Most nodes became unreachable together, possibly due to a network partition. They keep their tasks and get no new ones
               They will be marked down in 9m15s. If they are really down, run swarmctl cluster mark-down
 
             """,

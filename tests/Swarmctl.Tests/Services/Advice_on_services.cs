@@ -14,10 +14,10 @@ public sealed class Advice_on_services
 
     [Theory]
     [InlineData("", 1, "")]
-    [InlineData(HostPort + ", \"replicated\": { \"replicas\": 1 }, " + StartFirst, 1, "no update will get past this")]
+    [InlineData(HostPort + ", \"replicated\": { \"replicas\": 1 }, " + StartFirst, 1, "every update will stall")]
     [InlineData(HostPort + ", \"replicated\": { \"replicas\": 1 }, " + StartFirst, 2, "")]
     [InlineData(HostPort + ", \"replicated\": { \"replicas\": 1 }, " + StartFirst, 0, "")]
-    [InlineData(HostPort + ", \"global\": { }, " + StartFirst, 3, "no update will get past this")]
+    [InlineData(HostPort + ", \"global\": { }, " + StartFirst, 3, "every update will stall")]
     [InlineData(HostPort + ", \"replicated\": { \"replicas\": 1 }", 1, "")]
     [InlineData(HostPort + ", \"replicated\": { \"replicas\": 5 }", 3, "")]
     [InlineData("\"task\": { \"restart\": { \"delay\": \"10s\", \"window\": \"5s\" } }", 1, "--restart-max-attempts is never reached")]

@@ -41,7 +41,7 @@ public sealed class Reasons_about_a_topic : IDisposable
 
     [Theory]
     [InlineData(ApiKeys.ListPartitionReassignments, "is unknown, because the managers do not respond")]
-    [InlineData(ApiKeys.DescribeLogDirs, "Broker 1 counts as alive, but this client cannot reach it")]
+    [InlineData(ApiKeys.DescribeLogDirs, "Broker 1 is reported as alive, but this client cannot reach it")]
     public async Task Say_what_could_not_be_found_out(short failing, string reason)
     {
         _broker.OnRequest = key => _ = key == failing ? throw new IOException("the connection closes") : 0;

@@ -122,7 +122,7 @@ function LineView({ state: { shown, drafts }, onType }: ViewProps) {
       <Source label="swarmctl line" text={text} error={drafts["line"]?.error} onType={(typed) => onType("line", [typed])} />
       {omitted.length > 0 && (
         <p class="note warning">
-          <State tone="warning">The line does not set {omitted.join(", ")} as the file does. Deploy sends the file.</State>
+          <State tone="warning">The command line omits {omitted.join(", ")}. Deploy sends the file.</State>
         </p>
       )}
     </Card>

@@ -48,7 +48,7 @@ export function FileBrowser({ taskId }: InTask) {
     if (directory.response?.some(({ name }) => name === file.name)) {
       ask({
         title: `Replace ${file.name}?`,
-        body: <p>{directory.path} holds a file of this name.</p>,
+        body: <p>{directory.path} already contains a file with this name.</p>,
         submit: "Replace",
         isDangerous: true,
         run,

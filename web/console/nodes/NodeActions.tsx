@@ -14,7 +14,7 @@ const CHANGES = {
     spec: { availability: "DRAIN" },
     effect:
       "Its tasks move to other nodes according to each service's update settings. Any that remain after 10 minutes are stopped. " +
-      "Tasks that are tied to a volume stop immediately, without a replacement.",
+      "Tasks that are pinned to a volume stop immediately, without a replacement.",
   },
   Promote: { spec: { desired_role: "MANAGER" }, effect: "It becomes a manager and receives the full cluster state, including secrets." },
   Demote: { spec: { desired_role: "WORKER" }, effect: "It becomes a worker and no longer counts toward the quorum." },

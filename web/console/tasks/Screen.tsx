@@ -13,7 +13,7 @@ export function Screen({ taskId, service }: InTask) {
   return (
     <>
       <p>
-        This service shows its windows on your own screen. A browser shows services that were created with <code>--gui browser</code>.
+        This service needs a local X server. To view a service in the browser, create it with <code>--gui browser</code>.
       </p>
       <Command line={swarmctl("gui", "attach", service.name ?? "")} />
     </>

@@ -65,7 +65,7 @@ internal sealed class TableBuilder(BalancerConfig config, BalancerTable? previou
             foreach (IpAddr? gateway in (IpAddr?[])[i.GatewayV4, i.GatewayV6])
             {
                 Require(gateway is not { } address || i.Addresses.Any(a => a.Contains(address)),
-                    $"gateway {gateway} is in no subnet of its interface: add an own address in its subnet");
+                    $"gateway {gateway} is in no subnet of its interface: add an interface address in its subnet");
             }
         }
         foreach (ServiceConfig s in config.Services)
@@ -76,7 +76,7 @@ internal sealed class TableBuilder(BalancerConfig config, BalancerTable? previou
             foreach (BackendConfig b in s.Backends)
             {
                 string which = $"backend {b.Address} port {b.Port} of {where}";
-                Require(b.Address.IsV4 == s.Address.IsV4, $"{which} has another IP version: use an address of the service's version");
+                Require(b.Address.IsV4 == s.Address.IsV4, $"{which} has a different IP version than its service: use the same one");
                 Require(b.Address.IsUnicast && b.Port != 0, $"{which} needs a unicast address and a port other than 0");
                 Require(b.Weight is >= 0 and <= 65_535, $"{which} has weight {b.Weight}: expected 0 to 65535");
                 Require(

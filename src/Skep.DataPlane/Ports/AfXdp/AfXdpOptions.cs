@@ -43,7 +43,7 @@ public sealed record AfXdpOptions
         if (pool.StrideBytes == 0)
         {
             throw new ArgumentException(
-                "afxdp and dpdk cannot be used in one data plane, because each needs another layout of all buffers; run a "
+                "afxdp and dpdk cannot be used in one data plane, because they need different buffer layouts; run a "
                 + "separate process for each", nameof(pool));
         }
         if (pool.StrideBytes is < XdpSocket.MinStrideBytes or > XdpSocket.MaxStrideBytes)

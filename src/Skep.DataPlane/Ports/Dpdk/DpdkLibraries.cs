@@ -9,7 +9,7 @@ namespace Skep.DataPlane.Ports.Dpdk;
 /// </summary>
 internal static class DpdkLibraries
 {
-    private const string Expected = "DPDK 22.11 (binary interface 23)";
+    private const string Expected = "DPDK 22.11 (ABI 23)";
     private const string HowToGet = "'apt-get install dpdk librte-meta-net librte-meta-mempool' installs it on Debian 12";
     private static readonly string[] Versions = ["DPDK 22.11", "DPDK 23.03", "DPDK 23.07"];
     private static readonly string[] Needed = [Eal.Library, Eth.Library, "librte_mbuf.so.23", "librte_mempool.so.23"];
@@ -27,7 +27,7 @@ internal static class DpdkLibraries
         string version = Marshal.PtrToStringUTF8((nint)Eal.Version()) ?? "";
         return Array.Exists(Versions, v => version.StartsWith(v, StringComparison.Ordinal))
             ? version
-            : throw new IOException($"{Eal.Library} is {version}, but this program needs the structures of {Expected}");
+            : throw new IOException($"{Eal.Library} is {version}, but swarmd requires {Expected}");
     }
 
     /// <summary>Checks that a library is available.</summary>

@@ -32,8 +32,8 @@ public sealed partial class ControlService
             throw Refusal.Invalid("Volume AccessMode must specify either Mount or Block access type");
         }
         throw Refusal.Unimplemented(
-            $"volume {spec.Annotations.Name} cannot be created: cluster (CSI) volumes are not supported; mount a volume of a driver, or "
-            + "a directory of the node");
+            $"volume {spec.Annotations.Name} cannot be created: cluster (CSI) volumes are not supported; use a named volume or "
+            + "a bind mount");
     }
 
     public override Task<GetVolumeResponse> GetVolume(GetVolumeRequest request, ServerCallContext context) =>

@@ -11,7 +11,7 @@ internal static class CoordinationFlags
     public static readonly ListenerFlags Listener = ListenerFlags.WithExplicitTls(
         "--coordination",
         2181,
-        "Serve ZooKeeper clients on a manager, at a port of 127.0.0.1 or at host:port",
+        "Serve ZooKeeper clients on a manager, at PORT (on 127.0.0.1) or HOST:PORT",
         tlsHelp: "Use TLS with a certificate from the cluster CA. Client certificates are optional and must be from the same CA",
         clientCaHelp: "PEM file with the CA certificates that verify client certificates");
 

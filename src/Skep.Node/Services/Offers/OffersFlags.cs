@@ -12,7 +12,7 @@ internal static class OffersFlags
     public static readonly ListenerFlags Listener = ListenerFlags.WithExplicitTls(
         "--offers",
         5050,
-        "Serve Mesos frameworks on a manager, at a port of 127.0.0.1 or at host:port. Non-loopback addresses require authentication",
+        "Serve Mesos frameworks on a manager, at PORT (on 127.0.0.1) or HOST:PORT. Non-loopback addresses require authentication",
         tlsHelp: "Use TLS with a certificate from the cluster CA");
 
     public static readonly ServiceDefinition Service = new(

@@ -13,7 +13,7 @@ internal static class StreamsFlags
     public static readonly ListenerFlags Listener = ListenerFlags.WithExplicitTls(
         "--streams",
         9092,
-        "Run a Kafka-compatible broker on this node, at a port of 127.0.0.1 or at host:port",
+        "Run a Kafka-compatible broker on this node, at PORT (on 127.0.0.1) or HOST:PORT",
         tlsHelp: "Use TLS with this node's certificate. Clients must expect the node ID as the server name",
         clientCaHelp: "PEM file with the CA certificates that verify client certificates. The certificate's name is the user name");
 

@@ -11,7 +11,7 @@ internal static class ConsoleFlags
     private const int MaxSecretLength = 4096;
 
     public static readonly ListenerFlags Listener = ListenerFlags.WithAutomaticTls(
-        "--console", 8080, "Serve the web console on a manager, at a port of 127.0.0.1 or at host:port. Non-loopback addresses use TLS");
+        "--console", 8080, "Serve the web console on a manager, at PORT (on 127.0.0.1) or HOST:PORT. Non-loopback addresses use TLS");
 
     private static readonly Option<string> Url = Flag.Text(
         "--console-url", "External URL of this console, such as https://skep.example.com (default: this machine's address)");

@@ -169,8 +169,7 @@ internal sealed class MachineInstaller(
             case SshResult.Broken:
                 return hasPackage
                     ? "the connection broke during the installation, which may still be running there; run this "
-                        + "again to resume from what is "
-                        + "there"
+                        + "again to resume it"
                     : "the connection broke before the package had arrived, and nothing was installed; run this again";
             case MachineScripts.NoDirectory:
                 return $"the package cannot be stored: {SshFailure.Last(result.Errors)}. Free up space there, or set TMPDIR";

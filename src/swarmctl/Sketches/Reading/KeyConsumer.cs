@@ -15,7 +15,7 @@ internal abstract class KeyConsumer<TField, TSink>(TField field, TSink sink) : B
 
     public override string? Cause => _missed is null ? null
         : _field.TryRead(_missed, out ReadOnlySpan<byte> key)
-        ? $"a key of {key.Length:N0} bytes is too long to keep"
+        ? $"a key of {key.Length:N0} bytes is too long"
         : _field.Missing(_missed);
 
     /// <summary>

@@ -20,7 +20,7 @@ public sealed class DpdkStartingTests : IDisposable
     public void A_machine_without_dpdk_is_told_what_to_install()
     {
         IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Require("librte_skep.so.23", [_directory]));
-        Assert.Equal("librte_skep.so.23 cannot be loaded: expected DPDK 22.11 (binary interface 23), found no librte_skep.so at all; "
+        Assert.Equal("librte_skep.so.23 cannot be loaded: expected DPDK 22.11 (ABI 23), found no librte_skep.so at all; "
             + "'apt-get install dpdk librte-meta-net librte-meta-mempool' installs it on Debian 12", e.Message);
     }
 
@@ -29,7 +29,7 @@ public sealed class DpdkStartingTests : IDisposable
     {
         string other = Make("librte_skep.so.24", "");
         IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Require("librte_skep.so.23", [_directory]));
-        Assert.Contains($"expected DPDK 22.11 (binary interface 23), found {other};", e.Message, StringComparison.Ordinal);
+        Assert.Contains($"expected DPDK 22.11 (ABI 23), found {other};", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ internal static partial class ImageLog
     [LoggerMessage(5223, LogLevel.Warning, "{Path} cannot be read, so images that were pulled earlier will not be removed: {Reason}")]
     public static partial void LedgerNotRead(ILogger logger, string path, string reason);
 
-    [LoggerMessage(5224, LogLevel.Warning, "{Path} cannot be written, so a restart would forget the latest pulls: {Reason}")]
+    [LoggerMessage(5224, LogLevel.Warning, "{Path} cannot be written, so the record of the latest pulls will be lost on restart: {Reason}")]
     public static partial void LedgerNotWritten(ILogger logger, string path, string reason);
 
     [LoggerMessage(5225, LogLevel.Warning, "failed to list the engine's images, so {Image} will not be removed when unused: {Reason}")]

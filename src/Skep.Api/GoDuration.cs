@@ -22,7 +22,6 @@ public static class GoDuration
     /// <summary>Formats a duration; null becomes <c>0s</c>.</summary>
     public static string Format(Duration? duration) => Format(ToNanoseconds(duration));
 
-    /// <summary>Formats a duration.</summary>
     public static string Format(TimeSpan duration) => Format(checked(duration.Ticks * TimeSpan.NanosecondsPerTick));
 
     /// <summary>Formats a number of nanoseconds.</summary>

@@ -20,10 +20,8 @@ public static class PackageLabels
     /// <summary>The engine label that says why the node cannot replace its binaries; missing if it can.</summary>
     public const string Unable = "skep.package-unable";
 
-    /// <summary>Creates a request.</summary>
     public static string Request(string digest, long attempt) => $"{digest}@{attempt}";
 
-    /// <summary>The package of a request.</summary>
     public static string DigestOf(string? request) => request?.Split('@')[0] ?? "";
 
     /// <summary>The last request that the node fulfilled, empty before the first; null if it cannot replace its binaries.</summary>

@@ -21,7 +21,6 @@ public static class SkepMark
         typeof(SkepMark).Assembly
             .GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0.0.0";
 
-    /// <summary>Creates headers with the mark.</summary>
     public static Metadata NewHeaders() => new() { { Header, Version } };
 
     /// <summary>Whether a call comes from a node that runs Skep.</summary>

@@ -40,13 +40,11 @@ public sealed class NodeIdentity
     /// <summary>The node's id and role, and the cluster's id.</summary>
     public NodeSubject Subject { get; }
 
-    /// <summary>The node's id.</summary>
     public string NodeId => Subject.NodeId;
 
     /// <summary>The role in the certificate.</summary>
     public NodeRole Role => Subject.Role;
 
-    /// <summary>The cluster's id.</summary>
     public string ClusterId => Subject.ClusterId;
 
     /// <summary>The subject of the issuer's certificate, as DER.</summary>

@@ -12,10 +12,8 @@ public sealed class NodeIdentitySource(NodeIdentity initial)
     private TaskCompletionSource _changed = NewSignal();
     private volatile NodeIdentity _current = initial ?? throw new ArgumentNullException(nameof(initial));
 
-    /// <summary>The current identity.</summary>
     public NodeIdentity Current => _current;
 
-    /// <summary>Replaces the identity.</summary>
     public void Replace(NodeIdentity next)
     {
         TaskCompletionSource changed;

@@ -59,7 +59,6 @@ public readonly ref struct RecordBatch
     /// <summary>The codec's number; above 4 it is unknown.</summary>
     public KafkaCompression Compression => (KafkaCompression)(Attributes & 7);
 
-    /// <summary>Whether the times are the broker's.</summary>
     public bool HasBrokerTimes => (Attributes & 8) != 0;
 
     /// <summary>Whether it belongs to a transaction.</summary>
@@ -71,7 +70,6 @@ public readonly ref struct RecordBatch
     /// <summary>The last record's offset, less the first one's.</summary>
     public int LastOffsetDelta => Int32(23);
 
-    /// <summary>The offset of its last record.</summary>
     public long LastOffset => BaseOffset + LastOffsetDelta;
 
     /// <summary>The time that the records' times are added to, in milliseconds since 1970.</summary>
@@ -83,7 +81,6 @@ public readonly ref struct RecordBatch
     /// <summary>The producer id; -1 if the producer is not idempotent.</summary>
     public long ProducerId => BinaryPrimitives.ReadInt64BigEndian(Bytes[43..]);
 
-    /// <summary>The producer's epoch.</summary>
     public short ProducerEpoch => BinaryPrimitives.ReadInt16BigEndian(Bytes[51..]);
 
     /// <summary>The sequence number of the first record.</summary>
@@ -142,7 +139,6 @@ public readonly ref struct RecordBatch
         return (sbyte)bytes[16] == Format && length >= HeaderBytes;
     }
 
-    /// <summary>Sets the base offset and the leader epoch in the bytes of a batch.</summary>
     public static void SetPlace(Span<byte> batch, long baseOffset, int leaderEpoch)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch, baseOffset);

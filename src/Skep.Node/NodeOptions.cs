@@ -6,7 +6,6 @@ namespace Skep.Node;
 /// <summary>A node's configuration, from swarmd's flags.</summary>
 public sealed record NodeOptions
 {
-    /// <summary>The directory with all of the node's state.</summary>
     public required string StateDirectory { get; init; }
 
     /// <summary>The host name that the node reports.</summary>
@@ -27,7 +26,6 @@ public sealed record NodeOptions
     /// <summary>A manager of the cluster to join; null bootstraps a cluster, or continues with the one in the state directory.</summary>
     public string? JoinAddress { get; init; }
 
-    /// <summary>The token to join with.</summary>
     public string? JoinToken { get; init; }
 
     /// <summary>The container engine's address; if it does not respond, the node runs processes only.</summary>

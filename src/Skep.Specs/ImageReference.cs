@@ -8,7 +8,6 @@ namespace Skep.Specs;
 /// </summary>
 public sealed record ImageReference
 {
-    /// <summary>The default domain.</summary>
     public const string DefaultDomain = "docker.io";
 
     private const int MaxNameLength = 255;

@@ -8,7 +8,6 @@ namespace Skep.Specs;
 public static class SpecReferences
 {
 #pragma warning disable CS0612 // old clients still set the networks of the service instead of those of its task spec
-    /// <summary>The networks of a service.</summary>
     public static IEnumerable<NetworkAttachmentConfig> NetworksOf(ServiceSpec? spec) =>
         spec?.Task?.Networks is { Count: > 0 } networks ? networks : spec?.Networks ?? [];
 

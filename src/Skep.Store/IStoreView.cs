@@ -23,7 +23,6 @@ public interface IStoreView : IStoreLists
     int Count<T>()
         where T : class, IStoreObject;
 
-    /// <summary>The tasks of a service.</summary>
     IEnumerable<SwarmTask> TasksByService(string serviceId);
 
     /// <summary>The tasks given to a node.</summary>

@@ -39,8 +39,9 @@ public sealed partial class Technical_terms
         ("AuditList", "AuditLog"),
     ];
 
-    // A JSON value, an alias, and a parameter of a NuGet package.
-    private static readonly string[] ReleasedTexts = ["\"does not answer\"", "(also rights)", "leastElementBytes"];
+    // A JSON value, an alias, and two parameters in the NuGet packages.
+    private static readonly string[] ReleasedTexts =
+        ["\"does not answer\"", "(also rights)", "leastElementBytes", "TryAcquireAsync(TimeSpan patience", "Predecessor, patience"];
 
     private static readonly Regex AnyParaphrase = new(
         $@"(?<![\w./=-])({string.Join('|', Prose.Select(static row => row.Paraphrase))})(?![\w/=(]|\.\w)",

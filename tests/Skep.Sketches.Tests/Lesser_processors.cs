@@ -26,7 +26,7 @@ public sealed class Lesser_processors
                 "-class",
                 typeof(Hash_functions).FullName!,
                 "-class",
-                typeof(Membership).FullName!,
+                typeof(MembershipTests).FullName!,
                 "-class",
                 typeof(Instructions).FullName!,
             ])

@@ -52,7 +52,6 @@ public sealed class UserSync(ClusterStore store, IScramCredentials streams, Time
     internal Task SyncAsync(string? name = null, CancellationToken ct = default) => ExclusivelyAsync(() => CatchUpAsync(name, ct), ct);
 
     /// <summary>Commits a change to a user, and applies it to streams.</summary>
-    /// <param name="name">The user.</param>
     /// <param name="change">Changes the store, given the user's record in streams, and returns the change for streams.</param>
     internal Task ChangeAsync(string name, Func<WriteTransaction, User?, StoredUserChange> change, CancellationToken ct) =>
         ExclusivelyAsync(

@@ -29,7 +29,6 @@ public static class CallCatalogue
     // Only the leader that started an agent's session knows it.
     private static readonly CallRule OfAgentSession = OfNodes with { EndsWithLeader = true };
 
-    /// <summary>All methods.</summary>
     public static readonly IReadOnlyList<ApiMethod> All =
         [.. Services(), .. Attachments(), .. Machines(), .. Overviews(), .. UsersAndLogins(), .. BetweenNodes()];
 

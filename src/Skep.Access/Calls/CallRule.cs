@@ -36,6 +36,5 @@ public enum Responder
     /// <summary>The leader, after it has confirmed its leadership. Without a leader, any manager, with a warning.</summary>
     LeaderForReads,
 
-    /// <summary>The leader.</summary>
     Leader,
 }

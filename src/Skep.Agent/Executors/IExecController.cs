@@ -24,7 +24,6 @@ public interface IExecProcess : IAsyncDisposable
     /// <summary>Closes the command's standard input.</summary>
     Task EndInputAsync(CancellationToken ct);
 
-    /// <summary>Resizes the terminal.</summary>
     Task ResizeAsync(TerminalSize size, CancellationToken ct);
 
     /// <summary>Sends the command a signal, such as <c>SIGTERM</c>.</summary>

@@ -21,7 +21,6 @@ public interface IFileController
 /// <summary>The kind of file at a path.</summary>
 public enum PathKind
 {
-    /// <summary>Nothing.</summary>
     Nothing,
 
     File,

@@ -28,7 +28,6 @@ internal sealed class PublishedPort : IAsyncDisposable
 
     /// <summary>Starts opening the port.</summary>
     /// <param name="protocol">TCP or UDP.</param>
-    /// <param name="limits">The limits for the port.</param>
     /// <param name="problem">Called with the reason if the port is not open; with an empty text when it is.</param>
     /// <param name="connections">Cancels the port's connections.</param>
     public PublishedPort(

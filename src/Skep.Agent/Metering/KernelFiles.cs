@@ -46,7 +46,6 @@ internal sealed class KernelFiles(string root)
     /// <summary>The target of a link, or null.</summary>
     public string? Link(string path) => new FileInfo(root + path).LinkTarget;
 
-    /// <summary>The paths of the directories in a directory.</summary>
     public string[] Directories(string path)
     {
         try

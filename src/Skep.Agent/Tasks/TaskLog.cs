@@ -23,9 +23,6 @@ internal static partial class TaskLog
     [LoggerMessage(5106, LogLevel.Warning, "removing task {TaskId} failed: {Error}; retrying in {DelayMs} ms")]
     public static partial void RemoveFailed(ILogger logger, string taskId, string error, double delayMs);
 
-    [LoggerMessage(5107, LogLevel.Warning, "status of the container of task {TaskId} is not known: {Error}")]
-    public static partial void StatusUnknown(ILogger logger, string taskId, string error);
-
     [LoggerMessage(5108, LogLevel.Information, "restored {Count} tasks from the previous run")]
     public static partial void Resumed(ILogger logger, int count);
 

@@ -17,8 +17,8 @@ public sealed class DistributedLock(CoordinationClient client, string path, Time
     public async Task<LockHandle> AcquireAsync(CancellationToken ct = default) =>
         (await _line.EnterAsync("lock-", default, WaitingLine.Predecessor, null, ct).ConfigureAwait(false))!;
 
-    /// <summary>Waits for the lock, but no longer than <paramref name="timeout"/>; zero means not to wait at all.</summary>
+    /// <summary>Waits for the lock, but no longer than <paramref name="patience"/>; zero means not to wait at all.</summary>
     /// <returns>Null if the lock was not free in time.</returns>
-    public Task<LockHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken ct = default) =>
-        _line.EnterAsync("lock-", default, WaitingLine.Predecessor, timeout, ct);
+    public Task<LockHandle?> TryAcquireAsync(TimeSpan patience, CancellationToken ct = default) =>
+        _line.EnterAsync("lock-", default, WaitingLine.Predecessor, patience, ct);
 }

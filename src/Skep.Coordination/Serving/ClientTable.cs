@@ -36,7 +36,6 @@ internal sealed class ClientTable(Replica replica)
     /// <summary>Removes the connection that requested a session under a token; null if it is gone.</summary>
     public Connection? TakeAttaching(long token) => _attaching.Remove(token, out Connection? connection) ? connection : null;
 
-    /// <summary>A connection has its session.</summary>
     public void SetSession(Connection connection) => _bySession[connection.SessionId] = connection;
 
     /// <summary>A connection has ended, except for its unsent output. Returns whether it still had its session.</summary>

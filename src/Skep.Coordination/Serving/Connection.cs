@@ -20,7 +20,6 @@ internal enum ConnectionState
     /// <summary>Its last responses are being sent; nothing more is read.</summary>
     Closing,
 
-    /// <summary>It is closed.</summary>
     Closed,
 }
 

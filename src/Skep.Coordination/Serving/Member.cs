@@ -164,7 +164,6 @@ internal sealed class Member : IOutcomes
         }
     }
 
-    /// <summary>Accepts a connection.</summary>
     public Connection Accept(IClientLink link, ConnectionPeer peer)
     {
         var connection = new Connection(link, peer, _stats) { BegunMs = _options.NowMs(), IsLinearizable = _options.LinearizableReads };

@@ -11,7 +11,6 @@ internal sealed class PendingRequest
 
     public required OpCode Op { get; init; }
 
-    /// <summary>A read's body.</summary>
     public ReadOnlyMemory<byte> Body { get; init; }
 
     /// <summary>The encoded write for the leader; null for a read.</summary>

@@ -8,7 +8,6 @@ namespace Skep.Coordination.Serving;
 internal sealed class WatchNotifier(
     WatchTable watches, ClientTable clients, ConnectionCloser closer, MemberStats stats, Outbox outbox)
 {
-    /// <summary>The xid of events.</summary>
     private const int EventXid = -1;
 
     /// <summary>The session state in events: ZooKeeper's SyncConnected.</summary>

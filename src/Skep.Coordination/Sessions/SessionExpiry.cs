@@ -44,7 +44,6 @@ internal sealed class SessionExpiry
 
     public void Remove(long sessionId) => _deadlines.Remove(sessionId);
 
-    /// <summary>The expired sessions.</summary>
     public List<long> Expired(long nowMs)
     {
         long stoodStillMs = nowMs - _lastTickMs - MaxTickMs;

@@ -9,7 +9,6 @@ internal sealed class Session(byte[] password)
 {
     public byte[] Password { get; } = password;
 
-    /// <summary>The session timeout.</summary>
     public int TimeoutMs { get; set; }
 
     /// <summary>Identifies the connection that last resumed the session, which makes resuming idempotent.</summary>

@@ -13,7 +13,6 @@ public readonly unsafe struct Packet
         SetLengthUnchecked(lengthBytes);
     }
 
-    /// <summary>The header of the buffer.</summary>
     internal BufferHeader* Header { get; }
 
     /// <summary>The length of the frame, in bytes.</summary>

@@ -16,7 +16,6 @@ internal sealed class CaptureTaps : IDisposable
         _lost = new long[workers];
     }
 
-    /// <summary>The tap of a worker.</summary>
     public CaptureTap this[int worker] => _taps[worker];
 
     /// <summary>Reads the oldest of all waiting frames.</summary>

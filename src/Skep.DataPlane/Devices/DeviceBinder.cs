@@ -4,7 +4,6 @@ namespace Skep.DataPlane.Devices;
 /// Binds PCI devices to drivers, using sysfs(5). It checks everything before the first change. If the kernel refuses nevertheless, it binds
 /// the previous driver again.
 /// </summary>
-/// <param name="tree">The devices.</param>
 /// <param name="write">Writes a text to a file; null to use the file system.</param>
 public sealed class DeviceBinder(DeviceTree tree, Action<string, string>? write = null)
 {

@@ -71,7 +71,6 @@ public sealed class DeviceTree(string root = "/")
         ];
     }
 
-    /// <summary>Whether a driver is loaded.</summary>
     internal bool IsLoaded(string driver) => Directory.Exists(Path.Combine(Bus, "drivers", driver));
 
     /// <summary>The last part of a symbolic link's target; null if the link does not exist.</summary>

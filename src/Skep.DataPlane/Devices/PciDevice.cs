@@ -34,8 +34,6 @@ public sealed record PciDevice(
 }
 
 /// <summary>The numbers by which drivers recognize a device.</summary>
-/// <param name="Vendor">Vendor.</param>
-/// <param name="Device">Device.</param>
 /// <param name="SubsystemVendor">The card's vendor.</param>
 /// <param name="SubsystemDevice">The subsystem (card).</param>
 /// <param name="Class">Class, subclass and interface: 0x020000 is Ethernet.</param>

@@ -18,7 +18,6 @@ public enum WorkerWait
 /// <summary>The settings of a data plane.</summary>
 public sealed record DataPlaneOptions
 {
-    /// <summary>Its ports.</summary>
     public required IReadOnlyList<PortSpec> Ports { get; init; }
 
     /// <summary>The maximum number of workers.</summary>

@@ -37,7 +37,6 @@ internal sealed record OpenPort(PortSpec Spec, string Driver, OpenDevice Device,
 internal static class PortOpener
 {
     /// <summary>Opens all ports, or none.</summary>
-    /// <param name="specs">The ports.</param>
     /// <param name="pools">The buffer pool of each worker.</param>
     /// <exception cref="IOException">A port cannot be opened; the message says which, why, and how to fix it.</exception>
     public static IReadOnlyList<OpenPort> Open(IReadOnlyList<PortSpec> specs, IReadOnlyList<PacketPool> pools)

@@ -25,7 +25,6 @@ internal sealed class WorkerThread : IDisposable
 
     public void Start() => _thread.Start();
 
-    /// <summary>Stops the thread.</summary>
     public void Stop()
     {
         _stop.Cancel();

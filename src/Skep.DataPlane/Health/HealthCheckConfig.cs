@@ -11,7 +11,6 @@ internal enum HealthCheckKind
 }
 
 /// <summary>The settings of a service's health check.</summary>
-/// <param name="Kind">The kind of check.</param>
 /// <param name="Port">The port; 0 for the backend's own port.</param>
 /// <param name="Path">The path of the HTTP request.</param>
 /// <param name="Interval">The time between two checks.</param>

@@ -83,7 +83,6 @@ internal static unsafe class NetDevice
     }
 
     /// <summary>Adds an address to a device, in the network namespace of the calling thread.</summary>
-    /// <param name="name">The device.</param>
     /// <param name="prefixBits">The prefix length of the link's network.</param>
     /// <param name="number">
     /// The number of IPv4 addresses that it already has. This interface of the kernel supports only one for each name, so further ones get

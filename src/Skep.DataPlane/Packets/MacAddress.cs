@@ -10,7 +10,6 @@ public readonly record struct MacAddress(ulong Value)
     /// <summary>Bytes of an address on the wire.</summary>
     public const int SizeBytes = 6;
 
-    /// <summary>The broadcast address.</summary>
     public static readonly MacAddress Broadcast = new(0xFFFF_FFFF_FFFF);
 
     /// <summary>Whether it is a multicast address, including broadcast.</summary>

@@ -28,10 +28,8 @@ public static class IpProtocol
     /// <summary>ICMP for IPv4.</summary>
     public const byte Icmp = 1;
 
-    /// <summary>TCP.</summary>
     public const byte Tcp = 6;
 
-    /// <summary>UDP.</summary>
     public const byte Udp = 17;
 
     /// <summary>IPv6 routing header.</summary>
@@ -54,7 +52,6 @@ public static class IpProtocol
 [Flags]
 public enum TcpFlags : byte
 {
-    /// <summary>None.</summary>
     None = 0,
 
     /// <summary>The sender will send no more data.</summary>

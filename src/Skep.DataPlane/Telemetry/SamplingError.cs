@@ -10,7 +10,6 @@ internal static class SamplingError
     private const int Others = PacketSampling.Every - 1;
 
     /// <summary>Returns the error for a count of packets.</summary>
-    /// <param name="counted">The count.</param>
     /// <param name="traffic">The sketch that contains it.</param>
     public static long OfPackets(long counted, TrafficSketch traffic) =>
         traffic.SampledPackets == 0 ? 0 : Of(Math.Min(counted, traffic.SampledPackets), 1);

@@ -86,7 +86,6 @@ public sealed class BalancerWorker<TWait> : IBalancerWorker where TWait : struct
         _startTimestamp = time.GetTimestamp();
     }
 
-    /// <summary>Its counters.</summary>
     public BalancerCounters Counters => _pipeline.Counters;
 
     /// <summary>The number of remembered flows.</summary>

@@ -27,7 +27,6 @@ internal sealed class WorkerPeers : IDisposable
         Flows = [.. flows.Where((_, other) => other != number)];
     }
 
-    /// <summary>The number of this worker.</summary>
     public int Number { get; }
 
     /// <summary>The common time origin of all workers, so that they can compare times that they have stored for neighbors.</summary>

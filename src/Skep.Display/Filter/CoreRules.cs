@@ -11,7 +11,6 @@ internal static class CoreRules
     /// <summary>The number of opcodes that the core protocol has.</summary>
     public const int Count = 128;
 
-    /// <summary>The rules by opcode.</summary>
     public static readonly RequestRule[] ByOpcode = Make();
 
     private static RequestRule[] Make()

@@ -11,7 +11,6 @@ internal ref struct RequestHead
     private readonly int _shift;
 
     /// <param name="bytes">The head, with space for one more value.</param>
-    /// <param name="headLength">The length of the head.</param>
     /// <param name="length">The length of the whole request.</param>
     /// <param name="order">The program's byte order.</param>
     public RequestHead(Span<byte> bytes, int headLength, long length, ByteOrder order)

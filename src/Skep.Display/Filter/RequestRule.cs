@@ -16,7 +16,6 @@ internal enum Verdict
 /// <summary>Whose resources a field may name.</summary>
 internal enum Owner
 {
-    /// <summary>The task's.</summary>
     Task,
 
     /// <summary>The task's, or a root window.</summary>
@@ -24,7 +23,6 @@ internal enum Owner
 }
 
 /// <summary>A field with the id of a resource. An id of somebody else's resource is replaced by 0, which the server refuses.</summary>
-/// <param name="Offset">Its offset in the request.</param>
 /// <param name="Owner">Whose resources it may name.</param>
 internal readonly record struct IdField(int Offset, Owner Owner = Owner.Task);
 

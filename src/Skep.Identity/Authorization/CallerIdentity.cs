@@ -24,7 +24,6 @@ public sealed record CallerIdentity(
     /// <summary>Whether the caller is a node of this cluster.</summary>
     public bool IsNode => NodeId.Length > 0;
 
-    /// <summary>Whether the caller is a manager.</summary>
     public bool IsManager => Roles.Contains(RoleNames.Manager);
 
     /// <summary>The node itself, for its control socket, which is protected by the file's permissions.</summary>

@@ -39,7 +39,6 @@ public sealed record NodeSubject(string NodeId, NodeRole Role, string ClusterId)
         return new X500DistinguishedName(writer.Encode());
     }
 
-    /// <summary>Makes a name with only a common name.</summary>
     internal static X500DistinguishedName CommonNameOnly(string commonName)
     {
         var writer = new AsnWriter(AsnEncodingRules.DER);

@@ -43,7 +43,6 @@ public sealed class NodeKeyFile
         _kek = new KeyEncryptionKey(unlockKey, 0);
     }
 
-    /// <summary>Whether a key file exists.</summary>
     public bool Exists => File.Exists(_state.NodeKey);
 
     /// <summary>Whether the key file is locked, and the unlock key is missing or wrong.</summary>

@@ -10,7 +10,6 @@ public static class UnlockKey
 {
     private const string Prefix = "SWMKEY-1-";
 
-    /// <summary>The size of the key.</summary>
     public const int SizeBytes = 32;
 
     /// <summary>Creates a random key.</summary>

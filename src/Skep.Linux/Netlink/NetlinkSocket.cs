@@ -5,7 +5,6 @@ namespace Skep.Linux.Netlink;
 /// <summary>Sends requests to the kernel over netlink(7). All integers are in the machine's byte order.</summary>
 public static unsafe class NetlinkSocket
 {
-    /// <summary>NETLINK_ROUTE.</summary>
     public const int Route = 0;
 
     /// <summary>NLM_F_DUMP: returns all objects of a kind.</summary>

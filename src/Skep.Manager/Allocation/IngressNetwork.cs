@@ -8,7 +8,6 @@ internal static class IngressNetwork
     /// <summary>The name of the ingress network in a new cluster.</summary>
     public const string Name = "ingress";
 
-    /// <summary>Whether a network is the ingress network.</summary>
     public static bool Is(Network network) => network.Spec?.Ingress ?? false;
 
     /// <summary>Whether a service publishes a port on every node.</summary>

@@ -8,7 +8,6 @@ namespace Skep.Manager.Certificates;
 /// <summary>The cluster object and its certificate settings.</summary>
 public static class ClusterObject
 {
-    /// <summary>The name of the cluster object.</summary>
     public const string Name = "default";
 
     /// <summary>The cluster object; null before the first manager has written it.</summary>

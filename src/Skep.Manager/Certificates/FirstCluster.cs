@@ -20,7 +20,6 @@ public sealed record BootstrapSettings
     /// <summary>The lifetime of node certificates.</summary>
     public TimeSpan CertificateExpiry { get; init; } = CertificateProfile.DefaultExpiry;
 
-    /// <summary>The default address pools.</summary>
     public DefaultPools AddressPools { get; init; } = DefaultPools.Default;
 
     /// <summary>UDP port of overlay networks; 0 selects the engine's default.</summary>

@@ -10,7 +10,6 @@ namespace Skep.Manager.Certificates;
 /// </summary>
 public static class NetworkKeys
 {
-    /// <summary>The rotation interval.</summary>
     public static readonly TimeSpan RotationInterval = TimeSpan.FromHours(12);
 
     private const int Kept = 3;

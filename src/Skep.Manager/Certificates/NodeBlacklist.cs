@@ -12,7 +12,6 @@ public static class NodeBlacklist
 
     /// <summary>Adds a node and prunes expired entries. Call it in the transaction that removes the node.</summary>
     /// <param name="cluster">A clone of the cluster object; modified in place.</param>
-    /// <param name="now">Now.</param>
     public static void Add(Cluster cluster, Node node, DateTimeOffset now)
     {
         DropExpired(cluster, now);
@@ -33,7 +32,6 @@ public static class NodeBlacklist
 
     /// <summary>Drops the entries whose certificates expired more than <see cref="Grace"/> ago.</summary>
     /// <param name="cluster">A clone of the cluster object; modified in place.</param>
-    /// <param name="now">Now.</param>
     public static void DropExpired(Cluster cluster, DateTimeOffset now)
     {
         foreach ((string? id, BlacklistedCertificate? entry) in cluster.BlacklistedCertificates.ToList())

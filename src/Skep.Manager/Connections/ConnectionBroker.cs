@@ -102,7 +102,6 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         }
     }
 
-    /// <summary>Closes a connection.</summary>
     internal void Close(TaskConnection connection)
     {
         lock (_gate)

@@ -22,7 +22,6 @@ internal sealed class TaskConnection : IDisposable
     /// <summary>The request for the agent.</summary>
     public ConnectionRequest Request { get; }
 
-    /// <summary>The task's node.</summary>
     public string NodeId { get; }
 
     /// <summary>When the client requested the connection.</summary>

@@ -29,7 +29,8 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
     public static Version SpecVersionOf(IStoreView view, ServiceSpec spec, Service? stored, ulong index)
     {
         // The manager that receives a user's request authorizes it, and cannot require the permission of a label that it does not know.
-        bool needsAllManagers = SkepLabels.GrantedBy(spec)
+        // A label that is in effect needs its permission again only if the task spec changes.
+        bool needsAllManagers = SkepLabels.GrantedBy(spec, Equals(spec.Task, stored?.Spec?.Task) ? stored : null)
             .Any(static l => l.Label is { Level: > LabelLevel.Initial, Permission: not LabelPermission.None });
         IEnumerable<int> levels = (needsAllManagers ? view.List<Node>() : [])
             .Where(static n => n.Role == NodeRole.Manager && n.Description is not null).Select(LabelLevel.Of);

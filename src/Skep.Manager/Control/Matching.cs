@@ -9,7 +9,6 @@ internal static class Matching
     /// <summary>Whether a value equals one of the wanted values.</summary>
     public static bool OneOf<T>(T value, RepeatedField<T>? wanted) => wanted is null or { Count: 0 } || wanted.Contains(value);
 
-    /// <summary>Whether a value starts with one of the wanted values.</summary>
     public static bool StartsWithOneOf(string value, RepeatedField<string>? wanted) =>
         wanted is null or { Count: 0 } || wanted.Any(p => value.StartsWith(p, StringComparison.Ordinal));
 

@@ -30,7 +30,6 @@ internal sealed class LogSubscription(SubscriptionMessage message)
     /// <summary>The messages from the agents. Completes when every node has sent everything; never for a client that follows.</summary>
     public ChannelReader<PublishLogsMessage> Published => _published.Reader;
 
-    /// <summary>The nodes that have logs for this subscription.</summary>
     public IReadOnlyList<string> Nodes
     {
         get

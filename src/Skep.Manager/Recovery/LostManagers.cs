@@ -21,7 +21,6 @@ public static class LostManagers
     /// <summary>Removes the nodes of the dropped members. Idempotent.</summary>
     /// <param name="store">The surviving manager's store; it must be the leader.</param>
     /// <param name="view">The group as that manager sees it.</param>
-    /// <param name="ownNodeId">That manager's node.</param>
     /// <param name="givenUp">The members that were dropped.</param>
     /// <returns>The removed nodes; none if a dropped member is still in the group, because then the recovery did not happen.</returns>
     public static async Task<IReadOnlyList<Node>> DropAsync(

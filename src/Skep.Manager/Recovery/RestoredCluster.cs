@@ -22,7 +22,6 @@ public sealed record RestoredCluster(
     /// <param name="content">The backup's objects; modified in place.</param>
     /// <param name="index">The store version of the backup.</param>
     /// <param name="nodeId">The new manager's node.</param>
-    /// <param name="now">Now.</param>
     /// <exception cref="InvalidDataException">The backup lacks what a cluster needs.</exception>
     public static RestoredCluster Same(Snapshot content, ulong index, string nodeId, DateTimeOffset now)
     {

@@ -16,7 +16,6 @@ internal sealed record Decision(SwarmTask Task, Node? Node, TaskStatus Status, I
     /// <summary>Why the task waits, if a volume is the reason.</summary>
     public VolumeWait? Volume { get; init; }
 
-    /// <summary>Assigns the task to a node.</summary>
     public static Decision Assign(SwarmTask task, Node node, IReadOnlyList<GenericResource> given) =>
         new(task, node, new() { State = TaskState.Assigned, Message = "scheduler assigned task to node" }, given);
 

@@ -34,7 +34,6 @@ internal sealed record JobProgress(ulong Wanted, IReadOnlyList<SwarmTask> Comple
         }
     }
 
-    /// <summary>Whether a service is a job.</summary>
     public static bool IsJob(Service service) =>
         service.Spec?.ModeCase is ServiceSpec.ModeOneofCase.ReplicatedJob or ServiceSpec.ModeOneofCase.GlobalJob;
 

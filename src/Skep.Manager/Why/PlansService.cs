@@ -6,7 +6,6 @@ using Skep.Manager.Control;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Specs;
-using Skep.Specs.Labels;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -24,7 +23,7 @@ public sealed class PlansService(ClusterStore store, SharedFleet fleet, TimeProv
         {
             throw Refusal.Invalid($"service {UserText.Short(twice.ServiceId)} is in the plan more than once");
         }
-        var run = new DryRun(store, fleet, time.GetUtcNow(), new(request.AnyLabel));
+        var run = new DryRun(store, fleet, time.GetUtcNow(), new(request.AnyLabel), context.CancellationToken);
         return Task.FromResult(new PlanResponse
         {
             Networks = { request.Networks.Select(s => run.Add(s.Annotations, NetworkRules.Check(s), (a, id) => a.CreateNetwork(s, id))) },
@@ -35,7 +34,7 @@ public sealed class PlansService(ClusterStore store, SharedFleet fleet, TimeProv
     }
 
     // It holds the store for one spec at a time, so a large plan does not delay commits.
-    private sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffset now, LabelScope visible)
+    private sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffset now, LabelScope visible, CancellationToken ct)
     {
         private readonly WriteTransaction _tx = store.BeginDryRun();
         private readonly PlannedUsage _usage = new();
@@ -45,7 +44,7 @@ public sealed class PlansService(ClusterStore store, SharedFleet fleet, TimeProv
             where T : class, IStoreObject
         {
             string name = annotations?.Name ?? "";
-            Admit(errors, admission => _tx.Get<T>(name) is not null && _tx.ByName<T>(name) is null
+            Admit(errors, admission => _tx.Get<T>(name) is { } withId && _tx.ByName<T>(name)?.Id != withId.Id
                 ? throw Refusal.Invalid($"the name {name} is the ID of an existing object, so references to it are ambiguous: rename it")
                 : create(admission, name));
             return new() { Name = name, Errors = { errors.All } };
@@ -72,7 +71,7 @@ public sealed class PlansService(ClusterStore store, SharedFleet fleet, TimeProv
             SpecPlan plan = ServicePlans.Describe(present!.Service?.Spec, spec, errors, nodes);
             if (admitted is not null)
             {
-                plan.Warnings.Add(WithoutEffect(admitted));
+                plan.Warnings.Add(ServiceWarnings.OfInactiveLabels(admitted));
                 var trial = FitTrial.Of(store, present, spec, now, _tx);
                 plan.ReplacesTasks = trial.ReplacesTasks;
                 plan.Fit = fleet.TryRead(static f => f) is null ? null : trial.Run(fleet, _usage, reserves: !isLast);
@@ -80,17 +79,10 @@ public sealed class PlansService(ClusterStore store, SharedFleet fleet, TimeProv
             return plan;
         }
 
-        private static IEnumerable<SpecProblem> WithoutEffect(Service admitted) =>
-            SkepLabels.GrantedBy(admitted.Spec, admitted).Select(static l => new SpecProblem
-            {
-                Field = $"annotations.labels.{l.Label.Name}",
-                Message = $"label {l.Label.Name} has no effect while a manager runs an earlier release: upgrade all managers, then update "
-                    + "the service",
-            });
-
         private T? Admit<T>(SpecErrors errors, Func<Admission, T?> admit)
             where T : class
         {
+            ct.ThrowIfCancellationRequested();
             long before = _tx.SizeBytes;
             T? admitted = store.Read(_ => admit(new(_tx, errors, Timestamp.FromDateTimeOffset(now), visible)));
             long size = _tx.SizeBytes - before;

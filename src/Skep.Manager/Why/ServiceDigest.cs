@@ -11,7 +11,6 @@ namespace Skep.Manager.Why;
 /// <param name="Cause">The first task that fails or has no node; null if the state has another cause.</param>
 internal sealed record ServiceDigest(Service Service, RowState State, TaskCounts Count, ulong Wanted, SwarmTask? Cause)
 {
-    /// <summary>The service's name.</summary>
     public string Name { get; } = Service.Spec.Annotations.Name;
 
     /// <summary>The crashes that make it unstable; 0 if it is not.</summary>

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
+using Skep.Specs.Validation;
 using Skep.V1;
 using Kind = Skep.V1.Reason.Types.Kind;
 using RowState = Skep.V1.ServiceRow.Types.State;
@@ -57,6 +58,11 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         explanation.Reasons.Add(ServiceWideReasons(service, count));
         explanation.Reasons.Add(Summed(shown).Take(MaxReasons));
         explanation.Reasons.Add(LeftBehind(service).Take(MaxReasons));
+        explanation.Reasons.Add(ServiceWarnings.OfInactiveLabels(service).Select(warning => new Reason
+        {
+            Summary = warning.Message,
+            Mend = $"Upgrade all managers, then run swarmctl service update {service.Spec.Annotations.Name}",
+        }));
         return explanation;
     }
 

@@ -30,7 +30,6 @@ internal sealed class WhySnapshot(
     /// <summary>The tasks that wait for their restart delay.</summary>
     public WaitingTasks Waiting => waiting;
 
-    /// <summary>All nodes.</summary>
     public IReadOnlyList<Node> Nodes => field ??= store.Read(static view => view.List<Node>().ToArray());
 
     /// <summary>The nodes with their used resources, in the order of their ids. Calls share them, so they must not be modified.</summary>
@@ -51,7 +50,6 @@ internal sealed class WhySnapshot(
     /// <summary>A service, or null.</summary>
     public Service? Service(string id) => Once(_services, id, static (view, key) => view.Get<Service>(key));
 
-    /// <summary>All tasks of a service.</summary>
     public SwarmTask[] TasksOf(string serviceId) => Once(_tasks, serviceId, static (view, key) => [.. view.TasksByService(key)]);
 
     /// <summary>The node of a task, or null.</summary>

@@ -33,7 +33,6 @@ internal sealed class EngineAddresses
     public bool AreAllElsewhere(IReadOnlySet<IPAddress> here) =>
         !_engines.IsEmpty && !_engines.Values.Any(e => !e.IsDown && here.Contains(e.Address));
 
-    /// <summary>Whether an engine has this address.</summary>
     public bool Contains(IPAddress address) => _engines.Values.Any(e => e.Address.Equals(address));
 
     /// <summary>A random sample of READY engines at other addresses.</summary>

@@ -23,7 +23,6 @@ internal sealed class CallAdmission(
     public const string Redirect = "redirect";
 
     /// <summary>Lets a call in, and notes the caller where services find it.</summary>
-    /// <param name="http">The call.</param>
     /// <returns>The caller, and what is to be disposed when the call ends; both null where the control socket was called.</returns>
     /// <exception cref="RpcException">PermissionDenied: this caller may not make this call.</exception>
     public (CallerIdentity? Caller, IDisposable? Open) Admit(HttpContext http)

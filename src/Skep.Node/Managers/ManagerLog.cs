@@ -29,7 +29,6 @@ internal sealed partial class ManagerLog : IAsyncDisposable
     /// <summary>The managers' group.</summary>
     public DurableStore Store { get; }
 
-    /// <summary>The services' groups.</summary>
     public ServiceGroups Groups { get; }
 
     /// <summary>Opens the log and all groups. Waits if the disk is full, because a restart would not help.</summary>

@@ -98,7 +98,6 @@ internal static class AddressCheck
 /// <summary>The listen address, and the machine's addresses.</summary>
 internal sealed record AddressFacts
 {
-    /// <summary>The listen address.</summary>
     public required IPEndPoint Listen { get; init; }
 
     /// <summary>The advertised address or host name.</summary>
@@ -122,7 +121,6 @@ internal sealed record AddressFacts
     /// <summary>The address of the manager to join; null for none, and for one that runs on this machine.</summary>
     public IPAddress? Manager { get; init; }
 
-    /// <summary>The device that has an address.</summary>
     public DeviceAddress? DeviceOf(IPAddress address) => Devices.FirstOrDefault(device => device.Address.Equals(address));
 }
 

@@ -84,7 +84,6 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         }
     }
 
-    /// <summary>Maps the services' routes.</summary>
     public void MapRoutes(IEndpointRouteBuilder routes)
     {
         foreach (IManagerService service in _services)

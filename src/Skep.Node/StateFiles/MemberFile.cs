@@ -13,7 +13,6 @@ internal static class MemberFile
     /// <summary>The directory of the Raft log.</summary>
     public static string LogDirectoryIn(StateDirectory state) => Path.Combine(state.Root, "raft");
 
-    /// <summary>The path of the file.</summary>
     public static string PathIn(StateDirectory state) => Path.Combine(state.Root, "raft-member");
 
     /// <summary>The id; null where there is no file.</summary>

@@ -46,7 +46,6 @@ internal sealed class NodeBinaries(string directory)
     /// <summary>Copies the binaries to a directory.</summary>
     public void CopyTo(string target) => Copy(directory, target);
 
-    /// <summary>Replaces the binaries.</summary>
     public void Replace(string source) => Copy(source, directory);
 
     /// <summary>Replaces the binaries with those of a package, through dpkg if dpkg installed them.</summary>

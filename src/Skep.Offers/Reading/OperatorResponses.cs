@@ -155,7 +155,6 @@ internal static class OperatorResponses
 /// <summary>A role at one moment.</summary>
 /// <param name="Setting">Its weight and bounds.</param>
 /// <param name="Consumed">What its tasks and reservations hold, those of services and of the roles below it included.</param>
-/// <param name="Frameworks">The frameworks that have it.</param>
 internal sealed record RoleView(RoleSetting Setting, Quantities Consumed, IReadOnlyList<FrameworkView> Frameworks)
 {
     public Quantities Offered => Frameworks.SelectMany(static f => f.Offers).Where(o => o.Offer.Client.Role == Setting.Name)

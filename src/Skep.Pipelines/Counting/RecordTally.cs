@@ -5,7 +5,6 @@ namespace Skep.Pipelines.Counting;
 /// <summary>The outcome of a record.</summary>
 public enum RecordFate
 {
-    /// <summary>It is counted.</summary>
     Counted,
 
     /// <summary>The filter leaves it out.</summary>
@@ -49,7 +48,6 @@ public sealed class RecordTally
 
     private readonly long[] _counts = new long[EarlyAt + 1];
 
-    /// <summary>All records.</summary>
     public long Records => Sum(_counts.AsSpan(0, LateAt));
 
     /// <summary>The records that were left out because something is wrong with them.</summary>

@@ -261,7 +261,6 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     /// Sends an application message to another member, outside the log; never blocks. Like any message it may be lost, so a sender that
     /// needs a response must retry.
     /// </summary>
-    /// <param name="member">A member of the group.</param>
     /// <param name="bytes">At most 4 MiB; copied during the call.</param>
     public void SendAside(ulong member, ReadOnlySpan<byte> bytes)
     {

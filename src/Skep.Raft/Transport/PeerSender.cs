@@ -62,7 +62,6 @@ internal sealed class PeerSender : IAsyncDisposable
     /// <summary>Where the member was reached last; null if it was not yet.</summary>
     public string? Address { get; private set; }
 
-    /// <summary>Whether the peer is connected.</summary>
     public bool IsConnected { get; private set; }
 
     /// <summary>Whether the last thing that was logged of the peer is that it cannot be reached.</summary>

@@ -41,7 +41,6 @@ public sealed class NoSuitableNode
     public static string Of(FeasibilityFilters failure) =>
         Explain(failure, 1);
 
-    /// <summary>Counts one node.</summary>
     public void Count(FeasibilityFilters failure)
     {
         if (failure != FeasibilityFilters.None)

@@ -98,7 +98,6 @@ public sealed class NodeState
     /// <summary>Whether a task counts when tasks are spread: it is wanted to run or to complete.</summary>
     public static bool IsActive(SwarmTask task) => task.DesiredState <= TaskState.Complete;
 
-    /// <summary>Active tasks of a service.</summary>
     public int ActiveTasksOf(string serviceId) => _activeByService?.GetValueOrDefault(serviceId) ?? 0;
 
     /// <summary>The CPU and memory that a task holds here.</summary>

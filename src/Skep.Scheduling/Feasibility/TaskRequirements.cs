@@ -108,7 +108,6 @@ public sealed class TaskRequirements
     /// <summary>What its volumes require. The task does not say where they are, so see <see cref="With"/>.</summary>
     public VolumeTies Volumes { get; private set; } = VolumeTies.None;
 
-    /// <summary>The requirements of a task.</summary>
     public static TaskRequirements Of(SwarmTask task) => new(task);
 
     /// <summary>The requirements of a service's next task.</summary>

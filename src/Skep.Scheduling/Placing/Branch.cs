@@ -50,7 +50,6 @@ internal sealed class SpreadBranch : Branch
     private PriorityQueue<Branch, (int Tasks, int Order)> _heap = new();
     private Branch? _taken;
 
-    /// <summary>The branch of a value.</summary>
     public T Child<T>(string value, Func<T> create)
         where T : Branch
     {

@@ -18,9 +18,7 @@ internal static class NodeScore
     public static ulong WithFailures(ulong score, int failures) =>
         (score & ~(0xFFUL << FailuresShift)) | ((ulong)Math.Min(failures, 0xFF) << FailuresShift);
 
-    /// <summary>The failures of a score.</summary>
     public static int Failures(ulong score) => (int)(score >> FailuresShift);
 
-    /// <summary>The tasks of the service of a score.</summary>
     public static int ServiceTasks(ulong score) => (int)(score >> ServiceShift) & 0x3FFFF;
 }

@@ -105,7 +105,6 @@ public sealed class ShareOrder<T>(RoleLedger roles, Quantities total)
         internal Place(Place? parent, string name, double weight, T client) =>
             (Parent, Name, Weight, Client) = (parent, name, weight, client);
 
-        /// <summary>The client.</summary>
         public T Client { get; }
 
         internal Place? Parent { get; }

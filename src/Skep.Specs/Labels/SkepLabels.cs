@@ -70,13 +70,16 @@ public readonly struct SkepLabels
     /// <summary>Whether process tasks start in their private directory.</summary>
     public bool HasPrivateWorkdir => this[Workdir] == Private;
 
-    /// <summary>The label in effect that needs nodes of the highest level; null if any node will do.</summary>
+    /// <summary>
+    /// The label in effect that needs nodes of the highest level; null if any node will do. A spec without a record of admission needs
+    /// none, so that an upgrade evicts no task.
+    /// </summary>
     public ServiceLabel? NeededOfNode
     {
         get
         {
             ServiceLabel? highest = null;
-            foreach (ServiceLabel label in Rows)
+            foreach (ServiceLabel label in _recorded > 0 ? All : [])
             {
                 highest = label.NeedsNode && label.Level > (highest?.Level ?? 0) && this[label] is not null ? label : highest;
             }
@@ -119,7 +122,8 @@ public readonly struct SkepLabels
     {
         (SkepLabels wanted, SkepLabels had) = (Requested(spec), Of(stored));
         bool matters = had._recorded > 0 || Rows.Exists(label => label.Level > LabelLevel.Initial && wanted[label] is not null)
-            || wanted.NeededOfNode is not null || (stored is not null && wanted.ReplacesTasksOf(had));
+            || (wanted.NeededOfNode is not null && !Equals(spec.Task, stored?.Spec?.Task))
+            || (stored is not null && wanted.ReplacesTasksOf(had));
         return LabelLevel.Record(index, matters ? level : 0);
     }
 

@@ -17,7 +17,6 @@ public static class CredentialSpecSyntax
         _ => throw new NotationException(text, "expected config://NAME, file://NAME or registry://NAME"),
     };
 
-    /// <summary>Formats a credential spec.</summary>
     public static string Format(CredentialSpec? spec) => spec switch
     {
         { File.Length: > 0 } => $"file://{spec.File}",

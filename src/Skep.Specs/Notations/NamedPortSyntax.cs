@@ -8,7 +8,6 @@ namespace Skep.Specs.Notations;
 /// </summary>
 public static class NamedPortSyntax
 {
-    /// <summary>Parses one port.</summary>
     public static PortConfig Parse(string text)
     {
         string[] parts = text.Split(':');

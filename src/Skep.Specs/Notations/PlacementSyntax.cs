@@ -29,7 +29,6 @@ public static class PlacementSyntax
     public static string Normalize(string constraint) =>
         string.Join("==", constraint.Split("==").Select(p => string.Join("!=", p.Split("!=").Select(q => q.Trim()))));
 
-    /// <summary>Parses a preference.</summary>
     public static PlacementPreference ParsePreference(string text)
     {
         string[] parts = text.Split('=', 2, StringSplitOptions.TrimEntries);
@@ -41,6 +40,5 @@ public static class PlacementSyntax
                 + (parts.Length == 2 ? PlacementKeys.Nearest(parts[1]) : "node.labels.zone"));
     }
 
-    /// <summary>Formats a preference.</summary>
     public static string Format(PlacementPreference preference) => $"spread={preference.Spread?.SpreadDescriptor}";
 }

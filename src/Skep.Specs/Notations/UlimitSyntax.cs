@@ -12,7 +12,6 @@ public static class UlimitSyntax
         "stack",
     ];
 
-    /// <summary>Parses a ulimit.</summary>
     public static ContainerSpec.Types.Ulimit Parse(string text)
     {
         string[] parts = text.Split('=', 2);
@@ -26,7 +25,6 @@ public static class UlimitSyntax
         return new() { Name = parts[0], Soft = soft, Hard = hard };
     }
 
-    /// <summary>Formats a ulimit.</summary>
     public static string Format(ContainerSpec.Types.Ulimit limit) => $"{limit.Name}={limit.Soft}:{limit.Hard}";
 
     private static bool Bound(string text, out long value) =>

@@ -5,7 +5,6 @@ namespace Skep.Specs.Templates;
 /// <summary>The functions that every template has: Go's own, and SwarmKit's <c>join</c>.</summary>
 internal static class TemplateFunctions
 {
-    /// <summary>The names of the functions.</summary>
     public static readonly IReadOnlyList<string> Names =
     [
         "and",

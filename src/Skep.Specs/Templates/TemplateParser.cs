@@ -20,7 +20,6 @@ internal sealed class TemplateParser
     }
 
     /// <summary>Parses a template.</summary>
-    /// <param name="text">The template.</param>
     /// <param name="ownFunctions">The names of functions in addition to Go's own.</param>
     /// <exception cref="TemplateException">The template is invalid.</exception>
     public static IReadOnlyList<TemplateNode> Parse(string text, IEnumerable<string> ownFunctions)

@@ -10,7 +10,6 @@ internal static class ContainerRules
 {
     private const long MinDurationNanoseconds = 1_000_000;
 
-    /// <summary>Checks a container spec.</summary>
     public static void Check(ContainerSpec container, SpecErrors errors)
     {
         ReferenceRules.CheckSecrets(container.Secrets, errors);

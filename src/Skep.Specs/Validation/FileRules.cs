@@ -6,10 +6,8 @@ namespace Skep.Specs.Validation;
 /// <summary>Validates secrets and configs (source of the limits: moby/swarmkit api/validation, manager/controlapi/config.go).</summary>
 public static class FileRules
 {
-    /// <summary>Returns all errors of a secret.</summary>
     public static SpecErrors Check(SecretSpec? spec) => Check("secret", spec, spec?.Annotations, spec?.Data.Length, 500, spec?.Driver);
 
-    /// <summary>Returns all errors of a config.</summary>
     public static SpecErrors Check(ConfigSpec? spec) => Check("config", spec, spec?.Annotations, spec?.Data.Length, 1000, null);
 
     private static SpecErrors Check(string kind, object? spec, Annotations? annotations, int? size, int limitKiB, Driver? driver)

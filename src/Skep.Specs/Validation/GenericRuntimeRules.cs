@@ -10,7 +10,6 @@ namespace Skep.Specs.Validation;
 /// </summary>
 internal static class GenericRuntimeRules
 {
-    /// <summary>Checks the generic runtime of a task spec.</summary>
     public static void Check(TaskSpec spec, SpecErrors errors)
     {
         GenericRuntimeSpec generic = spec.Generic;

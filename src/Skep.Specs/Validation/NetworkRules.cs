@@ -12,7 +12,6 @@ public static class NetworkRules
     // The drivers that every engine has. Others are plugins, which a manager cannot query.
     private static readonly HashSet<string> Drivers = [Overlay, "bridge", "host", "ipvlan", "macvlan", "null"];
 
-    /// <summary>Returns all errors of a spec.</summary>
     public static SpecErrors Check(NetworkSpec? spec)
     {
         var errors = new SpecErrors();

@@ -13,7 +13,6 @@ public static class ServiceRules
 
     private const uint MaxPort = 65_535;
 
-    /// <summary>Returns all errors of a spec.</summary>
     public static SpecErrors Check(ServiceSpec? spec)
     {
         var errors = new SpecErrors();

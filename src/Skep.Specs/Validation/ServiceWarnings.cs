@@ -17,6 +17,14 @@ public static class ServiceWarnings
     public static bool DependOnNodes(ServiceSpec? before, ServiceSpec after) =>
         HeldHostPort(after) is not null && (before is null || Equals(before.Task, after.Task));
 
+    /// <summary>The labels of a stored service that are not in effect, because a manager that does not know them admitted it.</summary>
+    public static IEnumerable<SpecProblem> OfInactiveLabels(Service service) =>
+        SkepLabels.GrantedBy(service.Spec, service).Select(static l => new SpecProblem
+        {
+            Field = $"annotations.labels.{l.Label.Name}",
+            Message = $"label {l.Label.Name} has no effect until all managers support it and the service is updated",
+        });
+
     /// <summary>The warnings that a change causes. Those about volumes are repeated whenever tasks are replaced.</summary>
     /// <param name="before">The stored spec; null for a new service.</param>
     /// <param name="after">The new spec.</param>

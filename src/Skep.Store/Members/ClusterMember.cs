@@ -40,15 +40,12 @@ public sealed record MembersView(
     /// <summary>The members that form the quorum, including leaving ones while a change is in progress.</summary>
     public IEnumerable<ClusterMember> Voters => Members.Where(static m => m.Kind == MemberKind.Voter);
 
-    /// <summary>The member of an id.</summary>
     public ClusterMember? Find(ulong id) => Members.FirstOrDefault(m => m.Id == id);
 
-    /// <summary>The member that is a node.</summary>
     public ClusterMember? OfNode(string nodeId) => Members.FirstOrDefault(m => MemberIds.IsOf(m.Id, nodeId));
 }
 
 /// <summary>What a leader knows of a member.</summary>
-/// <param name="Id">The member.</param>
 /// <param name="LagEntries">How many entries it lacks on its disk.</param>
 /// <param name="Silence">How long ago it last responded.</param>
 /// <param name="IsCaughtUp">Whether it lacks so little that it may vote.</param>

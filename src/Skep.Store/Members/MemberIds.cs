@@ -35,6 +35,5 @@ public static class MemberIds
         return joiner;
     }
 
-    /// <summary>Whether a member is this node.</summary>
     public static bool IsOf(ulong memberId, string nodeId) => ((memberId ^ OfBootstrapper(nodeId)) & ~DrawnBits) == 0;
 }

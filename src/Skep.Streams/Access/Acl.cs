@@ -74,6 +74,5 @@ internal sealed record Acl(
         _ => false,
     };
 
-    /// <summary>Whether it denies an operation.</summary>
     public bool Denies(StreamsOperation wanted) => Operation == StreamsOperation.All || Operation == wanted;
 }

@@ -23,7 +23,6 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
     private int _pieceBytes = FirstPieceBytes;
 
     /// <param name="find">Finds a partition of this broker.</param>
-    /// <param name="broker">The follower.</param>
     /// <param name="epoch">Its broker epoch.</param>
     public FollowerLink(Stream stream, FrameReader frames, Func<PartitionId, Replica?> find, int broker, long epoch)
         : base(stream) => (_stream, _frames, _find, _broker, _epoch) = (stream, frames, find, broker, epoch);

@@ -18,7 +18,6 @@ internal sealed partial class Replica
     // The start of each follower's log on its disk.
     private readonly Dictionary<int, long> _followerStarts = [];
 
-    /// <summary>Handles a follower's fetch request.</summary>
     public void HandleFetch(ReplicaRequest request, IFollowerLink link)
     {
         lock (_log.Gate)

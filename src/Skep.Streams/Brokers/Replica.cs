@@ -48,7 +48,6 @@ internal sealed partial class Replica
 
     public PartitionId Id => _log.Id;
 
-    /// <summary>The topic's settings.</summary>
     public TopicSettings Settings { get; private set; } = TopicSettings.Default;
 
     /// <summary>The latest state that the broker knows; null before the first one.</summary>

@@ -13,7 +13,6 @@ namespace Skep.Streams.Clients;
 /// Lets local clients reach brokers that listen only on their own machine's loopback. Each such broker gets its own loopback address here,
 /// and connections to it are proxied.
 /// </summary>
-/// <param name="broker">This machine's broker.</param>
 /// <param name="serve">Serves a connection that a client has made.</param>
 internal sealed partial class OtherMachines(LocalBroker broker, Func<Socket, CancellationToken, Task> serve, ILogger logger)
     : IAsyncDisposable

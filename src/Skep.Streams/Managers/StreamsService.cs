@@ -51,7 +51,6 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private bool _isMissing;
     private TimeSpan _lastExpiry;
 
-    /// <param name="clusterId">Returns the cluster's id.</param>
     /// <param name="nodeOf">Returns the calling node.</param>
     /// <param name="isReached">
     /// Whether the leading manager reaches the manager on a node; null if there is none. For an empty id: whether it reaches all.

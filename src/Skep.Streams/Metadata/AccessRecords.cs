@@ -29,7 +29,6 @@ internal static class AccessRecords
         _ => state,
     };
 
-    /// <summary>All records of a state.</summary>
     public static IEnumerable<StreamsRecord> Of(AccessState state) =>
     [
         .. state.Users.Values.Select(static u => new StreamsRecord { User = u.ToMessage() }),

@@ -5,7 +5,6 @@ namespace Skep.Streams.Metadata;
 
 /// <summary>A broker, as the managers know it.</summary>
 /// <param name="Id">Its number, which its node keeps.</param>
-/// <param name="NodeId">Its node.</param>
 /// <param name="Start">Its last start message, with its addresses.</param>
 /// <param name="Record">Whether it is alive, and which data it has.</param>
 internal sealed record Broker(int Id, string NodeId, BrokerStart Start, BrokerRecord Record)

@@ -257,7 +257,6 @@ internal static class StreamsRules
         }
     }
 
-    /// <summary>The record for a partition's next state.</summary>
     internal static StreamsRecord RecordOf(StreamsMetadata now, Topic topic, int index, PartitionState next) =>
         topic.ToRecord(index, WithEligible(now, topic, topic.Partitions[index], next, now.IsAlive));
 

@@ -7,7 +7,6 @@ namespace Skep.Streams.Monitoring;
 /// <summary>Turns the metadata and the brokers' reports into findings: what is wrong, and what to do. Pure.</summary>
 /// <param name="metadata">The cluster metadata.</param>
 /// <param name="faultsOf">The faults in a broker's latest report, or null without one. null at a manager that does not lead.</param>
-/// <param name="nameOfNode">Returns the name of a node.</param>
 internal sealed class StreamsFindings(
     StreamsMetadata metadata, Func<int, IReadOnlyList<BrokerFault>?>? faultsOf, Func<string, string> nameOfNode)
 {

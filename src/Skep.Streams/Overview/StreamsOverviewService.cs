@@ -8,7 +8,6 @@ namespace Skep.Streams.Overview;
 
 /// <summary>Shows brokers, topics, partitions and consumer groups in pages, from what the managers know. It queries no broker.</summary>
 /// <param name="streams">The managers' side of streams.</param>
-/// <param name="nameOfNode">Returns the name of a node.</param>
 public sealed class StreamsOverviewService(StreamsService streams, Func<string, string> nameOfNode) : StreamsOverview.StreamsOverviewBase
 {
     public override Task<BrokerRows> Brokers(OverviewRequest request, ServerCallContext context)

@@ -11,7 +11,6 @@ namespace Skep.Streams.Overview;
 /// <param name="sizeOf">The bytes of a partition on a broker.</param>
 internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int, long> sizeOf)
 {
-    /// <summary>One page of topics.</summary>
     public TopicRows Topics(Paging paging)
     {
         List<Topic> found = [.. metadata.Topics.Values.Where(t => paging.Matches(t.Name))];

@@ -87,7 +87,6 @@ public sealed class EpochHistory
         return true;
     }
 
-    /// <summary>Forgets the epochs above one.</summary>
     public void ForgetAbove(int epoch) => _entries.RemoveAll(e => e.Epoch > epoch);
 
     /// <summary>Removes the epochs that start at or after an offset, because the log is truncated there.</summary>

@@ -1,8 +1,6 @@
 namespace Skep.Streams.Replication;
 
 /// <summary>A replica that copies the log of one leader. The caller owns the log itself.</summary>
-/// <param name="brokerEpoch">Its broker epoch.</param>
-/// <param name="leaderEpoch">The epoch of the leader.</param>
 /// <param name="epochs">The epochs of the log.</param>
 public sealed class PartitionFollower(int broker, long brokerEpoch, int leaderEpoch, EpochHistory epochs)
 {

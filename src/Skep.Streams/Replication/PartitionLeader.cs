@@ -18,8 +18,6 @@ public sealed class PartitionLeader
     // The replicas that the managers may have put in sync since the state that is known here.
     private readonly HashSet<int> _proposed = [];
 
-    /// <param name="brokerEpoch">Its broker epoch.</param>
-    /// <param name="state">The state that makes it the leader.</param>
     /// <param name="epochs">The epochs of its log, which get this one.</param>
     /// <param name="end">The end of its log.</param>
     public PartitionLeader(

@@ -2,7 +2,6 @@ namespace Skep.Streams.Replication;
 
 /// <summary>A follower's fetch request for the records after its log end.</summary>
 /// <param name="Broker">The follower.</param>
-/// <param name="BrokerEpoch">Its broker epoch.</param>
 /// <param name="LeaderEpoch">The epoch of the leader that it follows.</param>
 /// <param name="End">The end of its log, where the next record goes.</param>
 /// <param name="Synced">Up to where its log is on disk; -1 if it asks to be left out of the in-sync replicas.</param>

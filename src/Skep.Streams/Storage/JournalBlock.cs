@@ -68,10 +68,8 @@ internal static class JournalBlock
         BinaryPrimitives.WriteUInt32LittleEndian(block, Crc32C.Compute(block[4..]));
     }
 
-    /// <summary>The length in a header.</summary>
     public static int LengthOf(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadInt32LittleEndian(header[4..]);
 
-    /// <summary>The journal number in a header.</summary>
     public static long NumberOf(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadInt64LittleEndian(header[16..]);
 
     /// <summary>Where in some bytes the first header may begin; -1 if nowhere.</summary>

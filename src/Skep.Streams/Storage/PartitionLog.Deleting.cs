@@ -55,7 +55,6 @@ internal sealed partial class PartitionLog
         });
     }
 
-    /// <summary>Deletes the log.</summary>
     public void DeleteAll()
     {
         string[] gone = DropAll(Start);

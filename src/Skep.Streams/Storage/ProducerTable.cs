@@ -5,7 +5,6 @@ namespace Skep.Streams.Storage;
 /// <summary>The result of the sequence check for an idempotent producer's batch.</summary>
 internal enum SequenceResult
 {
-    /// <summary>It is the next one.</summary>
     Next,
 
     /// <summary>The log has it already.</summary>

@@ -31,7 +31,6 @@ internal sealed class WatchedDisk(IDisk disk, Action onFull, Action<Exception> o
 
     public void SyncDirectory() => Call(disk.SyncDirectory);
 
-    /// <summary>Fails the disk.</summary>
     public void Fail(Exception error)
     {
         if (Interlocked.CompareExchange(ref _failure, error, null) is null)

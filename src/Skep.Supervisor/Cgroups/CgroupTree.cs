@@ -21,9 +21,6 @@ internal sealed class CgroupTree
     /// <summary>Describes the cgroups in use.</summary>
     public string Text { get; private set; }
 
-    /// <summary>Whether processes can be put into cgroups.</summary>
-    public bool Tracks => _tracking is not null;
-
     public bool CanLimit(Controller controller) => _limits.ContainsKey(controller);
 
     /// <summary>Creates this node's directories where that is possible.</summary>

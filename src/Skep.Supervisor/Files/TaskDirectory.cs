@@ -12,7 +12,6 @@ namespace Skep.Supervisor.Files;
 /// <param name="StopSignal">The signal that asks it to stop.</param>
 /// <param name="StopGraceMs">Its grace period.</param>
 /// <param name="LogMaxBytes">The size limit of its log.</param>
-/// <param name="MemoryLimited">Whether it has a memory limit.</param>
 /// <param name="StartedAtMs">The Unix time of its start.</param>
 /// <param name="CgroupDirectories">Its cgroups; the first one tracks its processes.</param>
 internal sealed record TaskRecord(

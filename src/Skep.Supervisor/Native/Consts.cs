@@ -21,12 +21,10 @@ internal static class Consts
     /// <summary>Has another value on arm64.</summary>
     public static int OpenNoFollow { get; } = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x8000 : 0x20000;
 
-    public const int ErrNotPermitted = 1;
     public const int ErrNoEntry = 2;
     public const int ErrInterrupted = 4;
     public const int ErrAgain = 11;
     public const int ErrAccess = 13;
-    public const int ErrBusy = 16;
     public const int ErrExists = 17;
     public const int ErrNotDirectory = 20;
 
@@ -61,11 +59,9 @@ internal static class Consts
     public const int CloneVfork = 0x4000;
     public const int SigChild = 17;
 
-    public const nuint MountReadOnly = 1;
     public const nuint MountNoSuid = 2;
     public const nuint MountNoDev = 4;
     public const nuint MountNoExec = 8;
-    public const nuint MountRemount = 32;
     public const nuint MountBind = 4096;
     public const nuint MountRecursive = 16384;
     public const nuint MountSlave = 1 << 19;

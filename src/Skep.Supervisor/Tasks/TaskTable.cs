@@ -31,8 +31,6 @@ internal sealed unsafe class TaskTable : IDisposable
     private readonly Dictionary<string, List<Respond>> _removing = new(StringComparer.Ordinal);
     private bool _sweeping;
 
-    /// <param name="cgroups">The cgroups for the tasks.</param>
-    /// <param name="directories">The directories for the tasks.</param>
     /// <param name="nodeHash">The number that distinguishes this node from others on the machine.</param>
     public TaskTable(EventLoop loop, CgroupTree cgroups, NodeDirectories directories, ulong nodeHash)
     {

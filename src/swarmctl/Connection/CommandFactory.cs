@@ -110,7 +110,6 @@ internal static class CommandFactory
     /// <summary>Whether the user gave the flag.</summary>
     public static bool Has(this Session session, Option option) => session.Flags.GetResult(option) is { Implicit: false };
 
-    /// <summary>Writes a message as JSON.</summary>
     public static void WriteJson(this Session session, IMessage message) => session.Output.WriteLine(JsonText.Of(message));
 
     /// <summary>Writes messages as one JSON array.</summary>

@@ -112,7 +112,6 @@ internal static class TaskWatch
         task.Spec?.Restart?.Condition is RestartPolicy.Types.RestartCondition.None
         || (task.Spec?.Restart?.Condition is RestartPolicy.Types.RestartCondition.OnFailure && task.Status.State == TaskState.Complete);
 
-    /// <summary>The tasks of a service.</summary>
     public static async Task<IReadOnlyList<SwarmTask>> TasksAsync(Session s, string serviceId, CancellationToken ct) =>
         (await s.Control.ListTasksAsync(new() { Filters = new() { ServiceIds = { serviceId } } }, cancellationToken: ct)).Tasks;
 }

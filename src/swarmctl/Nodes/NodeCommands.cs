@@ -161,7 +161,6 @@ internal static class NodeCommands
     private static Task ChangeAsync(Session s, Action<NodeSpec> change, CancellationToken ct) =>
         ChangeAsync(s, s.One(Words, "node ID missing"), change, ct);
 
-    /// <summary>Changes a node's spec.</summary>
     public static async Task ChangeAsync(Session s, string name, Action<NodeSpec> change, CancellationToken ct)
     {
         NodeSpec? wanted = null;

@@ -55,7 +55,6 @@ internal static partial class Posix
     /// <summary>Whether a write failed because the reader has gone, as in <c>| head</c>.</summary>
     public static bool IsBrokenPipe(Exception e) => e is IOException { HResult: BrokenPipe };
 
-    /// <summary>Writes all bytes.</summary>
     public static unsafe void Write(int descriptor, ReadOnlySpan<byte> bytes)
     {
         while (bytes.Length > 0)

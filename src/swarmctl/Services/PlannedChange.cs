@@ -42,6 +42,7 @@ internal static class PlannedChange
             throw new UserException(last.Message);
         }
         Service service = await commit();
+        Warn(s, ServiceWarnings.OfInactiveLabels(service).Except(plan.Warnings));
         if (showsFit && Shortage(plan.Fit) is { } shortage)
         {
             s.Around.Warn($"{shortage} More: swarmctl service why {spec.Annotations.Name}");
@@ -79,7 +80,7 @@ internal static class PlannedChange
         s.Output.WriteLine(OneLine.Of(
             plan.Errors.Count > 0 ? $"Service {plan.Name} would be rejected."
             : stored is null ? $"Service {plan.Name} would be created."
-            : plan.Changes.Count == 0 ? $"Service {plan.Name} would not change."
+            : plan is { Changes: [], ReplacesTasks: false } ? $"Service {plan.Name} would not change."
             : $"Service {plan.Name} would be updated{(plan.ReplacesTasks ? ", and its tasks replaced" : "")}."));
         foreach (FieldChange change in plan.Changes)
         {

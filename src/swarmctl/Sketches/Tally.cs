@@ -9,7 +9,6 @@ internal interface ITally
     /// <summary>Writes it as fields of the JSON object that is open.</summary>
     void Write(Utf8JsonWriter writer);
 
-    /// <summary>Writes it as text.</summary>
     void Write(TextWriter output);
 }
 

@@ -46,7 +46,6 @@ internal sealed class MovedTask(SwarmTask task, MoveKind kind, Timestamp? since)
     /// <summary>Decides how far the move has come. Pure.</summary>
     /// <param name="old">The task as it is now; null if it has been removed.</param>
     /// <param name="node">Its node; null if it has been removed.</param>
-    /// <param name="slot">All tasks of its slot.</param>
     public (MoveState State, string Text) Progress(SwarmTask? old, Node? node, IEnumerable<SwarmTask> slot)
     {
         List<SwarmTask> replacements = [.. slot.Where(IsReplacement).OrderBy(static t => t.Meta?.CreatedAt?.ToDateTimeOffset())];

@@ -32,7 +32,6 @@ internal sealed class TaskChannel : IDisposable
     /// <summary>Whether it ended without an end frame from the task's node.</summary>
     public bool IsBroken => _frames.IsBroken;
 
-    /// <summary>Opens a connection.</summary>
     public static async Task<TaskChannel> OpenAsync(Session s, ConnectionRequest request, CancellationToken ct)
     {
         var closing = CancellationTokenSource.CreateLinkedTokenSource(ct);

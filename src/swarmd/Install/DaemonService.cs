@@ -16,7 +16,6 @@ internal abstract class DaemonService
     /// <returns>Whether anything has changed.</returns>
     public abstract Task<bool> DefineAsync(string binaries, CancellationToken ct);
 
-    /// <summary>Whether the daemon runs.</summary>
     public abstract Task<bool> RunsAsync(CancellationToken ct);
 
     /// <summary>Starts the daemon, and returns when it is ready.</summary>

@@ -17,7 +17,6 @@ internal static class InstalledBinaries
     // Man pages, completions and licenses, which an extracted package has next to bin/.
     private static readonly string[] SharedDirectories = ["man", "bash-completion", "zsh", "fish", "doc"];
 
-    /// <summary>The names of the binaries.</summary>
     public static IReadOnlyList<string> Names { get; } = ["swarmd", "swarmctl", "swarmd-supervisor"];
 
     /// <summary>Copies this binary and its siblings to the installation directory, unless they are already there.</summary>

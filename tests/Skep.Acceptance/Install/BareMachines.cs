@@ -30,9 +30,6 @@ internal sealed class BareMachines : IAsyncDisposable
     /// <summary>The file with the private key for ssh.</summary>
     public string Key => Path.Combine(Directory, "key");
 
-    /// <summary>The file with the machines' own keys, in ssh's form.</summary>
-    public string KnownHosts => Path.Combine(Directory, "known_hosts");
-
     /// <summary>The variables with which a program finds an <c>ssh</c> and <c>scp</c> that use both files.</summary>
     public IReadOnlyDictionary<string, string> Variables =>
         new Dictionary<string, string> { ["PATH"] = $"{Directory}:{Environment.GetEnvironmentVariable("PATH")}" };

@@ -96,6 +96,50 @@ public sealed class Labels_of_a_service
         Assert.False(IsPerNode);
     }
 
+    [Fact]
+    public void That_a_release_added_replace_no_task_when_the_service_is_scaled()
+    {
+        _manager.AdmitsAsRelease = true;
+        _manager.Create();
+        _manager.RunUntilRunning(3);
+        _manager.Update(Gui);
+        _manager.AdmitsAsRelease = false;
+        string[] before = [.. _manager.Running().Select(static t => t.Id)];
+
+        _manager.Update(static s => s.Replicated.Replicas = 4);
+        _manager.Run(40);
+
+        Assert.Empty(before.Except(_manager.Running().Select(static t => t.Id)));
+    }
+
+    [Fact]
+    public void That_a_release_stored_leave_no_global_task_pending_on_a_Docker_Engine()
+    {
+        _manager.AdmitsAsRelease = true;
+        _manager.Create(Gui + Global);
+
+        _manager.RunUntilRunning(3);
+
+        Assert.Contains(_manager.Running(), static t => t.NodeId == "n3");
+    }
+
+    [Fact]
+    public async Task Stay_in_effect_beside_a_released_manager_until_the_task_spec_changes_and_then_why_says_so()
+    {
+        _manager.Create(PerNode);
+        _manager.Change("n2", static n => n.Role = NodeRole.Manager);
+
+        _manager.Update(static s => s.Replicated.Replicas = 4);
+        Assert.True(IsPerNode);
+        _manager.Update(LittleManager.Image("unchecked"));
+        Assert.False(IsPerNode);
+
+        var why = new WhyExplainer(_manager.Store, _manager.Waiting, new(), _manager.Time);
+        Assert.Contains(
+            (await why.WhyService(new() { Service = LittleManager.Web }, null!)).Service.Reasons,
+            static r => r.Summary.StartsWith("label skep.volumes has no effect", StringComparison.Ordinal));
+    }
+
     private bool Replaces(Action change)
     {
         string[] before = [.. _manager.Running().Select(static t => t.Id)];

@@ -11,8 +11,6 @@ internal sealed class NonceWitness
     private readonly Dictionary<object, string> _salts = [];
     private readonly Dictionary<(string Salt, ulong Counter), byte[]> _frames = [];
 
-    public int FramesSeen => _frames.Count;
-
     public void Saw(object file, long offset, byte[] data)
     {
         if (offset == 0 && data.Length == LogFormat.HeaderSizeBytes)

@@ -48,7 +48,6 @@ internal sealed partial class TaskFiles(string directory)
         }
     }
 
-    /// <summary>Removes the task's files.</summary>
     public void Remove(string taskId)
     {
         try
@@ -61,7 +60,6 @@ internal sealed partial class TaskFiles(string directory)
         }
     }
 
-    /// <summary>Removes the files of unknown tasks.</summary>
     public void RemoveUnknown(Func<string, bool> isKnown)
     {
         if (!Directory.Exists(directory))

@@ -166,7 +166,6 @@ internal sealed class ProcessExec : IExecProcess
 }
 
 /// <summary>The context of a running process that an exec command inherits.</summary>
-/// <param name="Pid">Its pid.</param>
 /// <param name="Status">The lines of its status file.</param>
 /// <param name="Environment">Its variables, as <c>NAME=VALUE</c>.</param>
 /// <param name="Directory">Its working directory.</param>

@@ -73,7 +73,6 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
     }
 
     /// <summary>Asks a task to stop; after the grace period, all its processes are killed. Returns when the signal has been sent.</summary>
-    /// <param name="taskId">The task.</param>
     /// <param name="signal">0 for the task's own stop signal.</param>
     /// <param name="graceMs">A negative number for the task's own grace period.</param>
     public async Task StopAsync(string taskId, int signal, long graceMs, CancellationToken ct)

@@ -18,7 +18,6 @@ public sealed class TableSource
     internal TableSource(BalancerConfig config, TableTelemetry? telemetry) =>
         (_telemetry, _current) = (telemetry, BalancerTable.Build(config, previous: null, telemetry));
 
-    /// <summary>The current table.</summary>
     public BalancerTable Current => Volatile.Read(ref _current);
 
     /// <summary>Replaces the table; each worker uses it from its next burst on.</summary>

@@ -11,7 +11,6 @@ public sealed class Neighbor(IpAddr address, int port)
     private long _confirmedMs = long.MinValue;
     private long _probedMs = long.MinValue;
 
-    /// <summary>Its IP address.</summary>
     public IpAddr Address { get; } = address;
 
     /// <summary>The port that leads to it.</summary>

@@ -15,7 +15,6 @@ internal sealed class NeighborProber(IReadOnlyList<MacAddress> ports)
 
     /// <summary>Checks the next neighbors, and creates at most one request.</summary>
     /// <param name="left">How many neighbors are still to be checked; this method decreases it.</param>
-    /// <param name="table">The table with the neighbors.</param>
     /// <param name="pool">Provides the buffer for the request.</param>
     /// <param name="packet">The request.</param>
     /// <param name="port">The port to send it through.</param>

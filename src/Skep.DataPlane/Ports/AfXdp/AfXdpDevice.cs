@@ -39,7 +39,6 @@ public sealed class AfXdpDevice : IDisposable
         }
     }
 
-    /// <summary>Its name.</summary>
     public string Name { get; }
 
     /// <summary>Its Ethernet address.</summary>

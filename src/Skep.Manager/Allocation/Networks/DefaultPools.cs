@@ -11,7 +11,6 @@ public sealed record DefaultPools(IReadOnlyList<string> Pools, uint SubnetSize)
     // Eight addresses, as in Docker. Smaller subnets leave no addresses for tasks after the gateway and the cluster's own addresses.
     private const uint SmallestSubnet = 29;
 
-    /// <summary>The default pools.</summary>
     public static DefaultPools Default { get; } = new(["10.0.0.0/8"], 24);
 
     /// <summary>Reads the user's settings; an empty list and null mean the default.</summary>

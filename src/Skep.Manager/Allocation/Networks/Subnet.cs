@@ -41,7 +41,6 @@ internal readonly record struct Subnet(UInt128 First, int PrefixLength, bool IsV
             : null;
     }
 
-    /// <summary>Whether the subnet contains an address.</summary>
     public bool Contains(UInt128 address) => address >= First && address <= Last;
 
     /// <summary>Whether two subnets have an address in common.</summary>

@@ -8,7 +8,6 @@ internal enum HandoverCause
     /// <summary>It does not match the service's spec.</summary>
     Update,
 
-    /// <summary>Its node is down.</summary>
     NodeDown,
 
     /// <summary>Its node is drained.</summary>

@@ -10,7 +10,6 @@ internal sealed class PlannedTask(SwarmTask task)
 
     public string Id => Task.Id;
 
-    /// <summary>The planned desired state.</summary>
     public TaskState Desired { get; set; } = task.DesiredState;
 
     /// <summary>The state that the agent last reported.</summary>
@@ -19,6 +18,5 @@ internal sealed class PlannedTask(SwarmTask task)
     /// <summary>Whether the task should run or complete.</summary>
     public bool IsWanted => Desired <= TaskState.Complete;
 
-    /// <summary>Whether the task has ended.</summary>
     public bool HasEnded => Task.HasEnded();
 }

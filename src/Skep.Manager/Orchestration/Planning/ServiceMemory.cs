@@ -31,7 +31,6 @@ internal sealed class ServiceMemory
     }
 
     /// <summary>Records when a waiting task may start.</summary>
-    /// <param name="taskId">The task.</param>
     /// <param name="until">The start time.</param>
     /// <param name="attempt">The number of the restart if the restart policy limits them; otherwise 0.</param>
     public void Hold(string taskId, DateTimeOffset until, ulong attempt = 0) => _waiting[taskId] = new(until, attempt);

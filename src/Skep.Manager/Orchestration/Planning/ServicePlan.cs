@@ -70,7 +70,6 @@ internal sealed class ServicePlan
         }
     }
 
-    /// <summary>Creates a task in a slot.</summary>
     public PlannedTask Create(Slot slot, TaskState desired) => Replace(slot, [], desired);
 
     /// <summary>Creates a task in a slot and shuts others down, in one step. The new task waits only for these.</summary>

@@ -18,7 +18,6 @@ internal enum JobSlotState
 /// <summary>The common part of replicated and global jobs.</summary>
 internal static class JobTasks
 {
-    /// <summary>The tasks of one iteration.</summary>
     public static IEnumerable<SwarmTask> Of(ServicePlan plan, ulong iteration) =>
         plan.Snapshot.Tasks.Where(t => IterationOf(t) == iteration);
 

@@ -1,6 +1,5 @@
 using Docker.Swarmkit.V1;
 using Skep.Scheduling;
-using Skep.Specs.Labels;
 
 namespace Skep.Manager.Orchestration;
 
@@ -9,17 +8,15 @@ namespace Skep.Manager.Orchestration;
 /// </summary>
 internal sealed class NodeEligibility(Service service)
 {
-    private readonly TaskRequirements _requirements = TaskRequirements.Of(service);
+    private const FeasibilityFilters Filters = FeasibilityFilters.Constraints | FeasibilityFilters.Platform | FeasibilityFilters.Labels;
 
-    // Labels count only once this release has admitted the spec, so that an upgrade evicts no task.
-    private readonly FeasibilityFilters _filters = FeasibilityFilters.Constraints | FeasibilityFilters.Platform
-        | (LabelLevel.Of(service.SpecVersion) > 0 ? FeasibilityFilters.Labels : FeasibilityFilters.None);
+    private readonly TaskRequirements _requirements = TaskRequirements.Of(service);
 
     /// <summary>Whether the service should have a task on the node.</summary>
     public bool IsFor(Node? node) => !TaskFacts.IsUnreachable(node) && MayStayOn(node!);
 
     /// <summary>Whether a task that the node has may stay. It may on a node that is down, since no other node can take it.</summary>
-    public bool MayStayOn(Node node) => !StoredMoves.IsDrained(node) && Feasibility.Fits(_requirements, new NodeState(node), _filters);
+    public bool MayStayOn(Node node) => !StoredMoves.IsDrained(node) && Feasibility.Fits(_requirements, new NodeState(node), Filters);
 
     /// <summary>Whether the node accepts new tasks; a paused node only keeps those it has.</summary>
     public static bool TakesNew(Node node) =>

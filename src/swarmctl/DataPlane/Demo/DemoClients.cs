@@ -7,7 +7,6 @@ namespace Swarmctl.DataPlane.Demo;
 
 /// <summary>Clients with separate addresses; each sends twice as many requests as the one before it.</summary>
 /// <param name="place">The namespace of the clients.</param>
-/// <param name="addresses">The addresses of the clients.</param>
 /// <param name="service">The address of the service that they connect to.</param>
 internal sealed class DemoClients(string place, IReadOnlyList<IPAddress> addresses, IPEndPoint service)
 {

@@ -27,7 +27,6 @@ internal readonly struct CsvField(int column, byte delimiter) : IField
         $"there is no column {column + 1}: the first record has {Split(line, delimiter).Count}, with {KeyText.Shown([delimiter])} "
         + $"between them: {KeyText.Shown(line)}";
 
-    /// <summary>All fields of a record.</summary>
     public static List<string> Split(ReadOnlySpan<byte> record, byte delimiter)
     {
         var fields = new List<string>();

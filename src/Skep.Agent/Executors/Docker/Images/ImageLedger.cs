@@ -10,7 +10,6 @@ namespace Skep.Agent.Executors.Docker.Images;
 internal sealed record PulledImage(string Id, string[] Names);
 
 /// <summary>The images that a service's tasks have used on this node.</summary>
-/// <param name="ServiceId">The service.</param>
 /// <param name="Latest">The image of its newest task.</param>
 /// <param name="Previous">The image before that one; null if there was none.</param>
 internal sealed record ServiceImages(string ServiceId, string Latest, string? Previous);

@@ -155,6 +155,9 @@ public sealed class Images_from_a_registry : IAsyncLifetime
     private Task<Said> InsideAsync(string[] command) => Shell.RunAsync(
         _net!.Wrapper[0],
         [.. _net.Wrapper.Skip(1), .. command],
-        environment: new Dictionary<string,
-        string> { ["SWARM_SOCKET"] = C.Socket, ["DOCKER_CONFIG"] = Path.Combine(C.Directory, "docker") });
+        environment: new Dictionary<string, string>
+        {
+            ["SWARM_SOCKET"] = C.Socket,
+            ["DOCKER_CONFIG"] = Path.Combine(C.Directory, "docker"),
+        });
 }

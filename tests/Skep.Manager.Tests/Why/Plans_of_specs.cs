@@ -189,6 +189,6 @@ public sealed class Plans_of_specs : IDisposable
     {
         var fleet = new SharedFleet();
         fleet.Set(_cluster.Store.Read(SchedulerCore.From).Fleet);
-        return new PlansService(_cluster.Store, fleet, _cluster.Time).Plan(request, new Call()).GetAwaiter().GetResult();
+        return new PlansService(_cluster.Store, fleet, _cluster.Time).Plan(request, Support.Call.From("manager")).GetAwaiter().GetResult();
     }
 }

@@ -7,8 +7,8 @@ public sealed class LogFullException : RaftLogException
 {
     internal LogFullException(string directory, Exception inner)
         : base(
-            $"no space left for the raft log in {directory}: the write was rejected and nothing was stored; free space on that file "
-            + $"system and writes resume automatically ({inner.Message})",
+            $"no space left for the raft log in {directory}: free space on that file system, and writes resume automatically "
+            + $"({inner.Message})",
             inner)
     {
     }

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Grpc.Core;
 using Skep.Api;
 using Skep.Specs.Labels;
 using Skep.Specs.Templates;
@@ -11,6 +12,11 @@ public static class ServiceRules
     /// <summary>The maximum number of tasks in a service. A cluster runs far fewer, and far more would overload it.</summary>
     public const ulong MaxReplicas = 1_000_000;
 
+    /// <summary>
+    /// The maximum size of a spec. A service stores its previous spec too, and it and each of its tasks must fit into one transaction.
+    /// </summary>
+    public const int MaxSpecBytes = 750 * 1024;
+
     private const uint MaxPort = 65_535;
 
     public static SpecErrors Check(ServiceSpec? spec)
@@ -21,6 +27,12 @@ public static class ServiceRules
             return errors;
         }
         NameRules.CheckDnsName(spec.Annotations?.Name, errors);
+        int size = spec.CalculateSize();
+        errors.AddIf(
+            size > MaxSpecBytes,
+            "",
+            $"the spec has {size} bytes, and the limit is {MaxSpecBytes}: move large values into configs or secrets",
+            StatusCode.ResourceExhausted);
         foreach (ServiceLabel label in SkepLabels.All)
         {
             if (spec.Annotations?.Labels.GetValueOrDefault(label.Name) is { } value && label.Validate?.Invoke(value) is { } error)

@@ -22,7 +22,7 @@ internal static class PartitionTexts
             : $"It waits for {Brokers(missing)} to catch up.";
         return state.HasEnoughInSync(topic.MinInSync(index))
             ? $"is under-replicated: {inSync}. {advice}"
-            : $"refuses writes with acks=all: {inSync}, and min.insync.replicas is {topic.MinInSync(index)}. {advice}";
+            : $"rejects writes with acks=all: {inSync}, and min.insync.replicas is {topic.MinInSync(index)}. {advice}";
     }
 
     private static string WhoCanLead(StreamsMetadata metadata, PartitionState state)

@@ -41,7 +41,12 @@ internal static class ServiceCommands
     {
         TimeSpan? wait = FollowFlags.Read(s);
         GivenFlags flags = s.ReadFlags();
-        SpecBuilder.AddPositional(flags, s.Flags.GetValue(ImageAndCommand) ?? []);
+        string[] positional = s.Flags.GetValue(ImageAndCommand) ?? [];
+        SpecBuilder.AddPositional(flags, positional);
+        if (positional.Contains(PlannedChange.DryRun.Name) && !s.Flags.GetValue(PlannedChange.DryRun))
+        {
+            s.Around.Warn("--dry-run follows the image or command, so it is passed to the task and the service is created");
+        }
         bool process = SpecBuilder.IsProcess(flags);
         if (!flags.Has(ServiceFlags.Name) || !(process || flags.Has(ServiceFlags.Image)))
         {

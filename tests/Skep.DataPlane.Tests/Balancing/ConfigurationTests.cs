@@ -15,7 +15,7 @@ public sealed class ConfigurationTests
         Assert.Contains("prime", Refused(Rig.Config(service) with { TableSize = 1000 }), StringComparison.Ordinal);
         Assert.Contains("protocol 1", Refused(Rig.Config(service with { Protocol = 1 })), StringComparison.Ordinal);
         Assert.Contains(
-            "other IP version",
+            "different IP version",
             Refused(Rig.Config(service with { Backends = [new BackendConfig(Rig.Backend6(1), 80)] })),
             StringComparison.Ordinal);
         Assert.Contains("mode nat", Refused(Rig.Config(service with { Mode = BalanceMode.Dsr })), StringComparison.Ordinal);

@@ -21,7 +21,8 @@ public sealed class HostileRequestTests : IDisposable
             if (TryRead(ServiceSpec.Parser, bytes) is { } spec)
             {
                 PlanResponse plan = new PlansService(_cluster.Store, new(), _cluster.Time)
-                    .Plan(new() { Services = { new PlannedService { Spec = spec } } }, Support.Call.From("manager")).GetAwaiter().GetResult();
+                    .Plan(new() { Services = { new PlannedService { Spec = spec } } }, Support.Call.From("manager")).GetAwaiter()
+                    .GetResult();
                 Service? made = TakenOrRefused(() => _cluster.CreateService(spec));
                 Assert.Equal(made is not null, plan.Services[0].Errors.Count == 0);
                 if (made is not null)

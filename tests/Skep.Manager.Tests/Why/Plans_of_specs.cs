@@ -54,6 +54,19 @@ public sealed class Plans_of_specs : IDisposable
     }
 
     [Fact]
+    public async Task Agree_with_the_commit_at_the_size_limit_and_leave_space_for_the_previous_spec()
+    {
+        const int Limit = Skep.Specs.Validation.ServiceRules.MaxSpecBytes;
+        ServiceSpec largest = Spec("largest"), larger = Spec("larger");
+        largest.Task.Container.Env.Add("A=" + new string('x', Limit - 100));
+        larger.Task.Container.Env.Add("A=" + new string('x', Limit));
+
+        Assert.Empty(Update(await _cluster.CreateService(largest), largest).Errors);
+        RpcException rejected = await Assert.ThrowsAsync<RpcException>(() => _cluster.CreateService(larger));
+        Assert.Equal(Assert.Single(Plan(larger)[0].Errors).Message, rejected.Status.Detail);
+    }
+
+    [Fact]
     public async Task Show_the_diff_of_an_update_and_whether_it_replaces_tasks()
     {
         Service web = await RunningAsync(Spec("web"));

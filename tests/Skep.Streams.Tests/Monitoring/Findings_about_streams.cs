@@ -99,7 +99,7 @@ public sealed class Findings_about_streams
         StreamsStatus status = Findings.OfCluster();
         Assert.Equal((2u, 1u, 1u), (status.UnreachableBrokers, status.UnderMinIsrPartitions, status.UnderReplicatedPartitions));
         Assert.Equal(
-            "Partition 0 of orders refuses writes with acks=all: 1 of 3 replicas are in sync, and min.insync.replicas is 2. Start the "
+            "Partition 0 of orders rejects writes with acks=all: 1 of 3 replicas are in sync, and min.insync.replicas is 2. Start the "
             + "brokers 2, 3.",
             status.Findings[^1].Text);
     }

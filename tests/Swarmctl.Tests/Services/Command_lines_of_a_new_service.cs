@@ -76,6 +76,10 @@ public sealed class Command_lines_of_a_new_service : IAsyncLifetime
         Networks = { new ObjectName { Id = "n1", Name = "back" } },
     });
 
+    [Fact]
+    public async Task A_dry_run_flag_after_the_image_belongs_to_the_command_and_gets_a_warning() =>
+        Assert.Contains("it is passed to the task", (await RunAsync("certbot renew --dry-run")).Errors, StringComparison.Ordinal);
+
     private Task<CommandResult> RunAsync(string line) =>
         _manager.RunAsync(["service", "create", "--name", "web", .. ShellWords.SplitCommandLine(line)]);
 

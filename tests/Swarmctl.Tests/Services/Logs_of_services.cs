@@ -116,7 +116,7 @@ public sealed class Logs_of_services
     [InlineData("12:30")]
     public void Since_refuses_what_is_no_time(string text) =>
         Assert.Contains(
-            "expected a time such as",
+            "expected a timestamp (2026-01-31T12:00:00Z) or a relative time",
             Assert.Throws<UserException>(() => ServiceLogs.SinceOf(text, DateTimeOffset.UnixEpoch)).Message,
             StringComparison.Ordinal);
 

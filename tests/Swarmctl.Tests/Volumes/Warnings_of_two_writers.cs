@@ -16,7 +16,8 @@ public sealed class Warnings_of_two_writers
     [InlineData("source=data", "--mode global --update-order start-first", StartFirst)]
     [InlineData("source=data", "--mode global", "")]
     [InlineData("source=data", "--replicas 2", Replicas)]
-    [InlineData("source=data", "--replicas 2 --update-order start-first --label skep.volumes=per-node", "")]
+    // This manager, like Docker Swarm, does not know the label.
+    [InlineData("source=data", "--replicas 2 --update-order start-first --label skep.volumes=per-node", "skep.volumes has no effect")]
     [InlineData("source=data,readonly", "--replicas 2 --update-order start-first", "")]
     [InlineData("source=data,volume-opt=type=nfs", "--replicas 2", "")]
     [InlineData("source=data-{{.Task.Slot}}", "--replicas 2", "")]

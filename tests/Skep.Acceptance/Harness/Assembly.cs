@@ -1,4 +1,4 @@
 [assembly: Integration]
 
-// The tests mostly wait, but more of them at once saturate two cores.
-[assembly: Xunit.v3.Parallelization(MaxThreads = 4)]
+// More tests at once saturate two cores, and are no faster.
+[assembly: Xunit.v3.Parallelization(MaxThreads = 3)]

@@ -76,20 +76,24 @@ internal static class Brokers
         return Shell.RunAsync(all[0], all[1..]);
     }
 
-    /// <summary>Waits until so many brokers take copies.</summary>
+    /// <summary>Waits until so many brokers accept replicas.</summary>
     public static async Task ServeAsync(SkepCluster cluster, int brokers)
     {
         string name = $"probe-{Guid.NewGuid():n}";
         await Wait.Until(
-            $"{brokers} brokers take copies",
+            $"{brokers} brokers accept replicas",
             async () => (await CtlAsync(cluster, null, "create", name, "--replicas", $"{brokers}")).Exit == 0
                 || (await OkAsync(cluster, "ls")).Contains(name, StringComparison.Ordinal), // its response was lost
             cluster.LogsAsync);
         await Wait.Until(
-            $"{brokers} brokers have copies",
+            $"{brokers} brokers have replicas",
             async () => (await OkAsync(cluster, "why", name)).Contains("all replicas are in sync", StringComparison.Ordinal),
             cluster.LogsAsync);
-        await OkAsync(cluster, "delete", name);
+        await Wait.Until(
+            "the probe topic is deleted",
+            async () => (await CtlAsync(cluster, null, "delete", name)).Exit == 0
+                || !(await OkAsync(cluster, "ls")).Contains(name, StringComparison.Ordinal),
+            cluster.LogsAsync);
     }
 
     /// <summary>Runs <c>swarmctl streams</c> at any broker that runs.</summary>

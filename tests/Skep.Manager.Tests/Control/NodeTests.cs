@@ -101,9 +101,9 @@ public sealed class NodeTests : IDisposable
     public async Task A_promoted_node_that_does_not_manage_yet_is_shown_with_the_reason_and_can_be_demoted_again()
     {
         Node node = Worker("n1", role: NodeRole.Manager);
-        Assert.StartsWith("should be a manager and is not one yet: it has not requested", await Message(), StringComparison.Ordinal);
+        Assert.StartsWith("is not a manager yet: it has not requested", await Message(), StringComparison.Ordinal);
         _cluster.Awaited.Note("n1", "its disk is full");
-        Assert.Equal("should be a manager and is not one yet: its disk is full", await Message());
+        Assert.Equal("is not a manager yet: its disk is full", await Message());
 
         await Update(node, s => s.DesiredRole = NodeRole.Worker);
         Assert.Equal(NodeRole.Worker, _cluster.Get<Node>("n1").Spec.DesiredRole);

@@ -179,7 +179,7 @@ public sealed partial class ControlService
         shown.ManagerStatus = status;
         if (why is not null)
         {
-            shown.Status.Message = $"should be a manager and is not one yet: {why}";
+            shown.Status.Message = $"is not a manager yet: {why}";
         }
         return shown;
     }

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
@@ -105,15 +105,15 @@ internal sealed partial class SkepCluster : IAsyncDisposable
 
     public Control.ControlClient ControlOf(Daemon manager) => ControlAt(manager.Socket);
 
-    /// <summary>A free port that was never handed out before, since its receiver may not have opened it yet.</summary>
+    /// <summary>
+    /// A free port that no other test has. It is below the ephemeral range, where an outgoing connection could take it before it is opened.
+    /// </summary>
     public static int FreePort()
     {
         while (true)
         {
-            using var listener = new TcpListener(IPAddress.Loopback, 0);
-            listener.Start();
-            int port = ((IPEndPoint)listener.LocalEndpoint).Port;
-            if (Given.TryAdd(port, true))
+            int port = Random.Shared.Next(20_000, 30_000);
+            if (Given.TryAdd(port, true) && IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().All(l => l.Port != port))
             {
                 return port;
             }

@@ -9,6 +9,7 @@ using Skep.V1;
 namespace Skep.Acceptance.ConsoleAccess;
 
 /// <summary>A released manager with a broker, and a manager of this build. Each has a console, and they take turns as the leader.</summary>
+[FullOnly]
 public sealed class Users_of_two_releases
 {
     private const string Password = "correct horse";

@@ -30,7 +30,10 @@ public static class CallCatalogue
     private static readonly CallRule OfAgentSession = OfNodes with { EndsWithLeader = true };
 
     public static readonly IReadOnlyList<ApiMethod> All =
-        [.. Services(), .. StacksOfServices(), .. Attachments(), .. Machines(), .. Overviews(), .. UsersAndLogins(), .. BetweenNodes()];
+    [
+        .. Services(), .. StacksOfServices(), .. Sites(), .. Images(), .. Attachments(), .. Machines(), .. Overviews(),
+        .. UsersAndLogins(), .. BetweenNodes(),
+    ];
 
     private static readonly FrozenDictionary<string, ApiMethod> ByName = All.ToFrozenDictionary(static m => m.Name);
     private static readonly FrozenDictionary<string, ApiMethod> ByPath = All.ToFrozenDictionary(static m => m.Path);
@@ -95,6 +98,36 @@ public static class CallCatalogue
             ("List", Read(Narrowed<ListStacksRequest>(static r => r.AnyLabel))),
             ("Remove", Write(Checked<RemoveStackRequest>("the permissions to remove each of its objects", StackChecks.Remove)))),
         .. Own(nameof(ComposeFiles), static () => ComposeFiles.Descriptor, ("Translate", Local with { Users = Somewhere(View) })),
+    ];
+
+    private static ApiMethod[] Sites() =>
+    [
+        .. Own(
+            nameof(HttpRoutes), static () => HttpRoutes.Descriptor,
+            ("List", AtLeader(Narrowed<ListRoutesRequest>(static r => r.AnyLabel))),
+            ("Explain", AtLeader(Narrowed<ExplainRouteRequest>(static r => r.AnyLabel))),
+            ("GetSettings", Read(Everywhere(View))),
+            ("UpdateSettings", Write(Everywhere(Administer)))),
+        .. Own(
+            nameof(SiteCertificates), static () => SiteCertificates.Descriptor,
+            ("Renew", Write(Everywhere(Administer))), ("GetPrivateCa", Read(Somewhere(View)))),
+        .. Own(
+            nameof(Routers), static () => Routers.Descriptor,
+            ("Watch", OfAgentSession with { StreamsRequest = true }), ("Drain", OfAgentSession)),
+    ];
+
+    private static ApiMethod[] Images() =>
+    [
+        .. Own(
+            nameof(ClusterImages), static () => ClusterImages.Descriptor,
+            ("StartPush Resolve", AtLeader(Everywhere(Administer))),
+            ("Upload", Piped(AtLeader(Everywhere(Administer)))),
+            ("FinishPush Remove", Write(Everywhere(Administer))),
+            ("List", AtLeader(Narrowed<ListImagesRequest>(static r => r.AnyLabel)))),
+        .. Own(nameof(ImageBlobs), static () => ImageBlobs.Descriptor, ("Fetch", Local with { Nodes = NodeAccess.Nodes })),
+        .. Own(
+            nameof(RegistryLogins), static () => RegistryLogins.Descriptor,
+            ("Put Remove", Write(Everywhere(Administer))), ("List", Read(Everywhere(Administer)))),
     ];
 
     private static IEnumerable<ApiMethod> Attachments() => SwarmKit(

@@ -21,6 +21,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Roles;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
+using Skep.Manager.Sites.Routers;
 using Skep.Manager.Stacks;
 using Skep.Manager.Volumes;
 using Skep.Manager.Watch;
@@ -77,6 +78,9 @@ public sealed class ManagerParts : IAsyncDisposable
         var waiting = new WaitingTasks();
         Shares = new SharesService(store, () => fleet.Read(static f => f.Roles.Copy()));
         EndpointTable = new EndpointHub(store, time, logs.CreateLogger<EndpointHub>());
+        var sites = new SiteSource(static _ => [], static _ => [], static _ => false);
+        RouterHub = new RouterHub(store, members.TryCatchUpAsync, sites, time, logs.CreateLogger<RouterHub>());
+        Routers = new RoutersService(RouterHub);
         NodeHealth = new NodeHealthService(store, time) { LaggingNodes = () => EndpointTable.LaggingNodes };
         Why = new WhyExplainer(store, waiting, fleet, time)
         {
@@ -121,6 +125,7 @@ public sealed class ManagerParts : IAsyncDisposable
             new Scheduler(store, fleet, time, logs.CreateLogger<Scheduler>()),
             .. OrchestrationLoops.All(store, waiting, time, logs),
             EndpointTable,
+            RouterHub,
             dispatcher,
             hub,
             new FailureRecorderLoop(store, time, logs.CreateLogger<FailureRecorderLoop>()),
@@ -177,6 +182,12 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Sends the endpoint table to nodes.</summary>
     public EndpointsService Endpoints { get; }
+
+    /// <summary>Knows the HTTP routers and their traffic.</summary>
+    public RouterHub RouterHub { get; }
+
+    /// <summary>The API for HTTP routers.</summary>
+    public RoutersService Routers { get; }
 
     /// <summary>Receives logs from agents.</summary>
     public LogBrokerService LogBroker { get; }

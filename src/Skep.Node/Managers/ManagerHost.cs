@@ -169,6 +169,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         Meter meter = NodeMetrics.OfManager(Store);
         DispatcherMetrics.AddTo(meter, _parts.Nodes);
         EndpointMetrics.AddTo(meter, _parts.EndpointTable);
+        RouterHubMetrics.AddTo(meter, _parts.RouterHub);
         _meters =
         [
             meter,
@@ -241,6 +242,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.Moves);
         services.AddSingleton(parts.Dispatcher);
         services.AddSingleton(parts.Endpoints);
+        services.AddSingleton(parts.Routers);
         services.AddSingleton(parts.LogBroker);
         services.AddSingleton(parts.Logs);
         services.AddSingleton(parts.Connections);
@@ -270,6 +272,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<Skep.Manager.Moves.MovesService>();
         routes.MapGrpcService<Skep.Manager.Dispatch.DispatcherService>();
         routes.MapGrpcService<Skep.Manager.Endpoints.EndpointsService>();
+        routes.MapGrpcService<Skep.Manager.Sites.Routers.RoutersService>();
         routes.MapGrpcService<Skep.Manager.Logs.LogBrokerService>();
         routes.MapGrpcService<Skep.Manager.Logs.LogsService>();
         routes.MapGrpcService<Skep.Manager.Connections.TaskConnectionsService>();

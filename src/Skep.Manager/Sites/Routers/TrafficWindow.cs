@@ -1,0 +1,136 @@
+using Skep.Api;
+using Skep.V1;
+
+namespace Skep.Manager.Sites.Routers;
+
+/// <summary>The traffic that routers reported in the last minute, in bounded memory however often they report.</summary>
+internal sealed class TrafficWindow
+{
+    /// <summary>The routes that one router can report in one slot. Further ones are ignored.</summary>
+    public const int MaxRoutes = 10_000;
+
+    private const int MaxRouteChars = 512;
+
+    private static readonly TimeSpan Length = TimeSpan.FromMinutes(1);
+
+    // The interval of reports.
+    private static readonly TimeSpan SlotLength = TimeSpan.FromSeconds(10);
+
+    private readonly Dictionary<string, List<Slot>> _routers = new(StringComparer.Ordinal);
+
+    public void Add(string nodeId, RouterReport report, TimeSpan now)
+    {
+        if (!_routers.TryGetValue(nodeId, out List<Slot>? slots))
+        {
+            _routers[nodeId] = slots = [];
+        }
+        if (slots.Count == 0 || now.Ticks / SlotLength.Ticks != slots[^1].ReportedAt.Ticks / SlotLength.Ticks)
+        {
+            slots.Add(new());
+        }
+        Slot slot = slots[^1];
+        slot.ReportedAt = now;
+        slot.Seconds += report.Period is { } period ? Math.Max(0, period.Seconds + (period.Nanos / 1e9)) : 0;
+        foreach (RouterReport.Types.Traffic traffic in report.Traffic)
+        {
+            slot.CountsOf(traffic.ServiceId, traffic.Route)?.Add(traffic);
+        }
+    }
+
+    public void Expire(TimeSpan now)
+    {
+        foreach ((string nodeId, List<Slot> slots) in _routers)
+        {
+            slots.RemoveAll(slot => now - slot.ReportedAt >= Length);
+            if (slots.Count == 0)
+            {
+                _routers.Remove(nodeId);
+            }
+        }
+    }
+
+    public RouteTraffic Of(string serviceId, string route, TimeSpan now)
+    {
+        var sum = new RouteTraffic();
+        double[] latencies = new double[RouteLatency.BucketCount];
+        foreach (List<Slot> slots in _routers.Values)
+        {
+            // The time since a report was due counts as time without requests.
+            double overdue = Math.Max(0, (now - slots[^1].ReportedAt - SlotLength).TotalSeconds);
+            double seconds = Math.Max(1, slots.Sum(static slot => slot.Seconds) + overdue);
+            foreach (Counts counts in slots.Select(slot => slot.Routes.GetValueOrDefault((serviceId, route))).OfType<Counts>())
+            {
+                sum.RequestsPerSecond += counts.Requests / seconds;
+                sum.ErrorsPerSecond += counts.Errors / seconds;
+                for (int i = 0; i < latencies.Length; i++)
+                {
+                    latencies[i] += counts.Latencies[i];
+                }
+            }
+        }
+        (sum.P50Seconds, sum.P99Seconds) = (Percentile(latencies, 0.5), Percentile(latencies, 0.99));
+        return sum;
+    }
+
+    // Interpolates within a bucket, as Prometheus does. The last bucket has no upper bound, and yields its lower one.
+    private static double Percentile(double[] buckets, double fraction)
+    {
+        ReadOnlySpan<double> bounds = RouteLatency.Bounds;
+        double rank = buckets.Sum() * fraction;
+        if (rank == 0)
+        {
+            return 0;
+        }
+        for (int i = 0; i < bounds.Length; i++)
+        {
+            if (rank <= buckets[i])
+            {
+                double lower = i == 0 ? 0 : bounds[i - 1];
+                return lower + ((bounds[i] - lower) * rank / buckets[i]);
+            }
+            rank -= buckets[i];
+        }
+        return bounds[^1];
+    }
+
+    private sealed class Slot
+    {
+        public TimeSpan ReportedAt { get; set; }
+
+        /// <summary>The time that its reports cover.</summary>
+        public double Seconds { get; set; }
+
+        public Dictionary<(string ServiceId, string Route), Counts> Routes { get; } = [];
+
+        /// <returns>Null beyond the limits.</returns>
+        public Counts? CountsOf(string serviceId, string route)
+        {
+            if (!Routes.TryGetValue((serviceId, route), out Counts? counts)
+                && Routes.Count < MaxRoutes && serviceId.Length <= ReportLimits.MaxIdChars && route.Length <= MaxRouteChars)
+            {
+                Routes[(serviceId, route)] = counts = new();
+            }
+            return counts;
+        }
+    }
+
+    // In floating point, so that no report can overflow them.
+    private sealed class Counts
+    {
+        public double Requests { get; private set; }
+
+        public double Errors { get; private set; }
+
+        public double[] Latencies { get; } = new double[RouteLatency.BucketCount];
+
+        public void Add(RouterReport.Types.Traffic traffic)
+        {
+            Requests += traffic.Requests;
+            Errors += traffic.Errors;
+            for (int i = 0; i < Math.Min(traffic.Latencies.Count, Latencies.Length); i++)
+            {
+                Latencies[i] += traffic.Latencies[i];
+            }
+        }
+    }
+}

@@ -105,6 +105,16 @@ public readonly struct SkepLabels
         "skep.ports", Level: 2, ReplacesTasks: true, NeedsNode: true,
         Validate: static value => ListLabel.Validate("skep.ports", value, BoundPort.Parse)));
 
+    /// <summary>The HTTP routes to the service.</summary>
+    public static readonly ServiceLabel Route = Row(new("skep.route", Level: 2, Validate: ValidateRoutes));
+
+    /// <summary>The name of the secret with the key and certificate chain for the hosts of the service's routes.</summary>
+    public static readonly ServiceLabel RouteCertificate = Row(new(
+        "skep.route-certificate", Level: 2,
+        Validate: static value => value.Length is > 0 and <= 64 && value.All(static c => char.IsAsciiLetterOrDigit(c) || "-_.".Contains(c))
+            ? null
+            : "label skep.route-certificate: expected the name of a secret that holds the key and the certificate chain in PEM"));
+
     private readonly Annotations? _annotations;
     private readonly int _recorded;
 
@@ -139,6 +149,9 @@ public readonly struct SkepLabels
 
     /// <summary>The ports that are published on one address.</summary>
     public IReadOnlyList<BoundPort> BoundPorts => ListLabel.Parse(this[Ports], BoundPort.Parse);
+
+    /// <summary>The routes in <see cref="Route"/>.</summary>
+    public IReadOnlyList<RouteEntry> Routes => ListLabel.Parse(this[Route], RouteEntry.Parse);
 
     /// <summary>What a node must allow.</summary>
     public HostAccess HostAccess => (IsPrivileged ? HostAccess.Privileged : 0) | (this[Devices] is null ? 0 : HostAccess.Devices)
@@ -233,6 +246,11 @@ public readonly struct SkepLabels
 
     private static string ParseSecurityOption(string entry) =>
         entry == SecurityOptionSyntax.CustomSeccomp ? entry : SecurityOptionSyntax.Parse(entry);
+
+    private static string? ValidateRoutes(string value) => ListLabel.Validate("skep.route", value, RouteEntry.Parse)
+        ?? ListLabel.Parse(value, RouteEntry.Parse).CountBy(static route => route.Site).Where(static site => site.Value > 1)
+            .Select(static site => $"label skep.route has {UserText.Short(site.Key)} twice: expected one port for each host and path")
+            .FirstOrDefault();
 
     private static ServiceLabel Row(ServiceLabel label)
     {

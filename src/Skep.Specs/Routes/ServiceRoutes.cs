@@ -1,0 +1,76 @@
+using Docker.Swarmkit.V1;
+using Skep.Specs.Labels;
+using Skep.Specs.Notations;
+using Skep.V1;
+
+namespace Skep.Specs.Routes;
+
+/// <summary>The HTTP routes that <c>skep.route</c> and Traefik's labels declare. Invalid labels give problems, never exceptions.</summary>
+/// <param name="Routes">The routes, including those with an <see cref="HttpRoute.Problem"/>. One that only redirects has port 0.</param>
+/// <param name="Problems">What yields no route at all.</param>
+public sealed record ServiceRoutes(IReadOnlyList<DeclaredRoute> Routes, IReadOnlyList<string> Problems)
+{
+    /// <summary>Whether the spec may declare routes or middlewares. It parses nothing.</summary>
+    public static bool MayHave(ServiceSpec? spec) =>
+        spec?.Annotations?.Labels.ContainsKey(SkepLabels.Route.Name) == true || TraefikLabels.IsEnabled(spec);
+
+    /// <summary>The routes of the labels that are in effect for a stored service.</summary>
+    /// <param name="service">The service.</param>
+    /// <param name="entryPoints">Traefik's entry points that belong to the routers; none for the default ones.</param>
+    /// <param name="shared">Finds a middleware of another service by its name, without the provider.</param>
+    public static ServiceRoutes Of(Service service, IReadOnlyCollection<string> entryPoints, Func<string, SharedMiddleware?> shared) =>
+        Read(service.Spec, SkepLabels.Of(service), entryPoints, shared);
+
+    /// <summary>The routes that a spec has once it is admitted. The parameters are those of <see cref="Of"/>.</summary>
+    public static ServiceRoutes Requested(
+        ServiceSpec spec, IReadOnlyCollection<string> entryPoints, Func<string, SharedMiddleware?> shared) =>
+        Read(spec, SkepLabels.Requested(spec), entryPoints, shared);
+
+    /// <summary>The middlewares that a spec defines for other services. Its chains can contain only its own middlewares.</summary>
+    public static IReadOnlyDictionary<string, SharedMiddleware> MiddlewaresOf(ServiceSpec? spec)
+    {
+        TraefikLabels labels = TraefikLabels.Of(spec);
+        var middlewares = new TraefikMiddlewares(labels, static _ => null);
+        return labels.Middlewares.Values.ToDictionary(static section => section.Name, middlewares.Of, StringComparer.OrdinalIgnoreCase);
+    }
+
+    private static ServiceRoutes Read(
+        ServiceSpec? spec, SkepLabels labels, IReadOnlyCollection<string> entryPoints, Func<string, SharedMiddleware?> shared)
+    {
+        List<string> problems = [];
+        List<DeclaredRoute> routes = [.. labels.Routes.Select(static entry => new DeclaredRoute(RouteOf(entry), IsFromTraefik: false))];
+        if (routes.Count == 0 && spec?.Annotations?.Labels.GetValueOrDefault(SkepLabels.Route.Name) is { } inactive)
+        {
+            problems.Add(SkepLabels.Route.Validate!(inactive)
+                ?? $"label {SkepLabels.Route.Name} was stored by an earlier release and has no effect: update the service to apply it");
+        }
+        routes.AddRange(TraefikRoutes.Of(TraefikLabels.Of(spec), entryPoints, shared, problems)
+            .Select(static route => new DeclaredRoute(route, IsFromTraefik: true)));
+
+        var names = new HashSet<string>();
+        foreach (HttpRoute route in routes.Select(static declared => declared.Route))
+        {
+            string name = route.Name;
+            for (int number = 2; !names.Add(route.Name); number++)
+            {
+                route.Name = $"{name}#{number}";
+            }
+        }
+        return new ServiceRoutes(routes, problems);
+    }
+
+    // Traefik's default priority is the length of the rule. This route ranks just below the shortest rule for its host and path, so that
+    // longer paths come first, and a Traefik router for the same path, which may have a login, is not bypassed.
+    private static HttpRoute RouteOf(RouteEntry entry) => new()
+    {
+        Name = entry.Site,
+        Host = entry.Host,
+        Path = entry.Path,
+        PathMatch = HttpRoute.Types.PathMatch.Segments,
+        Priority = $"Host(`{entry.Host}`){(entry.Path == "/" ? "" : $"&&PathPrefix(`{entry.Path}`)")}".Length - 1,
+        Port = entry.Port,
+        Http = true,
+        Https = true,
+        PrefersHttps = true,
+    };
+}

@@ -18,6 +18,7 @@ using Skep.Manager.Membership;
 using Skep.Manager.Metering;
 using Skep.Manager.Moves;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Registries;
 using Skep.Manager.Roles;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
@@ -100,6 +101,7 @@ public sealed class ManagerParts : IAsyncDisposable
         Connections = new TaskConnectionsService(connections, transport.BytesOf, time);
         Volumes = new VolumesService(store, new NodeVolumes(connections, time).DeleteAsync, time, logs.CreateLogger<VolumesService>());
         Watch = new WatchService(store);
+        RegistryLogins = new RegistryLoginsService(store, time);
         Attachments = new ResourceAllocatorService(store, time);
         Membership = new RaftMembershipService(
             store, members, roster, awaited, transport.Reach, logs.CreateLogger<RaftMembershipService>());
@@ -197,6 +199,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Both ends of connections to tasks.</summary>
     public TaskConnectionsService Connections { get; }
+
+    /// <summary>Stores the credentials that nodes pull images with.</summary>
+    public RegistryLoginsService RegistryLogins { get; }
 
     /// <summary>Sends changes of the store to clients.</summary>
     public WatchService Watch { get; }

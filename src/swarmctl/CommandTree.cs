@@ -12,6 +12,7 @@ using Swarmctl.Networks;
 using Swarmctl.Nodes;
 using Swarmctl.Nodes.Adding;
 using Swarmctl.Pipelines;
+using Swarmctl.Registries;
 using Swarmctl.Secrets;
 using Swarmctl.Services;
 using Swarmctl.Shares;
@@ -49,6 +50,7 @@ internal static class CommandTree
         ("node", NodeCommands.All),
         ("pipeline", PipelineCommands.All),
         ("port-forward", PortForwardCommand.Make),
+        ("registry", RegistryCommands.All),
         ("secret", () => new SecretCommands().All("Secrets management")),
         ("service", ServiceCommands.All),
         ("share", ShareCommands.All),

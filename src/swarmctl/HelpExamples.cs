@@ -38,6 +38,7 @@ internal static class HelpExamples
         ["node update"] = ["swarmctl node update node-2 --label-add zone=eu-1"],
         ["node why"] = ["swarmctl node why node-2"],
         ["pipeline"] = ["swarmctl pipeline create visitors.pipeline", "swarmctl pipeline inspect visitors"],
+        ["registry"] = ["swarmctl registry login registry.example --username ci --password-stdin < token.txt"],
         ["port-forward"] = ["swarmctl port-forward web.1 8080:80"],
         ["secret"] = ["swarmctl secret ls", "swarmctl secret rm db-password"],
         ["secret create"] =

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Skep.TestEngine;
 
 /// <summary>Programs that prepare a test.</summary>
-internal static class Tool
+public static class Tool
 {
     /// <summary>Runs a program to its end.</summary>
     /// <returns>Whether it succeeded, and what it printed as errors.</returns>

@@ -59,6 +59,8 @@ internal static class AuditText
             RemoveTaskRequest r => Stored<SwarmTask>(r.TaskId),
             ClientFrame { Request: { } r } => Stored<SwarmTask>(r.TaskId),
             WhyNetworkRequest r => r.HasTaskId ? Stored<SwarmTask>(r.TaskId) : Stored<Service>(r.ServiceId),
+            ClusterLogin r => ("", UserText.Short(r.Registry)),
+            RemoveLoginRequest r => ("", UserText.Short(r.Registry)),
             PutUserRequest r => ("", r.Name),
             RemoveUserRequest r => ("", r.Name),
             SetRoleRequest r => ("", r.Name),

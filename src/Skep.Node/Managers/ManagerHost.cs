@@ -247,6 +247,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.Logs);
         services.AddSingleton(parts.Connections);
         services.AddSingleton(parts.Watch);
+        services.AddSingleton(parts.RegistryLogins);
         services.AddSingleton(parts.Attachments);
         services.AddSingleton(parts.Health);
         services.AddSingleton(parts.NodeHealth);
@@ -277,6 +278,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<Skep.Manager.Logs.LogsService>();
         routes.MapGrpcService<Skep.Manager.Connections.TaskConnectionsService>();
         routes.MapGrpcService<Skep.Manager.Watch.WatchService>();
+        routes.MapGrpcService<Skep.Manager.Registries.RegistryLoginsService>();
         routes.MapGrpcService<Skep.Manager.Attachments.ResourceAllocatorService>();
         routes.MapGrpcService<Skep.Manager.Health.HealthService>();
         routes.MapGrpcService<Skep.Manager.Health.NodeHealthService>();

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Skep.Registries;
 using Swarmctl.Connection;
 
 namespace Swarmctl.Registries;
@@ -11,7 +12,6 @@ namespace Swarmctl.Registries;
 internal sealed class DockerLogins
 {
     private const int MaxFileBytes = 1024 * 1024;
-    private const string DockerHub = "https://index.docker.io/v1/";
 
     private readonly JsonElement _config;
     private readonly string _searchPath;
@@ -48,7 +48,7 @@ internal sealed class DockerLogins
     /// <param name="domain">The registry's host, as in image names.</param>
     public async Task<RegistryLogin?> FindAsync(string domain, CancellationToken ct)
     {
-        string server = domain == "docker.io" ? DockerHub : domain;
+        string server = RegistryAddress.ServerOf(domain);
         string helper = Text(Member(Member(_config, "credHelpers"), HostOf(server))) is { Length: > 0 } own
             ? own
             : Text(Member(_config, "credsStore"));

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Docker.Swarmkit.V1;
+using Skep.Registries;
 using Skep.Specs;
 using Skep.Specs.Flags;
 using Swarmctl.Connection;

@@ -1,5 +1,5 @@
 using Docker.Swarmkit.V1;
-using Swarmctl.Registries;
+using Skep.Registries;
 using Swarmctl.Services;
 using Swarmctl.Tests.Support;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Docker.Swarmkit.V1;
+using Skep.Manager.Registries;
 using Skep.Store;
 
 namespace Skep.Manager.Dispatch.Assignments;
@@ -102,7 +103,11 @@ internal sealed class AssignmentSet(string nodeId)
             }
         }
         _known[task.Id] = task;
-        _taskChanges[task.Id] = new() { Assignment = new() { Task = task }, Action = AssignmentChange.Types.AssignmentAction.Update };
+        _taskChanges[task.Id] = new()
+        {
+            Assignment = new() { Task = StoredLogins.AddTo(view, task) },
+            Action = AssignmentChange.Types.AssignmentAction.Update,
+        };
     }
 
     private void Remove(string taskId)

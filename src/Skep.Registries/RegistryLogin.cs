@@ -1,9 +1,9 @@
 using System.Text.Json;
 
-namespace Swarmctl.Registries;
+namespace Skep.Registries;
 
 /// <summary>A user's login for a registry: a name and a password, or a token that the registry issued at <c>docker login</c>.</summary>
-internal sealed record RegistryLogin(string Server, string User, string Password, string IdentityToken)
+public sealed record RegistryLogin(string Server, string User, string Password, string IdentityToken)
 {
     /// <summary>A credential helper marks a token by a special user name.</summary>
     public static RegistryLogin Of(string server, string user, string secret, string token) =>

@@ -7,13 +7,13 @@ using System.Text.RegularExpressions;
 using Skep.Api;
 using Skep.Specs;
 
-namespace Swarmctl.Registries;
+namespace Skep.Registries;
 
 /// <summary>
-/// Looks up the digest of a tag. Sources: the OCI distribution specification, and "Token Authentication Specification" of
-/// distribution/distribution.
+/// Looks up the digest of a tag, and checks logins. Sources: the OCI distribution specification, and "Token Authentication
+/// Specification" of distribution/distribution.
 /// </summary>
-internal sealed partial class RegistryClient : IDisposable
+public sealed partial class RegistryClient : IDisposable
 {
     private const int MaxResponseBytes = 4 * 1024 * 1024;
 
@@ -23,30 +23,56 @@ internal sealed partial class RegistryClient : IDisposable
         + "application/vnd.oci.image.manifest.v1+json, application/vnd.docker.distribution.manifest.v2+json";
 
     private readonly Uri _registry;
-    private readonly ImageReference _image;
+    private readonly string _domain;
     private readonly RegistryLogin? _login;
     private readonly HttpClient _http;
+    private string? _scope;
     private AuthenticationHeaderValue? _authorization;
 
-    private RegistryClient(Uri registry, ImageReference image, RegistryLogin? login)
+    private RegistryClient(Uri registry, string domain, RegistryLogin? login)
     {
-        (_registry, _image, _login) = (registry, image, login);
+        (_registry, _domain, _login) = (registry, domain, login);
         _http = NewHttpClient(followsRedirects: true);
     }
 
     /// <summary>Returns the digest that the image's tag has in its registry.</summary>
     /// <exception cref="RegistryException">The registry cannot be reached, rejects the request, or does not have the image.</exception>
-    public static async Task<string> DigestAsync(ImageReference image, RegistryLogin? login, CancellationToken ct)
+    public static Task<string> DigestAsync(ImageReference image, RegistryLogin? login, CancellationToken ct) =>
+        CallAsync(image.Domain, login, client => client.DigestAsync(image, ct));
+
+    /// <summary>Whether a registry accepts a login. One that requires none accepts any.</summary>
+    /// <exception cref="RegistryException">The registry cannot be reached.</exception>
+    public static Task<bool> AcceptsAsync(string domain, RegistryLogin login, CancellationToken ct) =>
+        CallAsync(domain, login, async client =>
+        {
+            try
+            {
+                using HttpResponseMessage response = await client.SendAsync(HttpMethod.Get, "v2/", ct);
+                return true;
+            }
+            catch (RegistryException e) when (e.IsDenied)
+            {
+                return false;
+            }
+        });
+
+    public void Dispose() => _http.Dispose();
+
+    private AuthenticationHeaderValue? Basic => _login is { User.Length: > 0 }
+        ? new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{_login.User}:{_login.Password}")))
+        : null;
+
+    private static async Task<T> CallAsync<T>(string domain, RegistryLogin? login, Func<RegistryClient, Task<T>> call)
     {
         try
         {
-            Uri[] addresses = RegistryAddress.Of(image.Domain);
+            Uri[] addresses = RegistryAddress.Of(domain);
             for (int i = 0; ; i++)
             {
-                using var client = new RegistryClient(addresses[i], image, login);
+                using var client = new RegistryClient(addresses[i], domain, login);
                 try
                 {
-                    return await client.DigestAsync(ct);
+                    return await call(client);
                 }
                 catch (HttpRequestException e)
                     when (e.HttpRequestError == HttpRequestError.SecureConnectionError && i + 1 < addresses.Length)
@@ -57,15 +83,9 @@ internal sealed partial class RegistryClient : IDisposable
         }
         catch (Exception e) when (e is HttpRequestException or IOException or FormatException)
         {
-            throw new RegistryException($"the request to {image.Domain} failed: {e.GetBaseException().Message}", e);
+            throw new RegistryException($"the request to {domain} failed: {e.GetBaseException().Message}", e);
         }
     }
-
-    public void Dispose() => _http.Dispose();
-
-    private AuthenticationHeaderValue? Basic => _login is { User.Length: > 0 }
-        ? new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{_login.User}:{_login.Password}")))
-        : null;
 
     private HttpClient NewHttpClient(bool followsRedirects) => new(new SocketsHttpHandler
     {
@@ -78,28 +98,31 @@ internal sealed partial class RegistryClient : IDisposable
         DefaultRequestHeaders = { UserAgent = { new("swarmctl", null) } },
     };
 
-    private async Task<string> DigestAsync(CancellationToken ct)
+    private async Task<string> DigestAsync(ImageReference image, CancellationToken ct)
     {
+        _scope = $"repository:{image.Path}:pull";
+        string path = $"v2/{image.Path}/manifests/{image.Tag ?? "latest"}";
+
         // Docker Hub does not count HEAD as a pull.
-        using HttpResponseMessage head = await ManifestAsync(HttpMethod.Head, ct);
+        using HttpResponseMessage head = await SendAsync(HttpMethod.Head, path, ct);
         if (head.Headers.TryGetValues("Docker-Content-Digest", out IEnumerable<string>? values))
         {
             string digest = values.First();
             return ImageReference.TryParse("image@" + digest, out _)
                 ? digest
-                : throw new RegistryException($"{_image.Domain} returned the invalid digest \"{UserText.Short(digest)}\"");
+                : throw new RegistryException($"{_domain} returned the invalid digest \"{UserText.Short(digest)}\"");
         }
 
         // The header is optional. A web server that is not a registry lacks it, too.
-        using HttpResponseMessage manifest = await ManifestAsync(HttpMethod.Get, ct);
+        using HttpResponseMessage manifest = await SendAsync(HttpMethod.Get, path, ct);
         return manifest.Content.Headers.ContentType?.MediaType is { } type && ManifestTypes.Split(", ").Contains(type)
             ? "sha256:" + Convert.ToHexStringLower(SHA256.HashData(await manifest.Content.ReadAsByteArrayAsync(ct)))
-            : throw new RegistryException($"the response of {_image.Domain} is not an image manifest");
+            : throw new RegistryException($"the response of {_domain} is not an image manifest");
     }
 
-    private async Task<HttpResponseMessage> ManifestAsync(HttpMethod method, CancellationToken ct)
+    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, CancellationToken ct)
     {
-        using var request = new HttpRequestMessage(method, new Uri(_registry, $"v2/{_image.Path}/manifests/{_image.Tag ?? "latest"}"));
+        using var request = new HttpRequestMessage(method, new Uri(_registry, path));
         request.Headers.Add("Accept", ManifestTypes);
         request.Headers.Authorization = _authorization;
         HttpResponseMessage response = await _http.SendAsync(request, ct);
@@ -116,7 +139,7 @@ internal sealed partial class RegistryClient : IDisposable
                 _authorization = await AuthorizeAsync(response.Headers.WwwAuthenticate, ct);
                 if (_authorization is not null)
                 {
-                    return await ManifestAsync(method, ct);
+                    return await SendAsync(method, path, ct);
                 }
             }
             throw Refusal(response.StatusCode);
@@ -134,7 +157,7 @@ internal sealed partial class RegistryClient : IDisposable
         if (!Uri.TryCreate(Parameter("realm"), UriKind.Absolute, out Uri? realm) || !RegistryAddress.MayAuthenticateAt(_registry, realm))
         {
             throw new RegistryException(
-                $"{_image.Domain} names the token server \"{UserText.Short(Parameter("realm"))}\"; expected an https address");
+                $"{_domain} names the token server \"{UserText.Short(Parameter("realm"))}\"; expected an https address");
         }
         using HttpRequestMessage request = TokenRequest(realm, Parameter("service"));
 
@@ -148,7 +171,7 @@ internal sealed partial class RegistryClient : IDisposable
 
     private HttpRequestMessage TokenRequest(Uri realm, string service)
     {
-        string query = $"service={Uri.EscapeDataString(service)}&scope={Uri.EscapeDataString($"repository:{_image.Path}:pull")}";
+        string query = $"service={Uri.EscapeDataString(service)}{(_scope is null ? "" : $"&scope={Uri.EscapeDataString(_scope)}")}";
         return _login is { IdentityToken.Length: > 0 }
             ? new(HttpMethod.Post, realm)
             {
@@ -164,7 +187,7 @@ internal sealed partial class RegistryClient : IDisposable
 
     private string TokenIn(byte[] response)
     {
-        string invalid = $"the token server of {_image.Domain} returned no valid token";
+        string invalid = $"the token server of {_domain} returned no valid token";
         try
         {
             using var json = JsonDocument.Parse(response);
@@ -182,12 +205,15 @@ internal sealed partial class RegistryClient : IDisposable
 
     private RegistryException Refusal(HttpStatusCode status) => new(status switch
     {
-        HttpStatusCode.NotFound => $"{_image.Domain} does not have it",
+        HttpStatusCode.NotFound => $"{_domain} does not have it",
         HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => _login is null
-            ? $"{_image.Domain} does not have it, or requires a login (docker login {_image.Domain})"
-            : $"{_image.Domain} does not have it, or denies access with your login",
-        _ => $"{_image.Domain} responded with status {(int)status}",
-    });
+            ? $"{_domain} does not have it, or requires a login (docker login {_domain})"
+            : $"{_domain} does not have it, or denies access with your login",
+        _ => $"{_domain} responded with status {(int)status}",
+    })
+    {
+        IsDenied = status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden,
+    };
 
     [GeneratedRegex("""(?<name>\w{1,32})=(?:"(?<value>[^"]*)"|(?<value>[^,\s]*))""")]
     private static partial Regex ChallengeParameter();

@@ -22,6 +22,8 @@ using Skep.Manager.Registries;
 using Skep.Manager.Roles;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
+using Skep.Manager.Sites.Claims;
+using Skep.Manager.Sites.Explanations;
 using Skep.Manager.Sites.Routers;
 using Skep.Manager.Stacks;
 using Skep.Manager.Volumes;
@@ -91,6 +93,7 @@ public sealed class ManagerParts : IAsyncDisposable
             TroubledStacks = () => StoredDeployments.Troubled(store),
         };
         Stacks = new StacksService(store, fleet, Why, time, logs.CreateLogger<StacksService>());
+        HttpRoutes = new HttpRoutesService(store, logs.CreateLogger<HttpRoutesService>());
         Plans = new PlansService(store, fleet, time);
         Moves = new MovesService(store, fleet, time, logs.CreateLogger<MovesService>());
         Nodes = dispatcher;
@@ -126,6 +129,7 @@ public sealed class ManagerParts : IAsyncDisposable
             new Allocator(store, time, logs.CreateLogger<Allocator>()),
             new Scheduler(store, fleet, time, logs.CreateLogger<Scheduler>()),
             .. OrchestrationLoops.All(store, waiting, time, logs),
+            new ClaimKeeperLoop(store, time, logs.CreateLogger<ClaimKeeperLoop>()),
             EndpointTable,
             RouterHub,
             dispatcher,
@@ -160,6 +164,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Plans, deploys and removes stacks.</summary>
     public StacksService Stacks { get; }
+
+    /// <summary>Lists and explains HTTP routes, and keeps their settings.</summary>
+    public HttpRoutesService HttpRoutes { get; }
 
     /// <summary>Shows and sets the settings of shares.</summary>
     public SharesService Shares { get; }

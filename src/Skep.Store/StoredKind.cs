@@ -19,11 +19,15 @@ public sealed class StoredKind<T>(string kind, MessageParser<T> parser)
     /// <summary>All messages, in no order.</summary>
     public List<(string Key, T Value)> All(IStoreLists view) => [.. view.ResourcesOfKind(kind).Select(Read).OfType<(string, T)>()];
 
+    /// <summary>The keys of all messages, in no order. It parses none.</summary>
+    public IEnumerable<string> Keys(IStoreLists view) => view.ResourcesOfKind(kind).Select(KeyOf).OfType<string>();
+
+    /// <summary>The key of the message in a resource; null if that is of another kind, or was made by the control API.</summary>
+    public string? KeyOf(Resource stored) =>
+        stored.Kind == kind && stored.Id.StartsWith(kind + ".", StringComparison.Ordinal) ? stored.Id[(kind.Length + 1)..] : null;
+
     /// <summary>The message in a resource; null if that is of another kind, or was made by the control API.</summary>
-    public (string Key, T Value)? Read(Resource stored) =>
-        stored.Kind == kind && stored.Id.StartsWith(kind + ".", StringComparison.Ordinal)
-            ? (stored.Id[(kind.Length + 1)..], Parse(stored))
-            : null;
+    public (string Key, T Value)? Read(Resource stored) => KeyOf(stored) is { } key ? (key, Parse(stored)) : null;
 
     /// <summary>Adds or replaces a message.</summary>
     public void Put(WriteTransaction tx, string key, T value)

@@ -10,9 +10,8 @@ namespace Skep.Access.Accounts;
 internal static class StoredAccounts
 {
     private const int MaxGrants = 32;
-    private const string Kind = "skep.account.v1";
 
-    private static readonly StoredKind<StoredAccount> Stored = new(Kind, StoredAccount.Parser);
+    private static readonly StoredKind<StoredAccount> Stored = SharedKinds.Accounts;
 
     /// <summary>The grant of the first administrator, and of guests who have the control socket.</summary>
     public static Grant AllPermissions => new() { Role = Grant.Types.Role.Administrator, Shell = true, Screens = true, Secrets = true };
@@ -28,7 +27,7 @@ internal static class StoredAccounts
 
     public static IEnumerable<string> Names(IStoreLists lists) => Stored.All(lists).Select(static a => a.Value.Person.Name);
 
-    public static IEnumerable<Resource> Resources(IStoreLists lists) => lists.ResourcesOfKind(Kind);
+    public static IEnumerable<Resource> Resources(IStoreLists lists) => lists.ResourcesOfKind(SharedKinds.Account);
 
     /// <summary>Adds a user without a password or a role.</summary>
     public static void Add(WriteTransaction tx, string name) => Stored.Put(tx, KeyOf(name), new() { Person = new() { Name = name } });

@@ -13,6 +13,8 @@ internal static class AuditText
     /// <summary>The script with which the console lists a directory (web/console/files/listing.ts).</summary>
     public const string ListScript = """cd "$1" && find . -mindepth 1 -maxdepth 1 -exec stat -c '%A %s %Y %n/' {} +""";
 
+    private const int MaxNamedRouters = 20;
+
     /// <summary>Removes what an error quotes from the request, such as a malformed environment variable.</summary>
     public static string Redact(string error) => (error.IndexOf('"'), error.LastIndexOf('"')) switch
     {
@@ -69,6 +71,7 @@ internal static class AuditText
             ReleaseLocalVolumeRequest r => ("", r.Name),
             RemoveLocalVolumeRequest r => ("", r.Name),
             FrameworkRequest r => ("", r.Framework),
+            RoutingSettings => ("", "routing"),
             LogOutRequest r => (r.SessionId, ""),
             _ => ("", ""),
         };
@@ -104,8 +107,24 @@ internal static class AuditText
         PutUserRequest r => r.IsNew ? "new user" : "new password",
         SetRoleRequest { Grant: { } grant } => GrantText.Of(grant),
         ChangeStreamsRightsRequest r => MessageJson.Format(r),
+        RoutingSettings r => Describe(r, view),
         _ => "",
     };
+
+    // Who gets private keys, and which authority issues them, is recorded in full.
+    private static string Describe(RoutingSettings settings, IStoreView view)
+    {
+        RoutingSettings old = SharedKinds.Routing.All(view).FirstOrDefault().Value ?? new();
+        IEnumerable<string> fields = ChangedFields(old, new RoutingSettings(settings) { Version = old.Version })
+            .Where(static field => field != "router_node_ids")
+            .Select(field => field == "acme_directory" ? $"{field}={UserText.Short(settings.AcmeDirectory.Split('@')[^1])}" : field);
+        return string.Join(", ", fields
+            .Concat(Routers("allows", settings.RouterNodeIds.Except(old.RouterNodeIds)))
+            .Concat(Routers("disallows", old.RouterNodeIds.Except(settings.RouterNodeIds))));
+
+        IEnumerable<string> Routers(string verb, IEnumerable<string> ids) => ids.Take(MaxNamedRouters)
+            .Select(id => $"{verb} router {UserText.Short(view.Get<Node>(id) is { } node ? ObjectNames.Of(node) : id)}");
+    }
 
     private static string Changes(IMessage? old, IMessage? wanted) =>
         old is null || wanted is null ? "" : string.Join(", ", ChangedFields(old, wanted));

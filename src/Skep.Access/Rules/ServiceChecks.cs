@@ -23,6 +23,7 @@ internal static class ServiceChecks
         caller.Require(Permission.Operate, request.Spec?.Annotations, "a new service");
         CheckLabels(caller, SkepLabels.GrantedBy(request.Spec));
         CheckReach(caller, request.Spec ?? new());
+        RouteChecks.Check(caller, request.Spec ?? new(), null);
     }
 
     public static void Update(Caller caller, UpdateServiceRequest request)
@@ -43,6 +44,7 @@ internal static class ServiceChecks
     {
         caller.Require(Permission.Operate, wanted.Annotations, "the changed service");
         CheckLabels(caller, SkepLabels.GrantedBy(wanted, stored));
+        RouteChecks.Check(caller, wanted, stored);
         if (!ProgramOf(wanted).Equals(ProgramOf(stored.Spec)))
         {
             CheckReach(caller, wanted);

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Allocation;
 using Skep.Manager.Control.Services;
+using Skep.Manager.Sites.Claims;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Notations;
@@ -27,6 +28,9 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
 
     /// <summary>Finds the IDs of the services that may publish a port number; null to search all services for each spec.</summary>
     public Func<uint, IEnumerable<string>>? PublishersOf { get; init; }
+
+    /// <summary>Checks and claims the hosts of routes.</summary>
+    public RouteAdmission Routes { get; init; } = new(tx, visible);
 
     /// <summary>The ports that a service asks for, and those that it was assigned.</summary>
     public static IEnumerable<PortConfig> PortsOf(Service service) =>
@@ -55,13 +59,19 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         AttachmentRules.Check(spec, null, tx.Get<Network>, errors);
         CheckPorts(spec, null);
         CheckHostOptions(spec, null);
-        return Create(new Service
+        var service = new Service
         {
             Id = Ids.New(),
             Spec = ServiceDefaults.WithLabels(spec, null),
             SpecVersion = SpecVersionOf(tx, spec, null, 0),
             JobStatus = spec.IsJob() ? new() { JobIteration = new(), LastExecution = now } : null,
-        });
+        };
+        if (!Routes.TryAdmit(service, null, errors))
+        {
+            return null;
+        }
+        tx.Create(service);
+        return service;
     }
 
     /// <summary>Updates or rolls back a service; null if there are errors.</summary>
@@ -100,6 +110,10 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         }
         Service service = ServiceUpdate.Apply(stored, request, SpecVersionOf(tx, wanted, stored, request.ServiceVersion.Index), now);
         service.Meta.Version = request.ServiceVersion.Clone();
+        if (!Routes.TryAdmit(service, stored, errors))
+        {
+            return null;
+        }
         tx.Update(service);
         return service;
     }

@@ -12,7 +12,7 @@ namespace Skep.Manager.Endpoints;
 
 /// <summary>
 /// Keeps the endpoint table on the leader, and connects it to the store, the clock and the nodes' calls. It loads the table at the first
-/// call, so a cluster in which no node has a data path pays nothing.
+/// call, so a cluster in which no node watches it pays nothing.
 /// </summary>
 public sealed partial class EndpointHub(ClusterStore store, TimeProvider time, ILogger<EndpointHub> logger) : ManagerLoop(time, logger)
 {
@@ -190,7 +190,7 @@ public sealed partial class EndpointHub(ClusterStore store, TimeProvider time, I
         if (lagging.Count > 0)
         {
             string names = store.Read(view => string.Join(
-                ", ", lagging.Take(MaxNamesInLog).Select(id => view.Get<Node>(id) is { } node ? NodeEntries.NameOf(node) : id)));
+                ", ", lagging.Take(MaxNamesInLog).Select(id => view.Get<Node>(id) is { } node ? NodeNames.Of(node) : id)));
             LogLagging(Logger, lagging.Count, Watcher.AckTimeout.TotalSeconds, lagging.Count > MaxNamesInLog ? $"{names}, …" : names);
         }
     }

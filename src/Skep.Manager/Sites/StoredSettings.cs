@@ -8,7 +8,7 @@ public static class StoredSettings
 {
     private const string Key = "default";
 
-    private static readonly StoredKind<RoutingSettings> Kind = new("skep.routing-settings.v1", RoutingSettings.Parser);
+    private static readonly StoredKind<RoutingSettings> Kind = SharedKinds.Routing;
 
     public static RoutingSettings Of(IStoreLists view) => Kind.All(view).FirstOrDefault().Value ?? new();
 

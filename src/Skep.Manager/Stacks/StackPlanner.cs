@@ -53,7 +53,7 @@ internal sealed class StackPlanner
         (IStoreLists all, StoredDeployment? previous) = store.Read(view => (store.CaptureLists(), StoredDeployments.Find(view, name)));
         _objects = new(name, StoredDeployments.Objects(all));
         _stack = new(request, _objects);
-        _run = new(store, fleet, cluster.Now, _scope, ct);
+        _run = new(store, fleet, cluster.Now, _scope, ct) { SpecAfter = SpecAfter };
         var deployment = new StoredDeployment
         {
             Stack = name,
@@ -99,6 +99,9 @@ internal sealed class StackPlanner
     }
 
     private static ServiceSpec ContainerOf(ServiceSpec spec) => new() { Task = new() { Container = spec.Task?.Container } };
+
+    private ServiceSpec? SpecAfter(Service service) => _stack.Services.FirstOrDefault(s => s.Stored?.Id == service.Id)?.Spec
+        ?? (_request.Prune && _stack.UndeclaredServices.Any(s => s.Id == service.Id) ? null : service.Spec);
 
     private void CheckRequest()
     {

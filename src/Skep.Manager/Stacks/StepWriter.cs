@@ -1,6 +1,8 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
 using Skep.Manager.Control;
+using Skep.Specs.Routes;
 using Skep.Specs.Stacks;
 using Skep.Specs.Validation;
 using Skep.Store;
@@ -32,7 +34,10 @@ internal static class StepWriter
             Service? stored = tx.Get<Service>(step.ServiceId);
             recordBytes += 1024;
             long bytes = tx.SizeBytes + recordBytes + (spec is null ? 0 : spec.CalculateSize() + (stored?.CalculateSize() ?? 0));
-            if (change != changes[0] && (tx.ChangeCount > ClusterStore.MaxChanges - 4 || bytes > ClusterStore.MaxTransactionBytes * 3 / 4))
+
+            // The claims of a service's routes may need the rest of the transaction.
+            int maxChanges = ServiceRoutes.MayHave(spec) ? ClusterStore.MaxChanges / 4 : ClusterStore.MaxChanges - 4;
+            if (change != changes[0] && (tx.ChangeCount > maxChanges || bytes > ClusterStore.MaxTransactionBytes * 3 / 4))
             {
                 break;
             }
@@ -100,7 +105,10 @@ internal static class StepWriter
             return "its planned spec is missing from the store: deploy the stack again";
         }
         SpecErrors errors = ServiceRules.Check(spec);
-        var admission = new Admission(tx, errors, now, new(deployment.AnyLabel));
+        var scope = new LabelScope(deployment.AnyLabel);
+
+        // The plan has checked that no two services end up with the same route.
+        var admission = new Admission(tx, errors, now, scope) { Routes = new(tx, scope) { SpecAfter = static _ => null } };
         Service? service = stored is null
             ? admission.CreateService(spec)
             : admission.UpdateService(new() { ServiceId = stored.Id, ServiceVersion = stored.Meta.Version, Spec = spec });

@@ -5,6 +5,7 @@ using Skep.Api;
 using Skep.Manager.Control;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
+using Skep.Manager.Sites.Claims;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -22,6 +23,9 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
 
     // The IDs of services by published port, so that a plan reads all services once and not once for each spec.
     private Dictionary<uint, List<string>>? _publishers;
+
+    /// <inheritdoc cref="RouteAdmission.SpecAfter"/>
+    public Func<Service, ServiceSpec?> SpecAfter { get; init; } = static service => service.Spec;
 
     /// <summary>Creates an object whose name is its ID, so that the services of the plan can refer to it.</summary>
     public SpecPlan Add<T>(Annotations? annotations, SpecErrors errors, Func<Admission, string, T?> create)
@@ -50,16 +54,19 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
         }
         ServiceSnapshot? present = null;
         Node[] nodes = [];
+        List<SpecProblem> routeWarnings = [];
         Service? admitted = Admit(errors, admission =>
         {
             present = store.Read(view => ServiceSnapshot.Of(planned.ServiceId, view, null));
             nodes = ServiceWarnings.DependOnNodes(present.Service?.Spec, spec) ? [.. _tx.List<Node>()] : [];
+            routeWarnings = admission.Routes.Warnings;
             return planned.ServiceId.Length == 0
                 ? admission.CreateService(spec)
                 : admission.UpdateService(
                     new() { ServiceId = planned.ServiceId, ServiceVersion = present.Service?.Meta.Version, Spec = spec });
         });
         SpecPlan plan = ServicePlans.Describe(present!.Service?.Spec, spec, errors, nodes);
+        plan.Warnings.Add(routeWarnings);
         if (admitted is not null)
         {
             NotePorts(admitted);
@@ -98,7 +105,11 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
     {
         ct.ThrowIfCancellationRequested();
         long before = _tx.SizeBytes;
-        T? admitted = store.Read(_ => admit(new(_tx, errors, Timestamp.FromDateTimeOffset(now), visible) { PublishersOf = PublishersOf }));
+        T? admitted = store.Read(_ => admit(new(_tx, errors, Timestamp.FromDateTimeOffset(now), visible)
+        {
+            PublishersOf = PublishersOf,
+            Routes = new(_tx, visible) { SpecAfter = SpecAfter, IsDryRun = true },
+        }));
         long size = _tx.SizeBytes - before;
         return errors.AddIf(
             size > ClusterStore.MaxTransactionBytes,

@@ -236,6 +236,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.Why);
         services.AddSingleton(parts.Plans);
         services.AddSingleton(parts.Stacks);
+        services.AddSingleton(parts.HttpRoutes);
         services.AddSingleton(parts.Shares);
         services.AddSingleton(parts.Volumes);
         services.AddSingleton(parts.Lists);
@@ -267,6 +268,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<SpecEditorService>();
         routes.MapGrpcService<Skep.Manager.Why.PlansService>();
         routes.MapGrpcService<Skep.Manager.Stacks.StacksService>();
+        routes.MapGrpcService<Skep.Manager.Sites.Explanations.HttpRoutesService>();
         routes.MapGrpcService<Skep.Manager.Shares.SharesService>();
         routes.MapGrpcService<Skep.Manager.Volumes.VolumesService>();
         routes.MapGrpcService<Skep.Manager.Listing.ListsService>();

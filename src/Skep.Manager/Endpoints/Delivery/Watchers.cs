@@ -21,7 +21,7 @@ internal sealed class Watchers(EndpointTable table, ulong epoch)
     private readonly TableSlots _slots = new();
     private readonly Dictionary<HashSet<Topic>, Withdrawal> _gathering = new(HashSet<Topic>.CreateSetComparer());
     private readonly HashSet<Topic> _withRemovals = [];
-    private bool _hadPorts = table.HasPorts;
+    private (bool Ports, bool Routers) _had = (table.HasPorts, table.HasRouters);
 
     public EndpointTable Table => table;
 
@@ -138,7 +138,8 @@ internal sealed class Watchers(EndpointTable table, ulong epoch)
 
     private void Notify()
     {
-        foreach (string nodeId in table.HasPorts == _hadPorts ? table.ChangedNodes : (IEnumerable<string>)_byNode.Keys)
+        (bool, bool) has = (table.HasPorts, table.HasRouters);
+        foreach (string nodeId in has == _had ? table.ChangedNodes : (IEnumerable<string>)_byNode.Keys)
         {
             _byNode.GetValueOrDefault(nodeId)?.Subscribe([.. table.TopicsOf(nodeId)]);
         }
@@ -150,7 +151,7 @@ internal sealed class Watchers(EndpointTable table, ulong epoch)
                 _withRemovals.Add(topic);
             }
         }
-        _hadPorts = table.HasPorts;
+        _had = has;
         table.ChangedNodes.Clear();
         table.Topics.Changed.Clear();
     }

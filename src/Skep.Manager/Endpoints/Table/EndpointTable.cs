@@ -15,12 +15,13 @@ internal sealed class EndpointTable
     private readonly ServiceEntries _serviceEntries;
     private readonly TaskEntries _taskEntries;
     private readonly PortEntries _portEntries;
+    private readonly RouteEntries _routeEntries;
     private readonly HashSet<string> _withdrawn;
 
     // Only nodes with a data path.
     private readonly Dictionary<string, bool> _isDown = new(StringComparer.Ordinal);
 
-    // Tasks with networks or ports on any node, because a node may get a data path later.
+    // Tasks on any node and of any service, because a node may get a data path later, and a service a route.
     private readonly Dictionary<string, (SwarmTask Task, ActiveTask? Active)> _tasks = new(StringComparer.Ordinal);
     private readonly Counts<string> _tasksOfNode = new();
     private readonly Counts<string> _networksOfNode = new();
@@ -32,6 +33,7 @@ internal sealed class EndpointTable
         _portEntries = new(Topics);
         _serviceEntries = new(Topics, _portEntries);
         _taskEntries = new(Topics);
+        _routeEntries = new(Topics, objects, ChangedNodes);
         _withdrawn = [.. withdrawn];
         IEnumerable<IStoreObject>[] all =
             [objects.List<Node>(), objects.List<Network>(), objects.List<Service>(), objects.List<SwarmTask>()];
@@ -39,6 +41,7 @@ internal sealed class EndpointTable
         {
             Set(stored, exists: true);
         }
+        _routeEntries.PublishRoutes();
         _withdrawn.IntersectWith(_tasks.Keys);
         Index = index;
     }
@@ -48,11 +51,14 @@ internal sealed class EndpointTable
 
     public Topics Topics { get; } = new();
 
-    /// <summary>The nodes that have joined or left a network since the reader last cleared this set.</summary>
+    /// <summary>The nodes whose topics have changed since the reader last cleared this set.</summary>
     public HashSet<string> ChangedNodes { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Whether any port is published, in which case every node needs to know its peers.</summary>
     public bool HasPorts => Topics.Ports.Count > 0;
+
+    /// <summary>Whether any router is allowed, in which case nodes need to know their routed tasks.</summary>
+    public bool HasRouters => _routeEntries.HasRouters;
 
     /// <summary>The withdrawn tasks that have not ended.</summary>
     public IReadOnlyCollection<string> Withdrawn => _withdrawn;
@@ -63,6 +69,7 @@ internal sealed class EndpointTable
         {
             Set(change.Object, exists: change.Kind != StoreChangeKind.Remove);
         }
+        _routeEntries.PublishRoutes();
         Index = commit.Version;
     }
 
@@ -79,21 +86,24 @@ internal sealed class EndpointTable
     public IEnumerable<Topic> TopicsOf(string nodeId)
     {
         IReadOnlyCollection<string> networks = _networksOfNode.Of(nodeId);
-        return networks.Count == 0 && !HasPorts
+        Topic[] routes = _routeEntries.TopicOf(nodeId) is { } topic ? [topic] : [];
+        return networks.Count + routes.Length == 0 && !HasPorts
             ? [Topics.Ports]
-            : [Topics.Ports, Topics.Nodes, .. networks.Select(id => Topics.OfNetwork(id)!)];
+            : [Topics.Ports, Topics.Nodes, .. routes, .. networks.Select(id => Topics.OfNetwork(id)!)];
     }
 
     /// <summary>The topics whose entries may send traffic to a task.</summary>
     public IEnumerable<Topic> TopicsOf(SwarmTask task) => task.Networks.Select(a => Topics.OfNetwork(a.Network?.Id ?? ""))
-        .Append(IngressPort.Of(task.Endpoint).Length > 0 ? Topics.Ports : null).OfType<Topic>();
+        .Append(IngressPort.Of(task.Endpoint).Length > 0 ? Topics.Ports : null)
+        .Append(_routeEntries.WasRouted(task.Id) ? Topics.Routes : null).OfType<Topic>();
 
     private static bool IsRelevant(SwarmTask task) =>
         task.NodeId.Length > 0 && task.Observed() is >= TaskState.Assigned and <= TaskState.Running
-        && (task.Networks.Count > 0 || task.Endpoint is { Ports.Count: > 0 });
+        && (task.ServiceId.Length > 0 || task.Networks.Count > 0 || task.Endpoint is { Ports.Count: > 0 });
 
     private void Set(IStoreObject stored, bool exists)
     {
+        _routeEntries.Set(stored, exists);
         switch (stored)
         {
             case SwarmTask task:
@@ -152,6 +162,7 @@ internal sealed class EndpointTable
         {
             _tasksOfNode.Remove(old.Task.NodeId, id);
         }
+        _routeEntries.SetTask(id, task, _withdrawn.Contains(id));
         _taskEntries.Replace(old.Active, next);
         _serviceEntries.Replace(old.Active, next);
         _portEntries.Replace(old.Active, next);

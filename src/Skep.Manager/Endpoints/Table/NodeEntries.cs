@@ -7,8 +7,6 @@ namespace Skep.Manager.Endpoints.Table;
 /// <summary>Validates what a node advertises about its data path, since every other node receives it.</summary>
 internal static class NodeEntries
 {
-    private const int MaxHostnameChars = 253;
-
     /// <summary>The node's entry; null if it has no valid data path.</summary>
     public static NodeEntry? Of(Node node)
     {
@@ -19,17 +17,13 @@ internal static class NodeEntries
         return new()
         {
             NodeId = node.Id,
-            Hostname = NameOf(node),
+            Hostname = NodeNames.Of(node),
             TunnelAddress = tunnel,
             TunnelPort = (uint)endpoint.Port,
             Addresses = { AddressesOf(node, DataPathLabels.Addresses).Where(address => address != tunnel) },
             EdgeAddresses = { AddressesOf(node, DataPathLabels.EdgeAddresses) },
         };
     }
-
-    /// <summary>The node's hostname, or its ID if that is not fit for messages.</summary>
-    public static string NameOf(Node node) =>
-        ObjectNames.Of(node) is { Length: <= MaxHostnameChars } name && !name.Any(char.IsControl) ? name : node.Id;
 
     private static IEnumerable<string> AddressesOf(Node node, string label) =>
         DataPathLabels.AddressesOf(node, label).Select(EntryAddresses.Unicast).OfType<string>().Distinct();

@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
-using Skep.Manager.Endpoints.Table;
 using Skep.Manager.Loops;
 using Skep.Store;
 using Skep.V1;
@@ -214,7 +213,7 @@ public sealed partial class RouterHub(
     {
         foreach (string nodeId in Measure(streams => streams.Sweep(Now)) ?? [])
         {
-            string name = store.Read(view => view.Get<Node>(nodeId)) is { } node ? NodeEntries.NameOf(node) : nodeId;
+            string name = store.Read(view => view.Get<Node>(nodeId)) is { } node ? NodeNames.Of(node) : nodeId;
             LogLagging(Logger, name, RouterStream.AckTimeout.TotalSeconds);
         }
     }

@@ -1,7 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
-using Skep.Manager.Endpoints.Table;
 using Skep.V1;
 
 namespace Skep.Manager.Sites.Routers;
@@ -24,7 +23,7 @@ public static class RouterPermission
         _ when RouterLabel.IsAllowed(node, settings) => null,
         _ => Denial(
             "this worker is not allowed to route, because routers get the private keys of all sites. To allow it, run on a manager: "
-            + $"swarmctl node update {NodeEntries.NameOf(node)} --allow-router"),
+            + $"swarmctl node update {NodeNames.Of(node)} --allow-router"),
     };
 
     private static RpcException Denial(string message) => new(new(StatusCode.PermissionDenied, message), new Metadata { { Trailer, "1" } });

@@ -1,4 +1,4 @@
-namespace Skep.Manager.Endpoints.Table;
+namespace Skep.Manager;
 
 /// <summary>Counts IDs in groups, such as the networks of each node's tasks. It stores no zeros.</summary>
 internal sealed class Counts<TGroup>

@@ -1,0 +1,22 @@
+using Skep.V1;
+
+namespace Skep.Store;
+
+/// <summary>The stored messages that both the control plane and authorization read.</summary>
+public static class SharedKinds
+{
+    /// <summary>The kind of the resources in <see cref="Accounts"/>.</summary>
+    public const string Account = "skep.account.v1";
+
+    /// <summary>The kind of the resources in <see cref="Hosts"/>.</summary>
+    public const string Host = "skep.host.v1";
+
+    /// <summary>The users, by their names in lower case.</summary>
+    public static StoredKind<StoredAccount> Accounts { get; } = new(Account, StoredAccount.Parser);
+
+    /// <summary>The claims on the hosts of routes, by host. Routes without a host have the empty key.</summary>
+    public static StoredKind<StoredHost> Hosts { get; } = new(Host, StoredHost.Parser);
+
+    /// <summary>The settings for HTTP routing and certificates: one message, or none.</summary>
+    public static StoredKind<RoutingSettings> Routing { get; } = new("skep.routing-settings.v1", RoutingSettings.Parser);
+}

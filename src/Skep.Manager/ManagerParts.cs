@@ -85,15 +85,20 @@ public sealed class ManagerParts : IAsyncDisposable
         RouterHub = new RouterHub(store, members.TryCatchUpAsync, sites, time, logs.CreateLogger<RouterHub>());
         Routers = new RoutersService(RouterHub);
         NodeHealth = new NodeHealthService(store, time) { LaggingNodes = () => EndpointTable.LaggingNodes };
+        HttpRoutes = new HttpRoutesService(store, time, logs.CreateLogger<HttpRoutesService>())
+        {
+            Connected = () => RouterHub.Connected,
+            TrafficOf = RouterHub.TrafficOf,
+        };
         Why = new WhyExplainer(store, waiting, fleet, time)
         {
             Outputs = new(hub, time),
             Health = NodeHealth,
+            Routes = HttpRoutes,
             Paths = new(new NodeRequests(connections, time).SendAsync),
             TroubledStacks = () => StoredDeployments.Troubled(store),
         };
         Stacks = new StacksService(store, fleet, Why, time, logs.CreateLogger<StacksService>());
-        HttpRoutes = new HttpRoutesService(store, logs.CreateLogger<HttpRoutesService>());
         Plans = new PlansService(store, fleet, time);
         Moves = new MovesService(store, fleet, time, logs.CreateLogger<MovesService>());
         Nodes = dispatcher;
@@ -130,6 +135,7 @@ public sealed class ManagerParts : IAsyncDisposable
             new Scheduler(store, fleet, time, logs.CreateLogger<Scheduler>()),
             .. OrchestrationLoops.All(store, waiting, time, logs),
             new ClaimKeeperLoop(store, time, logs.CreateLogger<ClaimKeeperLoop>()),
+            new RouteMonitorLoop(store, HttpRoutes.Monitor, time, logs.CreateLogger<RouteMonitorLoop>()),
             EndpointTable,
             RouterHub,
             dispatcher,

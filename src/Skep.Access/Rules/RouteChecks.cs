@@ -21,7 +21,8 @@ internal static class RouteChecks
         {
             // A service that has the host already can only collide with the same path.
             StoredHost? record = SharedKinds.Hosts.Find(view, route.Host);
-            bool hasHost = record?.Stack == (StackLabels.StackOf(spec.Annotations) ?? "") && record.Claims.Any(c => c.ServiceId == stored?.Id);
+            bool hasHost = record?.Stack == (StackLabels.StackOf(spec.Annotations) ?? "")
+                && record.Claims.Any(c => c.ServiceId == stored?.Id);
             IEnumerable<StoredClaim> rivals = hasHost
                 ? record!.Claims.Where(c => c.Path == route.Path)
                 : AddedRoutes.Overlapping(route.Host, () => SharedKinds.Hosts.Keys(view))

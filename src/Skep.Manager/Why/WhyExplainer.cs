@@ -6,6 +6,7 @@ using Skep.Manager.Health;
 using Skep.Manager.Logs;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
+using Skep.Manager.Sites.Explanations;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -29,6 +30,9 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
 
     /// <summary>Tests paths between tasks; null if there are no agents.</summary>
     internal PathTester? Paths { get; init; }
+
+    /// <summary>Finds the problems of HTTP routes; null to leave them out.</summary>
+    internal HttpRoutesService? Routes { get; init; }
 
     /// <summary>The stacks whose deployment has failed or is stuck.</summary>
     internal Func<IEnumerable<StackBrief>> TroubledStacks { get; init; } = static () => [];
@@ -60,6 +64,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         WhySnapshot cluster = Digest.Snapshot();
         ServiceExplanation explanation = new ServiceExplainer(cluster).Explain(service);
         explanation.Reasons.Add(ServiceNetworking.Problems(service, cluster, Health?.NetworkFindings() ?? []));
+        explanation.Reasons.Add(Routes?.ProblemsOf(service) ?? []);
         explanation.Notes.Add(ServiceNetworking.Notes(service, cluster));
         if (request.WithOutput && Outputs is not null)
         {
@@ -74,6 +79,10 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         string clusterId = store.Read(ClusterObject.Find)?.Id ?? "";
         ClusterStatusResponse status = ClusterSummary.Of(Digest, Health?.NetworkFindings() ?? [], clusterId, request.OnlyCounts);
         status.TroubledStacks.Add(request.OnlyCounts ? [] : TroubledStacks());
+        if (!request.OnlyCounts)
+        {
+            Routes?.AddProblemsTo(status);
+        }
         return Task.FromResult(status);
     }
 

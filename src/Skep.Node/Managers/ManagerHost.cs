@@ -170,6 +170,10 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         DispatcherMetrics.AddTo(meter, _parts.Nodes);
         EndpointMetrics.AddTo(meter, _parts.EndpointTable);
         RouterHubMetrics.AddTo(meter, _parts.RouterHub);
+        meter.CreateObservableGauge(
+            "skep.routes.unserved",
+            () => Store.Members.View.IsLeading ? _parts.HttpRoutes.UnservedCount : 0,
+            description: "HTTP routes that are not served because of their labels, a conflict or the lack of a router");
         _meters =
         [
             meter,

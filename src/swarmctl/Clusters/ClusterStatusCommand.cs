@@ -43,6 +43,7 @@ internal static class ClusterStatusCommand
             StacksSection.Write(s.Output, workload);
             CertificatesSection.Write(s.Output, workload);
             NetworksSection.Write(s.Output, workload);
+            RoutesSection.Write(s.Output, workload);
         }
         DisksSection.Write(s.Output, status.FullDisks);
         if (status.Silence is { } silence)

@@ -20,7 +20,7 @@ public sealed class EndpointSimulationTests
     [Fact]
     public void Every_node_applies_exactly_its_part_of_the_table()
     {
-        (int updates, int catchUps, int withdrawals) = (0, 0, 0);
+        (int updates, int catchUps, int withdrawals, int routed) = (0, 0, 0, 0);
         for (int seed = 1; seed <= 40; seed++)
         {
             using var run = new Run(seed);
@@ -29,12 +29,16 @@ public sealed class EndpointSimulationTests
                 Assert.Fail($"seed {seed}: {failure}");
             }
             (updates, catchUps, withdrawals) = (updates + run.Updates, catchUps + run.CatchUps, withdrawals + run.Withdrawals);
+            routed += run.RoutedUpdates;
         }
+        Assert.True(routed > 200, $"only {routed} tables had routed tasks");
         Assert.True(updates > 1000 && catchUps > 20 && withdrawals > 100, $"too little happened: {(updates, catchUps, withdrawals)}");
     }
 
     private sealed class Run : IDisposable
     {
+        private const string AsRouter = "routes";
+
         private readonly Random _random;
         private readonly RandomChanges _changes;
         private readonly FakeTimeProvider _time = new();
@@ -63,6 +67,8 @@ public sealed class EndpointSimulationTests
 
         /// <summary>Complete tables that followed a missed removal.</summary>
         public int CatchUps { get; private set; }
+
+        public int RoutedUpdates { get; private set; }
 
         public int Withdrawals { get; private set; }
 
@@ -192,6 +198,7 @@ public sealed class EndpointSimulationTests
                 node.InFlight.ForEach(node.Table.Receive);
                 AssertSame(node.Expected, node.Table);
                 Updates++;
+                RoutedUpdates += node.Table.RouteTasks.Any() ? 1 : 0;
                 CatchUps += node.InFlight[0] is { Complete: true, Sequence: > 1 } ? 1 : 0;
                 node.InFlight = [];
                 Assert.True(watcher.Acknowledge(node.Table.Sequence));
@@ -218,8 +225,8 @@ public sealed class EndpointSimulationTests
                     .. from node in _nodes
                        where node.Watcher is { Ended.IsCompleted: false }
                        from entry in ExpectedTable.Of(node.Id, _applied, _withdrawn)
-                       where entry.Network is not null
-                       select (node.Watcher, entry.Network.NetworkId),
+                       where entry.Network is not null || entry.Routes?.ServiceId == task.ServiceId
+                       select (node.Watcher, entry.Network?.NetworkId ?? AsRouter),
                 ];
                 _waiting.Add((_watchers.Withdraw(task, Now), task.Id, clients));
             }
@@ -231,7 +238,8 @@ public sealed class EndpointSimulationTests
                 _waiting.Where(w => w.Withdrawal.Settled.IsCompleted))
             {
                 int stale = _nodes.Count(
-                    n => n.Table.Tasks.Any(t => t.TaskId == taskId && t.Serving && clients.Contains((n.Watcher!, t.NetworkId))));
+                    n => n.Table.Tasks.Any(t => t.TaskId == taskId && t.Serving && clients.Contains((n.Watcher!, t.NetworkId)))
+                        || (n.Table.RouteTasks.Any(t => t.TaskId == taskId && t.Serving) && clients.Contains((n.Watcher!, AsRouter))));
                 Assert.True(stale <= withdrawal.PendingNodes, $"{stale} nodes still send traffic to {taskId}");
                 Withdrawals++;
             }

@@ -1,6 +1,7 @@
 using System.Net;
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs.Routes;
 using Skep.Store;
 using Skep.V1;
 using static Docker.Swarmkit.V1.PortConfig.Types;
@@ -71,7 +72,8 @@ internal static class ExpectedTable
                 });
         }
 
-        foreach ((Service service, PortConfig port) in store.List<Service>().Where(s => s.Spec.Annotations.Labels.Count > 0)
+        foreach ((Service service, PortConfig port) in store.List<Service>()
+            .Where(s => s.Spec.Annotations.Labels.ContainsKey("skep.ingress"))
             .OrderBy(s => !s.Endpoint.Spec.Equals(s.Spec.Endpoint)).ThenBy(s => s.Id, StringComparer.Ordinal)
             .SelectMany(s => s.Endpoint.Ports, (service, port) => (service, port))
             .Where(p => p.port.PublishMode == PublishMode.Ingress && p.port.Protocol != Protocol.Sctp).DistinctBy(p => p.port))
@@ -97,7 +99,17 @@ internal static class ExpectedTable
                 }));
         }
 
-        foreach (Node node in entries.Count > 0 ? nodes.Values.ToArray() : [])
+        string[] routers =
+        [
+            .. from node in store.List<Node>()
+               where node.Description.Engine.Labels.ContainsKey("skep.router")
+               where node.Role == NodeRole.Manager || SharedKinds.Routing.All(store).Any(s => s.Value.RouterNodeIds.Contains(node.Id))
+               select node.Id,
+        ];
+        entries.AddRange(RouteEntries(store, withdrawn)
+            .Where(e => routers.Contains(nodeId) || (routers.Length > 0 && e.RouteTask?.NodeId == nodeId)));
+
+        foreach (Node node in entries.Count > 0 || routers.Contains(nodeId) ? nodes.Values.ToArray() : [])
         {
             IPEndPoint tunnel = DataPathLabels.EndpointOf(node)!;
             entries.Add(new()
@@ -112,6 +124,39 @@ internal static class ExpectedTable
             });
         }
         return entries;
+    }
+
+    private static IEnumerable<EndpointEntry> RouteEntries(IStoreLists store, IReadOnlySet<string> withdrawn)
+    {
+        var declared = store.List<Service>().Where(s => s.Spec.Annotations.Labels.ContainsKey("skep.route"))
+            .ToDictionary(s => s.Id, s => ServiceRoutes.Of(s, [], _ => null).Routes.Single().Route);
+        foreach ((string host, StoredHost record) in SharedKinds.Hosts.All(store))
+        {
+            if (record.Claims.FirstOrDefault(c => declared.GetValueOrDefault(c.ServiceId)?.Host == host)?.ServiceId is not { } id)
+            {
+                continue;
+            }
+            yield return new() { Routes = new() { ServiceId = id, ServiceName = id, Routes = { declared[id] } } };
+            foreach (SwarmTask task in store.List<SwarmTask>()
+                .Where(t => t.ServiceId == id && t.Status.State is >= TaskState.Assigned and <= TaskState.Running))
+            {
+                Node? node = store.List<Node>().SingleOrDefault(n => n.Id == task.NodeId);
+                yield return new()
+                {
+                    RouteTask = new()
+                    {
+                        TaskId = task.Id,
+                        ServiceId = id,
+                        NodeId = task.NodeId,
+                        Name = $"{id}.1.{task.Id}",
+                        Ports = { declared[id].Port },
+                        Serving = task is { Status.State: TaskState.Running, DesiredState: < TaskState.Shutdown }
+                            && node is { Status.State: not NodeStatus.Types.State.Down } && !withdrawn.Contains(task.Id),
+                        HostAddress = task.Spec.Generic is null ? "" : node?.Status.Addr ?? "",
+                    },
+                };
+            }
+        }
     }
 
     private static bool IsSupported(Network network) => network.DriverState.Options.Count == 0;

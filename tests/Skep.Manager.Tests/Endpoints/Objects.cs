@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.TestObjects;
 using static Docker.Swarmkit.V1.PortConfig.Types;
@@ -41,6 +42,12 @@ internal static class Objects
         {
             service.Spec.Annotations.Labels["skep.ingress"] = ingress;
         }
+        return service;
+    }
+
+    public static Service Routed(this Service service, string routes)
+    {
+        (service.Spec.Annotations.Labels["skep.route"], service.SpecVersion) = (routes, LabelLevel.Record(1, SkepLabels.Level));
         return service;
     }
 

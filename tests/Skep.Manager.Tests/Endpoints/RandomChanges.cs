@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Sites;
 using Skep.Store;
 using Skep.TestObjects;
 using static Docker.Swarmkit.V1.PortConfig.Types;
@@ -13,6 +14,7 @@ internal sealed class RandomChanges(Random random)
     public static readonly string[] Nodes = ["n1", "n2", "n3", "n4"];
 
     private static readonly string[] Services = ["s1", "s2", "s3"];
+    private static readonly string[] Hosts = ["a.test", "b.test"];
     private static readonly string[] Networks = ["plain", "six", "rare", "encrypted"];
 
     private int _tasks;
@@ -22,10 +24,13 @@ internal sealed class RandomChanges(Random random)
     public void Make(WriteTransaction tx)
     {
         SwarmTask[] tasks = [.. tx.List<SwarmTask>().OrderBy(t => t.Id, StringComparer.Ordinal)];
-        switch (random.Next(20))
+        switch (random.Next(23))
         {
             case 0 or 1:
                 tx.Put(NodeAt(Any(Nodes), Any(null, "192.0.2.1:4789", "192.0.2.1:4789", "[2001:db8::1]:4789"))
+                    .With(n => n.Status.Addr = Any("198.51.100.1", "198.51.100.2"))
+                    .With(n => n.Role = Any(NodeRole.Manager, NodeRole.Worker))
+                    .With(n => n.Description.Engine.Labels[Any(RouterLabel.OfNode, "other")] = ":80")
                     .With(n => n.Status.State = Any(Enum.GetValues<NodeStatus.Types.State>())));
                 break;
             case 2:
@@ -39,6 +44,14 @@ internal sealed class RandomChanges(Random random)
                     () => Remove<Node>(tx, Any(Nodes)),
                     () => Remove<Network>(tx, Any(Networks)),
                     () => Remove<Service>(tx, Any(Services)))();
+                break;
+            case 20:
+                StoredSettings.Put(tx, new() { RouterNodeIds = { Nodes.Where(_ => random.Next(2) == 0) } });
+                break;
+            case 21 or 22:
+                IEnumerable<V1.StoredClaim> claims = Services.OrderBy(_ => random.Next()).Take(random.Next(4))
+                    .Select(id => new V1.StoredClaim { ServiceId = id, Path = "/" });
+                SharedKinds.Hosts.Put(tx, Any(Hosts), new() { Claims = { claims } });
                 break;
             case < 10 when tasks.Length < 12:
                 tx.Create(NewTask());
@@ -87,11 +100,12 @@ internal sealed class RandomChanges(Random random)
             SomeNetworks().Select(id => new NetworkAttachmentConfig { Target = Any(id, $"{id}-name"), Aliases = { Any("x", "y") } }));
         service.Endpoint.VirtualIps.Add(
             SomeNetworks().Select(id => new Endpoint.Types.VirtualIP { NetworkId = id, Addr = $"10.0.1.{random.Next(9)}/16" }));
-        return service;
+        return random.Next(4) == 0 ? service : service.Routed($"{Any(Hosts)}:{Any(80, 81)}");
     }
 
     private SwarmTask NewTask() => SomeNetworks().Aggregate(
         Running($"t{++_tasks}", Any(Nodes), Any(Services), SomePorts())
+            .With(t => t.Spec = Any<TaskSpec>(new() { Container = new() }, new() { Generic = new() }))
             .With(t => t.Status.State = Any(TaskState.Pending, TaskState.Assigned, TaskState.Running)),
         (task, id) => task.On(
             NetworkOf(id), [$"10.0.0.{random.Next(9)}/16", .. id == "six" ? [$"fd00::{random.Next(1, 9)}/64"] : Array.Empty<string>()]));

@@ -24,6 +24,10 @@ internal sealed class Replica
 
     public IEnumerable<PortNodeEntry> PortNodes => Of(e => e.PortNode);
 
+    public IEnumerable<RoutesEntry> Routes => Of(e => e.Routes);
+
+    public IEnumerable<RouteTaskEntry> RouteTasks => Of(e => e.RouteTask);
+
     /// <summary>Starts a new call, and keeps the table.</summary>
     public void Reconnect()
     {

@@ -2,6 +2,8 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Scheduling;
+using Skep.Manager.Sites.Claims;
+using Skep.Manager.Sites.Explanations;
 using Skep.Manager.Stacks;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Manager.Why;
@@ -35,6 +37,12 @@ internal sealed class StackCluster : IProposer, ILogger
 
     public WhyExplainer Why { get; private set; } = null!;
 
+    public HttpRoutesService Routes { get; private set; } = null!;
+
+    public List<Skep.Manager.Sites.Routers.ConnectedRouter> Routers { get; } = [];
+
+    public Dictionary<string, SiteCertificateStatus> Certificates { get; } = [];
+
     public List<string> Warnings { get; } = [];
 
     /// <summary>Runs before each transaction is committed.</summary>
@@ -53,10 +61,17 @@ internal sealed class StackCluster : IProposer, ILogger
     public void ChangeLeader()
     {
         Manager.StartManager();
-        Why = new(Store, Manager.Waiting, _fleet, Manager.Time) { TroubledStacks = () => StoredDeployments.Troubled(Store) };
+        Routes = new(Store, Manager.Time, this) { Connected = () => Routers, Certificates = (_, _) => Certificates };
+        Why = new(Store, Manager.Waiting, _fleet, Manager.Time)
+        {
+            Routes = Routes,
+            TroubledStacks = () => StoredDeployments.Troubled(Store),
+        };
         Stacks = new(Store, _fleet, Why, Manager.Time, this);
         Manager.Start(Stacks.NewDeployer());
         Manager.Start(Stacks.NewSweeper());
+        Manager.Start(new ClaimKeeper(Store));
+        Manager.Start(Routes.Monitor);
         Manager.RecordFailures();
     }
 

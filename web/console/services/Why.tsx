@@ -51,10 +51,12 @@ export function Why({ service }: { service: ServiceRow }) {
   );
 }
 
-/** The network problems of a service whose tasks are in their desired state. */
+const networkKinds = new Set<Reason["kind"]>(["NETWORK", "NODE_NETWORK", "ROUTE", "SITE_CERTIFICATE"]);
+
+/** The problems with networks, routes and certificates of a service whose tasks are in their desired state. */
 export function NetworkProblems({ service }: { service: ServiceRow }) {
   const { reasons = [] } = useWatch("Why/WhyService", { service: service.id }).response?.service ?? {};
-  const problems = reasons.filter(({ kind }) => kind === "NETWORK" || kind === "NODE_NETWORK");
+  const problems = reasons.filter(({ kind }) => networkKinds.has(kind));
   if (problems.length === 0) return null;
   return (
     <Card title="Network problems">

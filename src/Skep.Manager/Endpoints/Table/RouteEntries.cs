@@ -72,7 +72,7 @@ internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<s
         PublishTask(id);
     }
 
-    /// <summary>Updates the entries of the services whose routes may have changed. It visits their tasks only if their ports have.</summary>
+    /// <summary>Updates the entries of the services whose routes may have changed. It visits tasks only if the ports have.</summary>
     public void PublishRoutes()
     {
         foreach (string id in _index.TakeChanged())

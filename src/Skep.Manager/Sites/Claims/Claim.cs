@@ -39,7 +39,8 @@ internal sealed record ClaimConflict(ClaimConflict.Cause Kind, string Host, Serv
         string holder = !isNamed ? "another service"
             : $"service {Holder!.Spec.Annotations.Name}"
                 + (Kind != Cause.OtherStack ? ""
-                    : DeclaredRoutes.StackOf(Holder) is { Length: > 0 } stack ? $" of stack {UserText.Short(stack)}" : ", which has no stack");
+                    : DeclaredRoutes.StackOf(Holder) is { Length: > 0 } stack ? $" of stack {UserText.Short(stack)}"
+                    : ", which has no stack");
         string subject = Host == wanted.Host ? $"host {Claim.NameOf(Host)} belongs to"
             : isNamed || Holder is null ? $"host {wanted.Host} overlaps {Host}, which belongs to"
             : $"host {wanted.Host} overlaps a host of";

@@ -17,7 +17,7 @@ internal sealed class ClaimKeeper(ClusterStore store) : StoreWorker
     private RouteIndex _index = null!;
     private bool _mayListRemovedNodes;
 
-    public override DateTimeOffset? NextWake => null;
+    public override DateTimeOffset? NextWake => _mayListRemovedNodes || _index.HasChangedHosts ? DateTimeOffset.MinValue : null;
 
     public override void Load(IStoreLists view)
     {

@@ -71,11 +71,12 @@ internal sealed class ClaimRules(
     }
 
     /// <summary>Why a service does not serve a claim; null if it does, or will once its claim is recorded.</summary>
-    public ClaimConflict? ConflictOf(Service service, Claim claim) => ConflictOf(service, claim.Host) ?? HoldersOf(claim).FirstOrDefault() switch
-    {
-        null => CountOf(claim.Host) >= MaxClaimsPerHost ? new(Cause.TooManyClaims, claim.Host) : null,
-        var first => first.Id == service.Id ? null : new(Cause.SamePath, claim.Host, first),
-    };
+    public ClaimConflict? ConflictOf(Service service, Claim claim) =>
+        ConflictOf(service, claim.Host) ?? HoldersOf(claim).FirstOrDefault() switch
+        {
+            null => CountOf(claim.Host) >= MaxClaimsPerHost ? new(Cause.TooManyClaims, claim.Host) : null,
+            var first => first.Id == service.Id ? null : new(Cause.SamePath, claim.Host, first),
+        };
 
     /// <summary>The record of a host without the claims that have ended, and with those of a service that may share it.</summary>
     /// <param name="service">Null to add no claims.</param>
@@ -112,10 +113,12 @@ internal sealed class ClaimRules(
     private bool CoversConsole(string host) => settings.ConsoleHost.Length > 0
         && (host == settings.ConsoleHost || host == AddedRoutes.WildcardAbove(settings.ConsoleHost));
 
-    private IEnumerable<(StoredClaim Stored, Service Service)> Valid(string host, StoredHost? record, Func<StoredClaim, bool>? only = null) =>
+    private IEnumerable<(StoredClaim Stored, Service Service)> Valid(
+        string host, StoredHost? record, Func<StoredClaim, bool>? only = null) =>
         from stored in record?.Claims ?? []
         where only?.Invoke(stored) != false
         let service = findService(stored.ServiceId)
-        where DeclaredRoutes.ClaimsOf(service, settings).Contains(Claim.Of(host, stored)) && DeclaredRoutes.StackOf(service) == record!.Stack
+        where DeclaredRoutes.ClaimsOf(service, settings).Contains(Claim.Of(host, stored))
+            && DeclaredRoutes.StackOf(service) == record!.Stack
         select (stored, service);
 }

@@ -50,7 +50,9 @@ internal sealed class RouteAdmission(WriteTransaction tx, LabelScope? visible)
         foreach ((Claim claim, bool isFromTraefik) in DeclaredRoutes.Of(service, rules.Settings)
             .OrderBy(static r => r.IsFromTraefik).Select(static r => (Claim.Of(r.Route), r.IsFromTraefik)).DistinctBy(static r => r.Item1))
         {
-            if ((rules.ConflictOf(service, claim.Host, AuthorizationOf(claim.Host)) ?? PathConflict(rules, service, claim)) is not { } conflict)
+            ClaimConflict? conflict =
+                rules.ConflictOf(service, claim.Host, AuthorizationOf(claim.Host)) ?? PathConflict(rules, service, claim);
+            if (conflict is null)
             {
                 continue;
             }

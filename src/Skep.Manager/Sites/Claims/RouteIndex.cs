@@ -44,6 +44,9 @@ internal sealed class RouteIndex
     /// <summary>The services whose labels may declare routes, by ID.</summary>
     public IReadOnlyDictionary<string, Service> Services => _services;
 
+    /// <summary>Whether <see cref="TakeChangedHosts"/> would return any.</summary>
+    public bool HasChangedHosts => _changedHosts.Count > 0;
+
     /// <summary>Whether a change can affect routes, claims or middlewares.</summary>
     public static bool DependsOn(StoreChange change) => change.Object switch
     {

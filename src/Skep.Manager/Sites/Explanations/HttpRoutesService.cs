@@ -1,13 +1,45 @@
+using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Skep.Api;
+using Skep.Manager.Sites.Routers;
+using Skep.Specs.Routes;
 using Skep.Store;
 using Skep.V1;
 
 namespace Skep.Manager.Sites.Explanations;
 
 /// <summary>Lists and explains HTTP routes, and keeps their settings.</summary>
-public sealed partial class HttpRoutesService(ClusterStore store, ILogger<HttpRoutesService> logger) : HttpRoutes.HttpRoutesBase
+public sealed partial class HttpRoutesService(ClusterStore store, TimeProvider time, ILogger logger) : HttpRoutes.HttpRoutesBase
 {
+    private const int MaxClusterProblems = 20;
+
+    /// <summary>The number of routes that are not served. It is up to date only on the leader.</summary>
+    public int UnservedCount => Monitor.UnservedCount;
+
+    /// <summary>The routers that have a stream to this manager.</summary>
+    internal Func<IReadOnlyList<ConnectedRouter>> Connected { get; init; } = static () => [];
+
+    /// <inheritdoc cref="RouterHub.TrafficOf"/>
+    internal Func<string, string, RouteTraffic> TrafficOf { get; init; } = static (_, _) => new();
+
+    /// <summary>The status of each host's certificate.</summary>
+    internal Func<IStoreLists, DateTimeOffset, IReadOnlyDictionary<string, SiteCertificateStatus>> Certificates { get; init; } =
+        static (_, _) => new Dictionary<string, SiteCertificateStatus>();
+
+    internal RouteMonitor Monitor => field ??= new(Facts, time, logger);
+
+    public override Task<ListRoutesResponse> List(ListRoutesRequest request, ServerCallContext context) =>
+        Task.FromResult(new RouteExplainer(Facts(), new(request.AnyLabel), TrafficOf).List(request.ServiceId));
+
+    public override Task<ExplainRouteResponse> Explain(ExplainRouteRequest request, ServerCallContext context)
+    {
+        string host = request.Host is "*" ? "" : HostNames.Normalize(request.Host) ?? throw Refusal.Invalid(
+            $"invalid host {UserText.Quote(UserText.Short(request.Host))}: expected a DNS name without a scheme, port or path, such as "
+            + "shop.example.com, or * for the routes without a host");
+        return Task.FromResult(new RouteExplainer(Facts(), new(request.AnyLabel), TrafficOf).Explain(host));
+    }
+
     public override Task<RoutingSettings> GetSettings(GetRoutingSettingsRequest request, ServerCallContext context) =>
         Task.FromResult(store.Read(StoredSettings.Of));
 
@@ -31,6 +63,24 @@ public sealed partial class HttpRoutesService(ClusterStore store, ILogger<HttpRo
         }
         LogUpdated(logger, next.Version);
         return next;
+    }
+
+    /// <summary>The problems of a service's routes and certificates.</summary>
+    internal IEnumerable<Reason> ProblemsOf(Service service) =>
+        ServiceRoutes.MayHave(service.Spec) ? RouteFindings.OfService(Facts(), service) : [];
+
+    /// <summary>Adds the problems of all routers, routes and certificates.</summary>
+    internal void AddProblemsTo(ClusterStatusResponse status)
+    {
+        List<string> all = [.. RouteFindings.OfCluster(Facts())];
+        status.RouteProblems.Add(all.Take(MaxClusterProblems));
+        status.MoreRouteProblems = (uint)(all.Count - status.RouteProblems.Count);
+    }
+
+    private RouteFacts Facts()
+    {
+        (IStoreLists lists, DateTimeOffset now) = (store.CaptureLists(), time.GetUtcNow());
+        return new(lists, id => store.Read(view => view.TasksByService(id).ToArray()), Connected(), () => Certificates(lists, now), now);
     }
 
     [LoggerMessage(EventId = 8500, Level = LogLevel.Information, Message = "Routing settings updated to version {Version}")]

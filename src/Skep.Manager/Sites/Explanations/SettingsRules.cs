@@ -53,7 +53,8 @@ internal static class SettingsRules
     // The message does not repeat the URL, which may have a password.
     private static string? WhyNotDirectory(string url) =>
         url.Length == 0 || (url.Length <= MaxUrlChars && !url.Any(static c => char.IsControl(c) || char.IsWhiteSpace(c))
-            && Uri.TryCreate(url, UriKind.Absolute, out Uri? uri) && uri is { Scheme: "https", Host.Length: > 0, UserInfo: "", Fragment: "" })
+            && Uri.TryCreate(url, UriKind.Absolute, out Uri? uri)
+            && uri is { Scheme: "https", Host.Length: > 0, UserInfo: "", Fragment: "" })
             ? null
             : $"invalid ACME directory: expected an https URL of at most {MaxUrlChars} characters without a user name, such as "
                 + "https://acme.example.com/directory";

@@ -1,0 +1,64 @@
+using Docker.Swarmkit.V1;
+using Skep.Manager.Sites.Claims;
+using Skep.Specs.Routes;
+using Skep.V1;
+using Kind = Skep.V1.Reason.Types.Kind;
+
+namespace Skep.Manager.Sites.Explanations;
+
+/// <summary>The problems of routes that <c>why</c>, <c>cluster status</c> and the log name. Pure.</summary>
+internal static class RouteFindings
+{
+    private const int MaxReasons = 8;
+
+    /// <summary>The problems of one service. They name no other service, because the caller may not see it.</summary>
+    public static IEnumerable<Reason> OfService(RouteFacts facts, Service service)
+    {
+        if (!facts.Index.Services.ContainsKey(service.Id))
+        {
+            return [];
+        }
+        ServiceRoutes declared = facts.ReportedRoutesOf(service);
+        HttpRoute[] routes = [.. declared.Routes.Select(static r => r.Route)];
+        IEnumerable<string?> problems = Unserved(facts, service, declared, static _ => false).Distinct()
+            .Append(routes.Length > 0 && facts.WhyNoRouter is { } why ? $"its routes are not served: {why}" : null)
+            .Append(routes.Any(static r => r.Port > 0) && facts.WhyNoRouter is null ? facts.WhyUnreachable(service) : null);
+        IEnumerable<string?> certificates =
+            facts.Routers.Count == 0 ? [] : routes.Select(r => facts.ProblemOf(facts.CertificateOf(service, r)));
+        return ReasonsOf(Kind.Route, problems).Concat(ReasonsOf(Kind.SiteCertificate, certificates));
+    }
+
+    /// <summary>The problems of routers, then those of routes, then those of certificates.</summary>
+    public static IEnumerable<string> OfCluster(RouteFacts facts)
+    {
+        List<(Service Service, ServiceRoutes Declared)> all = [.. facts.Services.Select(s => (s, facts.ReportedRoutesOf(s)))];
+        IEnumerable<string> routers = facts.Routers.Count == 0 && all.Exists(static s => s.Declared.Routes.Count > 0)
+            ? [$"routes are not served: {facts.WhyNoRouter}"]
+            : facts.Routers.Where(static r => r.Problem is not null).Select(static r => $"router {r.Name}: {r.Problem}");
+        IEnumerable<string> routes =
+            from each in all
+            from problem in Unserved(facts, each.Service, each.Declared, static _ => true).Distinct()
+            select $"service {each.Service.Spec.Annotations.Name}: {problem}";
+        IEnumerable<string> certificates = facts.Certificates.Values
+            .Where(c => facts.Routers.Count > 0 || c.Host == facts.Index.Settings.ConsoleHost)
+            .OrderBy(static c => c.Host, StringComparer.Ordinal).Select(facts.ProblemOf).OfType<string>();
+        return routers.Concat(routes).Concat(certificates);
+    }
+
+    /// <summary>One text for each route that routers do not serve, whatever its tasks.</summary>
+    public static IEnumerable<(Service Service, string Problem)> Unserved(RouteFacts facts) =>
+        from service in facts.Services
+        from problem in Unserved(facts, service, facts.ReportedRoutesOf(service), static _ => true, facts.WhyNoRouter)
+        select (service, problem);
+
+    private static IEnumerable<string> Unserved(
+        RouteFacts facts, Service service, ServiceRoutes declared, Func<Service, bool> isVisible, string? whyNoRouter = null) =>
+        declared.Problems.Concat(
+            from route in declared.Routes.Select(static r => r.Route)
+            let why = facts.WhyNotServed(service, route, isVisible) ?? whyNoRouter
+            where why is not null
+            select $"route {Claim.Of(route)} is not served: {why}");
+
+    private static IEnumerable<Reason> ReasonsOf(Kind kind, IEnumerable<string?> problems) =>
+        problems.OfType<string>().Distinct().Take(MaxReasons).Select(text => new Reason { Kind = kind, Summary = text });
+}

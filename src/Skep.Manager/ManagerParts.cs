@@ -22,6 +22,7 @@ using Skep.Manager.Registries;
 using Skep.Manager.Roles;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
+using Skep.Manager.Sites.Certificates;
 using Skep.Manager.Sites.Claims;
 using Skep.Manager.Sites.Explanations;
 using Skep.Manager.Sites.Routers;
@@ -81,14 +82,21 @@ public sealed class ManagerParts : IAsyncDisposable
         var waiting = new WaitingTasks();
         Shares = new SharesService(store, () => fleet.Read(static f => f.Roles.Copy()));
         EndpointTable = new EndpointHub(store, time, logs.CreateLogger<EndpointHub>());
-        var sites = new SiteSource(static _ => [], static _ => [], static _ => false);
+        var sites = new SiteSource(SiteCertificateView.ForRouters, SiteCertificateView.Challenges, SiteCertificateView.MayChange);
         RouterHub = new RouterHub(store, members.TryCatchUpAsync, sites, time, logs.CreateLogger<RouterHub>());
         Routers = new RoutersService(RouterHub);
+        var orders = new OrderContext(store, time, logs.CreateLogger<CertificateKeeperLoop>())
+        {
+            HasRouter = () => RouterHub.Connected.Any(static router => router.Latest.HttpAddress.Length > 0),
+            UntilAppliedAsync = RouterHub.UntilAppliedAsync,
+        };
+        SiteCertificates = new SiteCertificatesService(store, orders.Counts, time);
         NodeHealth = new NodeHealthService(store, time) { LaggingNodes = () => EndpointTable.LaggingNodes };
         HttpRoutes = new HttpRoutesService(store, time, logs.CreateLogger<HttpRoutesService>())
         {
             Connected = () => RouterHub.Connected,
             TrafficOf = RouterHub.TrafficOf,
+            Certificates = SiteCertificateView.Statuses,
         };
         Why = new WhyExplainer(store, waiting, fleet, time)
         {
@@ -138,6 +146,7 @@ public sealed class ManagerParts : IAsyncDisposable
             new RouteMonitorLoop(store, HttpRoutes.Monitor, time, logs.CreateLogger<RouteMonitorLoop>()),
             EndpointTable,
             RouterHub,
+            new CertificateKeeperLoop(new(orders), orders),
             dispatcher,
             hub,
             new FailureRecorderLoop(store, time, logs.CreateLogger<FailureRecorderLoop>()),
@@ -203,6 +212,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>The API for HTTP routers.</summary>
     public RoutersService Routers { get; }
+
+    /// <summary>Renews the certificates of routes, and shows the private CA.</summary>
+    public SiteCertificatesService SiteCertificates { get; }
 
     /// <summary>Receives logs from agents.</summary>
     public LogBrokerService LogBroker { get; }

@@ -72,6 +72,7 @@ internal static class AuditText
             RemoveLocalVolumeRequest r => ("", r.Name),
             FrameworkRequest r => ("", r.Framework),
             RoutingSettings => ("", "routing"),
+            RenewSiteCertificateRequest r => ("", UserText.Short(r.Host)),
             LogOutRequest r => (r.SessionId, ""),
             _ => ("", ""),
         };

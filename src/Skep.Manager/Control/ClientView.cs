@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
+using Skep.Store;
 
 namespace Skep.Manager.Control;
 
@@ -42,6 +43,9 @@ internal static class ClientView
         }
         return shown;
     }
+
+    /// <summary>A resource, without its payload if that is confidential.</summary>
+    public static Resource Of(Resource resource) => ConfidentialKinds.Include(resource) ? new(resource) { Payload = null } : resource;
 
     /// <summary>A secret without its data, which only the nodes get whose tasks use it.</summary>
     public static Secret Of(Secret secret)

@@ -17,7 +17,7 @@ internal static class WatchedObject
         SwarmTask t => new() { Task = t },
         Cluster c => new() { Cluster = ClientView.Of(c) },
         Secret s => new() { Secret = ClientView.Of(s) },
-        Resource r => new() { Resource = r },
+        Resource r => new() { Resource = ClientView.Of(r) },
         Extension e => new() { Extension = e },
         Config c => new() { Config = c },
         Volume v => new() { Volume = v },

@@ -174,11 +174,14 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             "skep.routes.unserved",
             () => Store.Members.View.IsLeading ? _parts.HttpRoutes.UnservedCount : 0,
             description: "HTTP routes that are not served because of their labels, a conflict or the lack of a router");
+        SiteCertificateMetrics.AddTo(meter, _parts.SiteCertificates.Counts);
         _meters =
         [
             meter,
             UsageMetrics.Start(_parts.Usage.Rows, TimeProvider.System),
             ServiceMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Lists.ServiceCounts() : [], TimeProvider.System),
+            SiteCertificateMetrics.Start(
+                () => Store.Members.View.IsLeading ? [.. _parts.SiteCertificates.Statuses().Values] : [], TimeProvider.System),
             StackMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Stacks.DeploymentStates() : [], TimeProvider.System),
         ];
         _parts.Start();
@@ -248,6 +251,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.Dispatcher);
         services.AddSingleton(parts.Endpoints);
         services.AddSingleton(parts.Routers);
+        services.AddSingleton(parts.SiteCertificates);
         services.AddSingleton(parts.LogBroker);
         services.AddSingleton(parts.Logs);
         services.AddSingleton(parts.Connections);
@@ -280,6 +284,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<Skep.Manager.Dispatch.DispatcherService>();
         routes.MapGrpcService<Skep.Manager.Endpoints.EndpointsService>();
         routes.MapGrpcService<Skep.Manager.Sites.Routers.RoutersService>();
+        routes.MapGrpcService<Skep.Manager.Sites.Certificates.SiteCertificatesService>();
         routes.MapGrpcService<Skep.Manager.Logs.LogBrokerService>();
         routes.MapGrpcService<Skep.Manager.Logs.LogsService>();
         routes.MapGrpcService<Skep.Manager.Connections.TaskConnectionsService>();

@@ -15,6 +15,7 @@ internal static class MetricSources
         .SetMaxMetricStreams(MaxMetrics)
         .AddView(static instrument => instrument.Name.StartsWith(UsageMetrics.Prefix, StringComparison.Ordinal)
             || instrument.Name.StartsWith(ServiceMetrics.Prefix, StringComparison.Ordinal)
+            || instrument.Name.StartsWith(SiteCertificateMetrics.Prefix, StringComparison.Ordinal)
             || instrument.Name.StartsWith(StackMetrics.Prefix, StringComparison.Ordinal)
             ? new MetricStreamConfiguration { CardinalityLimit = RenewedMeter.MaxSeries }
             : StreamsMeters.HasManySeries(instrument) ? new MetricStreamConfiguration { CardinalityLimit = StreamsMeters.MaxSeries }

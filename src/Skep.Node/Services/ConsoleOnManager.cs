@@ -25,6 +25,8 @@ internal sealed class ConsoleOnManager : IManagerService
         var others = new OtherConsoles(store, () => node.Store.Members.View, node.Time);
         ConsoleOptions? options = ConsoleFlags.Read(
             node.Options, hosts => new ClusterTls(store, node.Identity, hosts, node.Time, node.Logs.CreateLogger<ClusterTls>()));
+        var named = new ConsoleCertificate(store);
+        options = options is null ? null : options with { ClusterHost = named.Host, TlsForName = named.For };
         _node = node;
         _console = new ConsoleService(new ConsoleManager(node.Options.Hostname, gateway, others.Urls), options, node.Time, node.Logs);
     }

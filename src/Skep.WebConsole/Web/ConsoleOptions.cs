@@ -18,6 +18,12 @@ public sealed record ConsoleOptions
     /// <summary>The TLS options for a connection to one of the machine's addresses; null without TLS.</summary>
     public Func<IPAddress, SslServerAuthenticationOptions>? Tls { get; init; }
 
+    /// <summary>Returns the host that the cluster's settings give to all consoles; empty if there is none.</summary>
+    public Func<string> ClusterHost { get; init; } = static () => "";
+
+    /// <summary>The TLS options for the name that a client requests (SNI); null for those of <see cref="Tls"/>.</summary>
+    public Func<string, SslServerAuthenticationOptions?> TlsForName { get; init; } = static _ => null;
+
     /// <summary>The provider for logins by OpenID Connect; null if there is none.</summary>
     public OpenId.OpenIdOptions? OpenId { get; init; }
 }

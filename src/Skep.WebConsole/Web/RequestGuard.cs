@@ -56,6 +56,7 @@ internal sealed class RequestGuard(ConsoleOptions? options, Func<IReadOnlyList<s
     {
         string host = http.Request.Host.Host.Trim('[', ']');
         return _hosts.Contains(host) || (IPAddress.TryParse(host, out IPAddress? address)
-            && (IPAddress.IsLoopback(address) || address.MapToIPv6().Equals(http.Connection.LocalIpAddress?.MapToIPv6())));
+            && (IPAddress.IsLoopback(address) || address.MapToIPv6().Equals(http.Connection.LocalIpAddress?.MapToIPv6())))
+            || (host.Length > 0 && host.Equals(options?.ClusterHost(), StringComparison.OrdinalIgnoreCase));
     }
 }

@@ -87,7 +87,8 @@ internal sealed class WebServer : IAsyncDisposable
             kestrel.Listen(options.Listen, listen => listen.UseHttps(new TlsHandshakeCallbackOptions
             {
                 HandshakeTimeout = OpeningTimeout,
-                OnConnection = hello => new(ForBrowsers(tls, ((IPEndPoint)hello.Connection.LocalEndPoint!).Address)),
+                OnConnection = hello => new(options.TlsForName(hello.ClientHelloInfo.ServerName)
+                    ?? ForBrowsers(tls, ((IPEndPoint)hello.Connection.LocalEndPoint!).Address)),
             }));
         }
         else if (options is not null)

@@ -94,6 +94,20 @@ public sealed class Metrics_of_usage : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Include_the_expiry_and_the_problems_of_site_certificates()
+    {
+        using RenewedMeter sites = SiteCertificateMetrics.Start(
+            static () =>
+                [new() { Host = "a.test", NotAfter = new() { Seconds = 1_900_000_000 } }, new() { Host = "b.test", Problem = "x" }],
+            _clock);
+
+        string metrics = await ScrapeAsync();
+
+        Assert.Matches(@"\nskep_site_certificate_expiry_timestamp_seconds{.*host=""a.test"".*} 1900000000\s", metrics);
+        Assert.Matches(@"\nskep_site_certificate_problem{.*host=""b.test"".*} 1\s", metrics);
+    }
+
+    [Fact]
     public async Task Include_the_state_of_each_stacks_deployment()
     {
         using RenewedMeter stacks = StackMetrics.Start(static () => [new() { Name = "shop", State = "stuck" }], _clock);

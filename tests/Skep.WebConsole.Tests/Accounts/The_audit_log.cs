@@ -116,6 +116,11 @@ public sealed class The_audit_log : TestConsole
         Assert.Equal(detail, Store.Read(view => AuditText.Describe("ann", "", "", frame, view)).Detail);
     }
 
+    [Fact]
+    public void Names_the_host_of_a_renewal() => Assert.Equal(
+        "shop.test",
+        Store.Read(static view => AuditText.Describe("ann", "", "", new RenewSiteCertificateRequest { Host = "shop.test" }, view)).Target);
+
     [Theory]
     [InlineData("variable \"=s3cr3t\" is not NAME=VALUE", "variable \"…\" is not NAME=VALUE")]
     [InlineData("variable \"=a\\\"s3cr3t\" is not NAME=VALUE", "variable \"…\" is not NAME=VALUE")]

@@ -51,7 +51,8 @@ public sealed partial class ControlService
         }
         return Task.FromResult(new GetResourceResponse
         {
-            Resource = _store.Read(view => view.Get<Resource>(request.ResourceId)) ?? throw ResourceNotFound(request.ResourceId),
+            Resource = ClientView.Of(
+                _store.Read(view => view.Get<Resource>(request.ResourceId)) ?? throw ResourceNotFound(request.ResourceId)),
         });
     }
 
@@ -64,7 +65,7 @@ public sealed partial class ControlService
             {
                 List<Resource>(r =>
                     Matching.AnyName(r.Id, r.Annotations, f.Names, f.NamePrefixes, f.IdPrefixes, f.Labels)
-                    && (f.Kind.Length == 0 || r.Kind == f.Kind)),
+                    && (f.Kind.Length == 0 || r.Kind == f.Kind)).Select(ClientView.Of),
             },
         });
     }
@@ -99,7 +100,7 @@ public sealed partial class ControlService
             },
             context);
         LogChange("resource", resource!.Annotations.Name, resource.Id, "updated");
-        return new UpdateResourceResponse { Resource = resource };
+        return new UpdateResourceResponse { Resource = ClientView.Of(resource) };
     }
 
     public override async Task<RemoveResourceResponse> RemoveResource(RemoveResourceRequest request, ServerCallContext context)

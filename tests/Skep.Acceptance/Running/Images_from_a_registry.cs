@@ -5,7 +5,7 @@ using Skep.TestEngine;
 
 namespace Skep.Acceptance.Running;
 
-/// <summary>A node whose engine has a small disk and shares a network namespace, without a route out, with a real registry.</summary>
+/// <summary>A node, its engine with a small disk, and a real registry, in a network namespace without a route out.</summary>
 public sealed class Images_from_a_registry : IAsyncLifetime
 {
     private const string App = DockerRegistry.Domain + "/app";
@@ -32,7 +32,12 @@ public sealed class Images_from_a_registry : IAsyncLifetime
         await _engine.StopAsync();
         _ = (await Shell.RunAsync("mount", ["-t", "tmpfs", "-o", $"size={DiskMiB}m", "tmpfs", DataRoot])).Ok;
         await _engine.StartAgainAsync();
-        _cluster = await SkepCluster.StartAsync(0, "5s", "--engine-addr", "unix://" + _engine.Socket, "--listen-metrics", _metrics);
+        _cluster = new SkepCluster();
+        C.AddIn(
+            [.. _net.Wrapper], "node-1", "--listen-control-api", C.Socket, "--listen-remote-api", C.Address,
+            "--engine-addr", "unix://" + _engine.Socket, "--listen-metrics", _metrics).Start();
+        await C.AnswersAsync();
+        await C.ReadyAsync(1);
         await DockerAsync("login", "--username", DockerRegistry.User, "--password", DockerRegistry.Password, DockerRegistry.Domain);
     }
 
@@ -70,6 +75,35 @@ public sealed class Images_from_a_registry : IAsyncLifetime
         Said local = await DeployAsync("create", "--name", "local", "--image", App + ":local");
         Assert.Contains($"Warning: cannot resolve {App}:local to a digest", local.Errors, StringComparison.Ordinal);
         await C.RunsAsync("local", 1);
+    }
+
+    [Fact]
+    public async Task The_login_of_the_cluster_pins_and_pulls_for_a_user_without_one()
+    {
+        string digest = await PushAsync("1", "one");
+        await PushAsync("2", "two");
+        await DockerAsync("logout", DockerRegistry.Domain);
+        string[] login = [Programs.Swarmctl, "registry", "login", DockerRegistry.Domain, "-u", DockerRegistry.User, "--password-stdin"];
+        Assert.Contains("rejects the username or password", (await InsideAsync(login, "wrong\n")).Errors, StringComparison.Ordinal);
+        Assert.DoesNotContain(DockerRegistry.Domain, await C.OkAsync("registry", "ls"), StringComparison.Ordinal);
+
+        Assert.Equal(new(0, DockerRegistry.Domain + "\n", ""), await InsideAsync(login, DockerRegistry.Password + "\r\n"));
+        Said created = await InsideAsync(
+            [Programs.Swarmctl, "service", "create", "--name", "app", "--image", App + ":1", "--no-resolve-image=false"]);
+
+        Assert.Equal("", created.Errors);
+        ContainerSpec container = (await C.RunsAsync("app", 1))[0].Spec.Container;
+        Assert.Equal(($"{App}:1@{digest}", null), (container.Image, container.PullOptions));
+        string shown = await C.OkAsync("registry", "ls", "--format", "json") + await C.OkAsync("audit");
+        Assert.Contains(DockerRegistry.User, shown, StringComparison.Ordinal);
+        Assert.DoesNotContain(DockerRegistry.Password, shown + C.Manager.Log, StringComparison.Ordinal);
+
+        await C.OkAsync("registry", "logout", DockerRegistry.Domain);
+        await C.OkAsync("service", "update", "app", "--image", App + ":2");
+        await Wait.Until(
+            "why names the refused pull",
+            async () => Regex.IsMatch((await C.CtlAsync("service", "why", "app")).Output, "no basic auth credentials"),
+            async () => (await C.CtlAsync("service", "why", "app")).Output);
     }
 
     [Fact]
@@ -118,14 +152,10 @@ public sealed class Images_from_a_registry : IAsyncLifetime
         async () => isExpected(await C.OkAsync("cluster", "status")),
         () => C.OkAsync("cluster", "status"));
 
-    private async Task MetricAsync(string pattern)
-    {
-        using var http = new HttpClient();
-        await Wait.Until(
-            $"the metrics match {pattern}",
-            async () => Regex.IsMatch(await http.GetStringAsync(new Uri($"http://{_metrics}/metrics")), pattern),
-            C.LogsAsync);
-    }
+    private Task MetricAsync(string pattern) => Wait.Until(
+        $"the metrics match {pattern}",
+        async () => Regex.IsMatch((await InsideAsync(["curl", "--silent", "--noproxy", "*", $"http://{_metrics}/metrics"])).Ok, pattern),
+        C.LogsAsync);
 
     private async Task<string> BuildsAsync() => string.Join(' ', (await _engine!.GetAsync("/images/json")).EnumerateArray()
         .Select(static image => image.GetProperty("Labels").GetProperty("build").GetString()).Order(StringComparer.Ordinal));
@@ -152,9 +182,10 @@ public sealed class Images_from_a_registry : IAsyncLifetime
     private Task<Said> DeployAsync(params string[] arguments) => InsideAsync(
         [Programs.Swarmctl, "service", .. arguments, "--with-registry-auth", "--no-resolve-image=false", "--stop-grace-period", "0s"]);
 
-    private Task<Said> InsideAsync(string[] command) => Shell.RunAsync(
+    private Task<Said> InsideAsync(string[] command, string? input = null) => Shell.RunAsync(
         _net!.Wrapper[0],
         [.. _net.Wrapper.Skip(1), .. command],
+        input,
         environment: new Dictionary<string, string>
         {
             ["SWARM_SOCKET"] = C.Socket,

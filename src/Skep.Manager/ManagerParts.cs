@@ -11,6 +11,7 @@ using Skep.Manager.Dispatch;
 using Skep.Manager.Endpoints;
 using Skep.Manager.Health;
 using Skep.Manager.History;
+using Skep.Manager.Images;
 using Skep.Manager.Listing;
 using Skep.Manager.Logs;
 using Skep.Manager.Loops;
@@ -50,6 +51,7 @@ public sealed class ManagerParts : IAsyncDisposable
     /// <param name="services">The Raft groups of services, whose members must be the same as the managers.</param>
     /// <param name="fleet">Where the scheduler shares what it knows about the nodes.</param>
     /// <param name="serviceLoops">Loops of the services that run while this manager leads.</param>
+    /// <param name="imageDirectory">Where the blobs of the cluster's images are kept.</param>
     public ManagerParts(
         DurableStore durable,
         ServiceGroups services,
@@ -58,6 +60,7 @@ public sealed class ManagerParts : IAsyncDisposable
         ManagerTransport transport,
         SharedFleet fleet,
         IEnumerable<ManagerLoop> serviceLoops,
+        string imageDirectory,
         TimeProvider time,
         ILoggerFactory logs)
     {
@@ -79,6 +82,14 @@ public sealed class ManagerParts : IAsyncDisposable
         NodeCertificates = new NodeCertificateService(store, signer, roster, time, logs.CreateLogger<NodeCertificateService>());
         ExpiredCertificates = new ExpiredCertificateService(store, time, logs.CreateLogger<ExpiredCertificateService>());
         Control = new ControlService(store, roster, awaited, time, logs.CreateLogger<ControlService>());
+        ILogger imageLog = logs.CreateLogger<ImageParts>();
+        Images = new ImageParts(
+            store,
+            new(new(imageDirectory, time), BlobStore.MeasureDisk, time, imageLog),
+            new RemoteImagePeers(store, members, identity, time),
+            new(StoredDeployments.PendingSpecs),
+            time,
+            imageLog);
         var waiting = new WaitingTasks();
         Shares = new SharesService(store, () => fleet.Read(static f => f.Roles.Copy()));
         EndpointTable = new EndpointHub(store, time, logs.CreateLogger<EndpointHub>());
@@ -103,6 +114,7 @@ public sealed class ManagerParts : IAsyncDisposable
             Outputs = new(hub, time),
             Health = NodeHealth,
             Routes = HttpRoutes,
+            Images = Images,
             Paths = new(new NodeRequests(connections, time).SendAsync),
             TroubledStacks = () => StoredDeployments.Troubled(store),
         };
@@ -130,6 +142,7 @@ public sealed class ManagerParts : IAsyncDisposable
         _always =
         [
             history,
+            .. Images.Loops,
             new RemovedNodeStreams(store, transport.Streams, time, logs.CreateLogger<RemovedNodeStreams>()),
             new ServiceGroupMembers(store, members, services, time, logs.CreateLogger<ServiceGroupMembers>()),
             new ManagerLock(store, members.TryCatchUpAsync, keys, time, logs.CreateLogger<ManagerLock>()),
@@ -137,7 +150,11 @@ public sealed class ManagerParts : IAsyncDisposable
         _leading =
         [
             signer,
-            new PromotionLoop(store, members, services, roster, time, logs.CreateLogger<PromotionLoop>()),
+            new PromotionLoop(store, members, services, roster, time, logs.CreateLogger<PromotionLoop>())
+            {
+                WhyNeeded = async (nodeId, ct) => (await Images.CensusAsync(ct)).WhyNeeded(nodeId),
+            },
+            .. Images.LeaderLoops,
             new NetworkKeyRotation(store, time, logs.CreateLogger<NetworkKeyRotation>()),
             new Allocator(store, time, logs.CreateLogger<Allocator>()),
             new Scheduler(store, fleet, time, logs.CreateLogger<Scheduler>()),
@@ -188,6 +205,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Lists, releases and removes local volumes.</summary>
     public VolumesService Volumes { get; }
+
+    /// <summary>Stores, replicates and serves the cluster's images.</summary>
+    public ImageParts Images { get; }
 
     /// <summary>Starts drains and rebalances.</summary>
     public MovesService Moves { get; }
@@ -280,5 +300,6 @@ public sealed class ManagerParts : IAsyncDisposable
         Health.Set(HealthService.ControlApi, serving: false);
         await StopLeadingAsync();
         await Task.WhenAll(_always.Select(static l => l.StopAsync()));
+        await Images.DisposeAsync();
     }
 }

@@ -53,6 +53,8 @@ internal static class AuditText
             RemoveNetworkRequest r => Stored<Network>(r.NetworkId),
             DeployStackRequest r => ("", UserText.Short(r.Stack?.Name ?? "")),
             RemoveStackRequest r => ("", UserText.Short(r.Name)),
+            PushImageRequest r => ("", UserText.Short(r.Name)),
+            RemoveImageRequest r => ("", UserText.Short(r.Name)),
             UpdateNodeRequest r => Stored<Node>(r.NodeId),
             RemoveNodeRequest r => Stored<Node>(r.NodeId),
             DrainNodeRequest r => Stored<Node>(r.NodeId),
@@ -93,6 +95,7 @@ internal static class AuditText
         DeployStackRequest { Stack: { } stack } r => $"{UserText.Count(stack.Services.Count, "service")}, "
             + $"{UserText.Count(stack.Networks.Count, "network")}, {UserText.Count(stack.Secrets.Count, "secret")}, "
             + $"{UserText.Count(stack.Configs.Count, "config")}{(r.Prune ? "; prunes" : "")}",
+        PushImageRequest r => r.Digest[..Math.Min(r.Digest.Length, "sha256:".Length + 64)],
         RebalanceServiceRequest { DryRun: true } => "dry run",
         UpdateNodeRequest r => Changes(view.Get<Node>(r.NodeId)?.Spec, r.Spec),
         UpdateClusterRequest { Rotation: { } keys } when keys.CalculateSize() > 0 => $"rotates {Changes(new KeyRotation(), keys)}",

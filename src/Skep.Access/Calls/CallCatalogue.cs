@@ -120,11 +120,14 @@ public static class CallCatalogue
     [
         .. Own(
             nameof(ClusterImages), static () => ClusterImages.Descriptor,
-            ("StartPush Resolve", AtLeader(Everywhere(Administer))),
-            ("Upload", Piped(AtLeader(Everywhere(Administer)))),
-            ("FinishPush Remove", Write(Everywhere(Administer))),
+            ("StartPush", AtLeader(Checked<PushImageRequest>(ImageChecks.Needs, ImageChecks.Push))),
+            ("Upload", Piped(AtLeader(Checked<BlobUpload>(ImageChecks.Needs, ImageChecks.Upload)))),
+            ("FinishPush", Write(Checked<PushImageRequest>(ImageChecks.Needs, ImageChecks.Push))),
+            ("Remove", Write(Checked<RemoveImageRequest>(ImageChecks.Needs, ImageChecks.Remove))),
+            ("Resolve", AtLeader(Checked<ResolveImageRequest>(Operate.Name, ImageChecks.Resolve))),
             ("List", AtLeader(Narrowed<ListImagesRequest>(static r => r.AnyLabel)))),
         .. Own(nameof(ImageBlobs), static () => ImageBlobs.Descriptor, ("Fetch", Local with { Nodes = NodeAccess.Nodes })),
+        .. Own(nameof(ImageReplicas), static () => ImageReplicas.Descriptor, ("Inventory Replicate", Local), ("FindLastCopies", OfNodes)),
         .. Own(
             nameof(RegistryLogins), static () => RegistryLogins.Descriptor,
             ("Put Remove", Write(Everywhere(Administer))), ("List", Read(Everywhere(Administer)))),

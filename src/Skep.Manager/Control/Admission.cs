@@ -4,6 +4,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Allocation;
 using Skep.Manager.Control.Services;
+using Skep.Manager.Images;
 using Skep.Manager.Sites.Claims;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -51,7 +52,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         return SkepLabels.SpecVersionOf(ServiceDefaults.WithLabels(spec, stored?.Spec), stored, index, level);
     }
 
-    /// <summary>Creates a service; null if there are errors.</summary>
+    /// <summary>Creates a service, and pins the image in the given spec; null if there are errors.</summary>
     public Service? CreateService(ServiceSpec spec)
     {
         CheckName<Service>(spec.Annotations, $"{Conflict}service");
@@ -59,6 +60,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         AttachmentRules.Check(spec, null, tx.Get<Network>, errors);
         CheckPorts(spec, null);
         CheckHostOptions(spec, null);
+        ImagePins.Pin(tx, spec, null, errors);
         var service = new Service
         {
             Id = Ids.New(),
@@ -74,7 +76,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         return service;
     }
 
-    /// <summary>Updates or rolls back a service; null if there are errors.</summary>
+    /// <summary>Updates or rolls back a service, and pins the image in the request; null if there are errors.</summary>
     public Service? UpdateService(UpdateServiceRequest request)
     {
         if (tx.Get<Service>(request.ServiceId) is not { } stored)
@@ -102,6 +104,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         }
         if (request.Rollback != UpdateServiceRequest.Types.Rollback.Previous)
         {
+            ImagePins.Pin(tx, wanted, had, errors);
             CheckHostOptions(wanted, stored);
         }
         if (errors.All.Count > 0)

@@ -44,6 +44,9 @@ public sealed partial class PromotionLoop(
     private string _lastRefusal = "";
     private int _idlePolls;
 
+    /// <summary>Returns why the manager on a node must not leave yet, or null.</summary>
+    internal Func<string, CancellationToken, Task<string?>>? WhyNeeded { get; init; }
+
     protected override async Task RunAsync(CancellationToken ct)
     {
         using StoreSubscription subscription = store.Subscribe();
@@ -95,9 +98,20 @@ public sealed partial class PromotionLoop(
         else
         {
             _idlePolls = 0;
+            if (await WhyNotYetAsync(step, nodes, ct) is { } why)
+            {
+                Refused(why);
+                return;
+            }
             await DoAsync(step, groups, ct);
         }
     }
+
+    private async Task<string?> WhyNotYetAsync(RoleStep step, List<Node> nodes, CancellationToken ct) =>
+        WhyNeeded is not null && step is RoleStep.ChangeMembers change
+        && nodes.Find(n => members.View.OfNode(n.Id) is { } member && !change.Members.Any(m => m.Id == member.Id)) is { } leaver
+            ? await WhyNeeded(leaver.Id, ct)
+            : null;
 
     private ServiceGroupView ViewOf(ServiceGroup service)
     {

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Manager.Images;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Why;
@@ -52,7 +53,9 @@ internal sealed class StackPlanner
         string name = request.Stack.Name;
         (IStoreLists all, StoredDeployment? previous) = store.Read(view => (store.CaptureLists(), StoredDeployments.Find(view, name)));
         _objects = new(name, StoredDeployments.Objects(all));
-        _stack = new(request, _objects);
+
+        // Admission repeats the pin, and reports its errors.
+        _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())));
         _run = new(store, fleet, cluster.Now, _scope, ct) { SpecAfter = SpecAfter };
         var deployment = new StoredDeployment
         {

@@ -31,6 +31,8 @@ internal static class StoredDeployments
 
     public static string SpecKeyOf(StoredDeployment deployment, int step) => FormattableString.Invariant($"{deployment.Id}.{step}");
 
+    public static IEnumerable<ServiceSpec> PendingSpecs(IStoreLists view) => Specs.All(view).Select(static spec => spec.Value);
+
     public static StoredDeployment? Find(IStoreView view, string stack) => Kind.Find(view, KeyOf(stack));
 
     public static void Put(WriteTransaction tx, StoredDeployment deployment) => Kind.Put(tx, KeyOf(deployment.Stack), deployment);

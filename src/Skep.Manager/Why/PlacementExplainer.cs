@@ -89,6 +89,7 @@ internal static class PlacementExplainer
         FeasibilityFilters.NetworkKind => "network-kind",
         FeasibilityFilters.DataPath => "data-path",
         FeasibilityFilters.HostOptions => "host-options",
+        FeasibilityFilters.ClusterImage => "cluster-image",
         _ => filter.ToString().ToLowerInvariant(),
     };
 

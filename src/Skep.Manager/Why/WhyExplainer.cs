@@ -3,6 +3,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Certificates;
 using Skep.Manager.Health;
+using Skep.Manager.Images;
 using Skep.Manager.Logs;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
@@ -34,6 +35,9 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
     /// <summary>Finds the problems of HTTP routes; null to leave them out.</summary>
     internal HttpRoutesService? Routes { get; init; }
 
+    /// <summary>Knows which managers have the cluster's images; null if there are no other managers to query.</summary>
+    internal ImageParts? Images { get; init; }
+
     /// <summary>The stacks whose deployment has failed or is stuck.</summary>
     internal Func<IEnumerable<StackBrief>> TroubledStacks { get; init; } = static () => [];
 
@@ -46,6 +50,11 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         }
         SwarmTask task = One<SwarmTask>(request.TaskId, "task");
         TaskExplanation explanation = new TaskExplainer(Digest.Snapshot()).Explain(task);
+        if (explanation is { AsDesired: false, State: < TaskState.Starting or TaskState.Rejected }
+            && Images is not null && await Images.ExplainAsync(task.Spec, context.CancellationToken) is { } image)
+        {
+            explanation.Reasons.Insert(0, image);
+        }
         if (request.WithOutput && Outputs is not null)
         {
             await Outputs.AddToAsync(explanation.Reasons);
@@ -66,6 +75,11 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         explanation.Reasons.Add(ServiceNetworking.Problems(service, cluster, Health?.NetworkFindings() ?? []));
         explanation.Reasons.Add(Routes?.ProblemsOf(service) ?? []);
         explanation.Notes.Add(ServiceNetworking.Notes(service, cluster));
+        if (Images is not null && await Images.ExplainAsync(service.Spec?.Task, context.CancellationToken) is { } image)
+        {
+            // Tasks that have started do not need the image.
+            (explanation.Reasons.Count > 0 ? explanation.Reasons : explanation.Notes).Insert(0, image);
+        }
         if (request.WithOutput && Outputs is not null)
         {
             await Outputs.AddToAsync(explanation.Reasons);
@@ -74,7 +88,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
     }
 
     /// <summary>Returns what is running, and which services have not converged.</summary>
-    public override Task<ClusterStatusResponse> ClusterStatus(ClusterStatusRequest request, ServerCallContext context)
+    public override async Task<ClusterStatusResponse> ClusterStatus(ClusterStatusRequest request, ServerCallContext context)
     {
         string clusterId = store.Read(ClusterObject.Find)?.Id ?? "";
         ClusterStatusResponse status = ClusterSummary.Of(Digest, Health?.NetworkFindings() ?? [], clusterId, request.OnlyCounts);
@@ -83,13 +97,15 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         {
             Routes?.AddProblemsTo(status);
         }
-        return Task.FromResult(status);
+        status.ImageProblems.Add(request.OnlyCounts || Images is null ? [] : await Images.ProblemsAsync(context.CancellationToken));
+        return status;
     }
 
     /// <summary>Returns how many tasks of a service would fit the current free capacity, and what the others lack.</summary>
     public override Task<WillFitResponse> WillFit(WillFitRequest request, ServerCallContext context)
     {
         ServiceRules.Check(request.Spec).ThrowFirst();
+        store.Read(view => ImagePins.Pin(view, request.Spec, view.Get<Service>(request.ServiceId)?.Spec, new()));
         return Task.FromResult(FitTrial.Of(store, request, time.GetUtcNow()).Run(fleet));
     }
 

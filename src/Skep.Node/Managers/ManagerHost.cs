@@ -59,7 +59,8 @@ internal sealed partial class ManagerHost : IAsyncDisposable
                 ?? (context.Caller().ForwardedBy is null ? LocalAddress.Of(context, AddressFromHere) : own.Current),
             static context => new DuplexPipe(context.GetHttpContext().Request.BodyReader, context.GetHttpContext().Response.BodyWriter));
         _parts = new ManagerParts(
-            Store, log.Groups, node.Identity, node.Keys, transport, services.Fleet, services.LeaderLoops, node.Time, node.Logs);
+            Store, log.Groups, node.Identity, node.Keys, transport, services.Fleet, services.LeaderLoops,
+            FormerManagerBlobs.DirectoryIn(node.State), node.Time, node.Logs);
         _parts.Managers.ServicesBackup = services.BackUpAsync;
         _watch = new LeaderWatch(() => Store.Members.View, Store.Members.IsConnected, NameOf, node.Time);
         _leadership = new Leadership(Store.Members, _parts, _watch, CompleteBootstrapAsync, node.Time, node.Logger<Leadership>());
@@ -168,6 +169,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     {
         Meter meter = NodeMetrics.OfManager(Store);
         DispatcherMetrics.AddTo(meter, _parts.Nodes);
+        ImageMetrics.AddTo(meter, _parts.Images, () => Store.Members.View.IsLeading);
         EndpointMetrics.AddTo(meter, _parts.EndpointTable);
         RouterHubMetrics.AddTo(meter, _parts.RouterHub);
         meter.CreateObservableGauge(
@@ -246,6 +248,9 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.HttpRoutes);
         services.AddSingleton(parts.Shares);
         services.AddSingleton(parts.Volumes);
+        services.AddSingleton(parts.Images.ImagesService);
+        services.AddSingleton(parts.Images.BlobsService);
+        services.AddSingleton(parts.Images.ReplicasService);
         services.AddSingleton(parts.Lists);
         services.AddSingleton(parts.Moves);
         services.AddSingleton(parts.Dispatcher);
@@ -279,6 +284,9 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<Skep.Manager.Sites.Explanations.HttpRoutesService>();
         routes.MapGrpcService<Skep.Manager.Shares.SharesService>();
         routes.MapGrpcService<Skep.Manager.Volumes.VolumesService>();
+        routes.MapGrpcService<Skep.Manager.Images.ClusterImagesService>();
+        routes.MapGrpcService<Skep.Manager.Images.ImageBlobsService>();
+        routes.MapGrpcService<Skep.Manager.Images.ImageReplicasService>();
         routes.MapGrpcService<Skep.Manager.Listing.ListsService>();
         routes.MapGrpcService<Skep.Manager.Moves.MovesService>();
         routes.MapGrpcService<Skep.Manager.Dispatch.DispatcherService>();

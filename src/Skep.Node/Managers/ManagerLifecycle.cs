@@ -7,7 +7,7 @@ using Skep.Node.StateFiles;
 namespace Skep.Node.Managers;
 
 /// <summary>
-/// Runs the manager while this node's certificate has that role: starts it on promotion, and on demotion stops it and deletes its Raft log.
+/// Runs the manager while this node's certificate has that role: starts it on promotion, and on demotion stops it and deletes its data.
 /// </summary>
 internal sealed partial class ManagerLifecycle(NodeContext node, Func<Task<ManagerHost>> start) : IAsyncDisposable
 {
@@ -60,7 +60,7 @@ internal sealed partial class ManagerLifecycle(NodeContext node, Func<Task<Manag
         {
             while (true)
             {
-                identity = await node.Identity.NextAsync(identity, ct);
+                identity = await NextIdentityAsync(identity, ct);
                 if (identity.Role == NodeRole.Manager && _manager is null)
                 {
                     LogPromoted(_logger);
@@ -77,6 +77,28 @@ internal sealed partial class ManagerLifecycle(NodeContext node, Func<Task<Manag
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
             _failure.TrySetException(e);
+        }
+    }
+
+    // Meanwhile a worker deletes the blobs that it had as a manager. That ends before a promotion starts the manager.
+    private async Task<NodeIdentity> NextIdentityAsync(NodeIdentity identity, CancellationToken ct)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task deleting = _manager is null && identity.Role == NodeRole.Worker
+            ? Task.Run(() => FormerManagerBlobs.Of(node).DeleteAsync(ending.Token), CancellationToken.None)
+            : Task.CompletedTask;
+        try
+        {
+            return await node.Identity.NextAsync(identity, ct);
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await deleting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (deleting.Exception?.InnerException is { } failure)
+            {
+                LogNotForgotten(_logger, failure.Message);
+            }
         }
     }
 

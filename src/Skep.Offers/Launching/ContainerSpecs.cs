@@ -23,6 +23,11 @@ internal static class ContainerSpecs
         {
             throw new LaunchRefusedException($"'{UserText.Short(docker.Image)}' is not a valid Docker image name");
         }
+        // A framework has no labels that would entitle it to one, and a node's engine may already have the image.
+        if (ClusterImage.Is(docker.Image))
+        {
+            throw new LaunchRefusedException($"frameworks cannot use the cluster's images ({ClusterImage.Domain}): use a registry");
+        }
         if (docker.Privileged)
         {
             throw new LaunchRefusedException("Skep does not run privileged containers: add capabilities with the parameter cap-add");

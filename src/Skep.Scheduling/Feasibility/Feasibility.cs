@@ -74,6 +74,10 @@ public static class Feasibility
         {
             return FeasibilityFilters.HostOptions;
         }
+        if ((look & FeasibilityFilters.ClusterImage) != 0 && task.HasClusterImage && LabelLevel.Of(node.Node) <= LabelLevel.Initial)
+        {
+            return FeasibilityFilters.ClusterImage;
+        }
         return FeasibilityFilters.None;
     }
 

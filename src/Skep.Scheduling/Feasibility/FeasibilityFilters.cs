@@ -55,17 +55,21 @@ public enum FeasibilityFilters
     /// <summary>The node allows the task's host options, and would not ignore one.</summary>
     HostOptions = 1 << 15,
 
+    /// <summary>The node's agent can load the cluster's own images.</summary>
+    ClusterImage = 1 << 16,
+
     /// <summary>The filters for multi-host networks.</summary>
     Networks = Network | NetworkKind | DataPath,
 
     /// <summary>Every filter: may the task be placed here?</summary>
-    All = (1 << 16) - 1,
+    All = (1 << 17) - 1,
 
     /// <summary>The filters that a running task must keep passing; a paused node keeps its tasks.</summary>
     Staying = Resources | Constraints,
 
     /// <summary>The filters that depend only on the node, not on its tasks.</summary>
-    NodeOnly = Ready | Plugins | Constraints | Platform | Engine | Runtime | Ingress | Networks | Volume | Labels | HostOptions,
+    NodeOnly = Ready | Plugins | Constraints | Platform | Engine | Runtime | Ingress | Networks | Volume | Labels | HostOptions
+        | ClusterImage,
 
     /// <summary>The filters whose result changes with each task on the node.</summary>
     Usage = Resources | HostPorts | MaxReplicas,

@@ -43,6 +43,7 @@ public static class FeasibilityReport
         FeasibilityFilters.Volume => "See swarmctl volume ls for the nodes that hold its volumes.",
         FeasibilityFilters.Labels => $"Upgrade a Skep node, add one, or remove the label {task.Label?.Name}.",
         FeasibilityFilters.HostOptions => task.HostOptions!.Remedy(node),
+        FeasibilityFilters.ClusterImage => "Upgrade a Skep node, add one, or use an image from a registry.",
         _ => "",
     };
 
@@ -122,6 +123,10 @@ public static class FeasibilityReport
             case FeasibilityFilters.Labels:
                 string agent = SkepMark.IsOn(node) ? "an earlier release of Skep" : "Docker's agent";
                 to.Add(new(filter, $"label {task.Label!.Name}", "an agent that supports the label", $"{agent}, which would ignore it"));
+                break;
+            case FeasibilityFilters.ClusterImage:
+                to.Add(new(
+                    filter, "image", "an agent that loads the cluster's images", SkepMark.IsOn(node) ? "an earlier release of Skep" : "Docker's agent"));
                 break;
             case FeasibilityFilters.HostOptions:
                 to.Add(task.HostOptions!.Describe(node));

@@ -25,6 +25,7 @@ public sealed class NoSuitableNode
         FeasibilityFilters.DataPath,
         FeasibilityFilters.Labels,
         FeasibilityFilters.HostOptions,
+        FeasibilityFilters.ClusterImage,
     ];
 
     private readonly int[] _nodesByFilter = new int[Order.Count];
@@ -87,6 +88,7 @@ public sealed class NoSuitableNode
             FeasibilityFilters.Volume => $"volume not usable on {nodes}",
             FeasibilityFilters.Labels => $"skep.* label not supported by the agent on {nodes}",
             FeasibilityFilters.HostOptions => $"host options not allowed on {nodes}",
+            FeasibilityFilters.ClusterImage => $"the cluster's images not supported by the agent on {nodes}",
             _ => "",
         };
     }

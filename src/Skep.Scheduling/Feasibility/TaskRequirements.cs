@@ -55,6 +55,8 @@ public sealed class TaskRequirements
         _keyWithoutKinds += UsesBuiltInServices ? "\nB" : "";
         HostOptions = RequiredHostOptions.Of(task);
         _keyWithoutKinds += HostOptions is null ? "" : $"\nH{HostOptions.Key}";
+        HasClusterImage = ClusterImage.Is(spec.Container?.Image);
+        _keyWithoutKinds += HasClusterImage ? "\nM" : "";
     }
 
     /// <summary>The service, whose tasks are spread; empty for a task without one.</summary>
@@ -65,6 +67,9 @@ public sealed class TaskRequirements
 
     /// <summary>What its host options require, or null.</summary>
     public RequiredHostOptions? HostOptions { get; }
+
+    /// <summary>Whether its image is one of the cluster's, which Docker Engines and releases up to 0.2.0 cannot load.</summary>
+    public bool HasClusterImage { get; }
 
     /// <summary>Reserved CPU; 1e9 is one core.</summary>
     public long NanoCpus { get; }

@@ -7,7 +7,8 @@ namespace Skep.Specs.Stacks;
 internal static class KeptSettings
 {
     /// <summary>The spec to store. It equals the stored spec, in whole or in its task and endpoint, if it means the same.</summary>
-    public static ServiceSpec Merge(ServiceSpec declared, ServiceSpec stored, bool keepsReplicas)
+    public static ServiceSpec Merge(
+        ServiceSpec declared, ServiceSpec stored, bool keepsReplicas, Action<ServiceSpec, ServiceSpec?>? pinImage = null)
     {
         ServiceSpec spec = ServiceDefaults.WithLabels(declared, stored);
         if (keepsReplicas && stored.Replicated is { } had)
@@ -19,6 +20,7 @@ internal static class KeptSettings
         {
             KeepImage(container, old);
         }
+        pinImage?.Invoke(spec, stored);
 
         (ServiceSpec wanted, ServiceSpec present) = (Normalize(spec), Normalize(stored));
         bool isSame = wanted.Equals(present);
@@ -31,7 +33,8 @@ internal static class KeptSettings
 
     private static void KeepImage(ContainerSpec container, ContainerSpec old)
     {
-        if (!ImageReference.TryParse(container.Image, out ImageReference? to)
+        // The tag of a cluster's image is always pinned again.
+        if (ClusterImage.Is(container.Image) || !ImageReference.TryParse(container.Image, out ImageReference? to)
             || !ImageReference.TryParse(old.Image, out ImageReference? from) || to.Repository != from.Repository)
         {
             return;

@@ -39,6 +39,7 @@ public sealed class ResolvedStack
     private const int MaxFileName = 64;
 
     private readonly StackObjects _cluster;
+    private readonly Action<ServiceSpec, ServiceSpec?>? _pinImage;
     private readonly ILookup<(Type, string), IStoreObject> _versions;
     private readonly HashSet<(Type, string)> _takenNames;
     private readonly Dictionary<(Type, string), IStoreObject> _declared = [];
@@ -48,10 +49,13 @@ public sealed class ResolvedStack
     private HashSet<(string? Stack, string Id)>? _fileUses;
 
     /// <param name="request">A request that has passed <see cref="StackLimits.Check"/>. It is not changed.</param>
-    public ResolvedStack(DeployStackRequest request, StackObjects cluster)
+    /// <param name="pinImage">
+    /// Pins a spec to one of the cluster's images, given the stored spec. Without it, a reference that is not pinned counts as a change.
+    /// </param>
+    public ResolvedStack(DeployStackRequest request, StackObjects cluster, Action<ServiceSpec, ServiceSpec?>? pinImage = null)
     {
         StackSpec stack = request.Stack;
-        _cluster = cluster;
+        (_cluster, _pinImage) = (cluster, pinImage);
         _versions = cluster.Members.OrderBy(NumberOf).ToLookup(static stored => KeyOf(stored.GetType(), DeclaredNameOf(stored)));
         IStoreObject[] declared =
         [
@@ -228,9 +232,12 @@ public sealed class ResolvedStack
             };
         }
         var holder = (Service?)_cluster.Named(typeof(Service), spec.Annotations?.Name ?? "");
-        return holder is not null && _cluster.Owns(holder)
-            ? new(declared, KeptSettings.Merge(spec, holder.Spec, declared.KeepsReplicas), holder, null, missing)
-            : new(declared, spec, null, holder, missing);
+        if (holder is not null && _cluster.Owns(holder))
+        {
+            return new(declared, KeptSettings.Merge(spec, holder.Spec, declared.KeepsReplicas, _pinImage), holder, null, missing);
+        }
+        _pinImage?.Invoke(spec, null);
+        return new(declared, spec, null, holder, missing);
     }
 
     private void ResolveFiles(string path, IList<SecretReference> secrets, IList<ConfigReference> configs, List<SpecProblem> missing)

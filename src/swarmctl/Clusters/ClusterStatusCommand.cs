@@ -41,6 +41,7 @@ internal static class ClusterStatusCommand
         {
             WorkloadSection.Write(s.Output, workload);
             StacksSection.Write(s.Output, workload);
+            ImagesSection.Write(s.Output, workload);
             CertificatesSection.Write(s.Output, workload);
             NetworksSection.Write(s.Output, workload);
             RoutesSection.Write(s.Output, workload);

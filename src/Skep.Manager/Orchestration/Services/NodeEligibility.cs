@@ -9,7 +9,8 @@ namespace Skep.Manager.Orchestration;
 /// </summary>
 internal sealed class NodeEligibility
 {
-    private const FeasibilityFilters Filters = FeasibilityFilters.Constraints | FeasibilityFilters.Platform | FeasibilityFilters.Labels;
+    private const FeasibilityFilters Filters =
+        FeasibilityFilters.Constraints | FeasibilityFilters.Platform | FeasibilityFilters.Labels | FeasibilityFilters.ClusterImage;
     private const FeasibilityFilters NetworkFilters = FeasibilityFilters.Networks | FeasibilityFilters.Ingress;
 
     private readonly HashSet<string> _keeping = new(StringComparer.Ordinal);

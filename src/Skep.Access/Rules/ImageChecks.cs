@@ -1,0 +1,29 @@
+using Google.Protobuf.Collections;
+using Skep.V1;
+
+namespace Skep.Access.Rules;
+
+/// <summary>
+/// The rules for the cluster's images. They pass the labels of the caller's operator roles to the leader, which compares them with the
+/// name's labels in the transaction that changes it.
+/// </summary>
+internal static class ImageChecks
+{
+    public const string Needs = "the operator role for one of the image's labels";
+
+    public static void Push(Caller caller, PushImageRequest request) => Narrow(caller, request.AnyLabel);
+
+    public static void Upload(Caller caller, BlobUpload first) => Push(caller, first.Image ??= new());
+
+    public static void Remove(Caller caller, RemoveImageRequest request) => Narrow(caller, request.AnyLabel);
+
+    public static void Resolve(Caller caller, ResolveImageRequest request) =>
+        caller.Require(Permission.Operate, new() { Labels = { request.Labels } }, "resolving an image for a service");
+
+    private static void Narrow(Caller caller, RepeatedField<string> anyLabel)
+    {
+        string[] labels = caller.RequireSomewhere(Permission.Operate);
+        anyLabel.Clear();
+        anyLabel.Add(labels);
+    }
+}

@@ -14,6 +14,8 @@ internal sealed class Call : ServerCallContext, IDisposable
     public static Call From(string nodeId, string? remote = "10.0.0.7:40000") =>
         new(CallerIdentity.Local(nodeId, NodeRole.Worker, "cluster") with { RemoteAddress = remote });
 
+    public static Call FromManager(string nodeId) => new(CallerIdentity.Local(nodeId, NodeRole.Manager, "cluster"));
+
     public void Hang() => _cancelled.Cancel();
 
     public void Dispose() => _cancelled.Dispose();

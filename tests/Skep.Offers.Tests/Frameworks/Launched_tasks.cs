@@ -103,6 +103,7 @@ public sealed class Launched_tasks
     [InlineData(""" "health_check":{"command":{"value":"true"}} """, "a task without an image")]
     [InlineData(AsUser + Image + """}},"health_check":{"http":{"port":80}}""", "only health checks of the type COMMAND")]
     [InlineData(AsUser + Image + ""","privileged":true}}""", "privileged")]
+    [InlineData(AsUser + """ "container":{"type":"DOCKER","docker":{"image":"skep.internal/web:1"}}""", "the cluster's images")]
     [InlineData(AsUser + Image + ""","parameters":[{"key":"pid","value":"host"}]}}""", "the parameter 'pid'")]
     [InlineData(AsUser + Image + ""","network":"BRIDGE","port_mappings":[{"host_port":22,"container_port":22}]}}""", "not among")]
     [InlineData(Image + "}}", "may run as root")]

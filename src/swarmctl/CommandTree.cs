@@ -8,6 +8,7 @@ using Swarmctl.Connection;
 using Swarmctl.Coordination;
 using Swarmctl.DataPlane;
 using Swarmctl.Gui;
+using Swarmctl.Images;
 using Swarmctl.Networks;
 using Swarmctl.Nodes;
 using Swarmctl.Nodes.Adding;
@@ -46,6 +47,7 @@ internal static class CommandTree
         ("exec", ExecCommand.Make),
         ("framework", FrameworkCommands.All),
         ("gui", GuiCommands.All),
+        ("image", ImageCommands.All),
         ("network", NetworkCommands.All),
         ("node", NodeCommands.All),
         ("pipeline", PipelineCommands.All),

@@ -30,6 +30,8 @@ internal static class HelpExamples
         ["exec"] = ["swarmctl exec web.1 sh", "swarmctl exec --user root web.1 ls /etc"],
         ["framework"] = ["swarmctl framework ls", "swarmctl framework inspect spark"],
         ["gui"] = ["swarmctl gui run --runtime process xcalc", "swarmctl gui attach editor"],
+        ["image"] = ["swarmctl image push shop-web:1.4", "swarmctl image ls", "swarmctl image rm shop-web:1.3"],
+        ["image push"] = ["swarmctl --socket ssh://admin@manager image push api:2 --label team=shop"],
         ["network"] = ["swarmctl network create --name backend", "swarmctl network ls"],
         ["network why"] = ["swarmctl network why web db:5432", "swarmctl network why web.2 tasks.cache"],
         ["node"] = ["swarmctl node ls", "swarmctl node promote node-2"],

@@ -8,23 +8,39 @@ namespace Skep.Compose.Translation;
 /// <summary>The image of a service: its name, its platform and when it is pulled.</summary>
 internal static class ImageKeys
 {
-    public static void Apply(ServiceDraft service)
+    /// <param name="builds">Whether the caller builds the images of services with the key <c>build</c>.</param>
+    public static void Apply(ServiceDraft service, bool builds)
     {
-        Setting image = service.For("task.container.image", service["image"]), build = service["build"].Whole();
-        string name = service.Spec.Annotations.Labels[StackLabels.Image] = image.Text ?? "";
+        Setting image = service.For("task.container.image", service["image"]), build = service["build"];
+        string name = image.Text ?? "";
+        if (!image.IsSet && build.Exists)
+        {
+            name = $"{service.Stack.Project.Name}-{service.Keys.Key}".ToLowerInvariant();
+        }
+        service.Spec.Annotations.Labels[StackLabels.Image] = name;
         service.Container.Image = ImageReference.TryParse(name, out ImageReference? parsed) && parsed is { Tag: null, Digest: null }
             ? $"{parsed.Familiar}:latest"
             : name;
-        if (!image.IsSet && build.Exists)
+        if (!builds && build.Whole().Exists && !image.IsSet)
         {
-            build.Error("the cluster does not build images; build and push the image, and name it with the key image");
-        }
-        else if (build.Exists)
-        {
-            build.Warning($"ignored: the cluster does not build images, and uses {UserText.Short(name)}; build and push it first");
+            // An earlier deployment may have pushed it. A registry's image of this name would be someone else's.
+            service.Container.Image = $"{ClusterImage.Domain}/{service.Container.Image}";
         }
 
         Setting policy = service["pull_policy"];
+        if (!(builds && build.Exists && policy.Text is ("never" or "build")))
+        {
+            Report(policy);
+        }
+
+        if (service.For("task.placement.platforms", service["platform"]).Parse(ParsePlatform) is { } platform)
+        {
+            service.Spec.Task.Placement.Platforms.Add(platform);
+        }
+    }
+
+    private static void Report(Setting policy)
+    {
         if (policy.Text == "never")
         {
             policy.Error("never is not supported: a node may pull an image of this name from its registry; remove the key to allow that");
@@ -32,11 +48,6 @@ internal static class ImageKeys
         else if (policy is { IsSet: true, Text: not "always" })
         {
             policy.Warning("ignored: swarmctl stack deploy resolves the tag to a digest, and nodes pull the image if they lack it");
-        }
-
-        if (service.For("task.placement.platforms", service["platform"]).Parse(ParsePlatform) is { } platform)
-        {
-            service.Spec.Task.Placement.Platforms.Add(platform);
         }
     }
 

@@ -32,6 +32,18 @@ public static class PastedFile
         StackSpec? stack = project is null ? null : StackTranslator.Translate(project, new NoFiles(), problems);
         foreach (Setting service in project is null ? [] : new Setting(project.Root, problems)["services"].Entries)
         {
+            if (service["build"] is { Exists: true } build)
+            {
+                const string Advice = "a pasted file cannot be built; deploy it with swarmctl stack deploy";
+                if (service["image"].IsSet)
+                {
+                    build.Warning($"ignored: {Advice}, or push the image first");
+                }
+                else
+                {
+                    build.Error($"{Advice}, or push the image with swarmctl image push and name it with the key image");
+                }
+            }
             if (service["pull_policy"] is { Text: "always" } policy)
             {
                 policy.Warning(
@@ -39,7 +51,7 @@ public static class PastedFile
                     + "swarmctl stack deploy");
             }
         }
-        return new() { Stack = stack, Problems = { problems.All } };
+        return new() { Stack = problems.HasErrors ? null : stack, Problems = { problems.All } };
     }
 
     // The user may have the files, so they must not count as missing: a missing directory would become an empty volume.

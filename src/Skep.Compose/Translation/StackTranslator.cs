@@ -21,7 +21,8 @@ public static class StackTranslator
     private static readonly string[] ReadInService = ["env_file", "label_file", "extends", "profiles"];
 
     /// <summary>Returns the stack, or null if there are errors. It does not throw on bad input.</summary>
-    public static StackSpec? Translate(ComposeProject project, IComposeFiles files, Problems problems)
+    /// <param name="builds">Receives the images to build, in order. Null if the caller builds nothing.</param>
+    public static StackSpec? Translate(ComposeProject project, IComposeFiles files, Problems problems, List<ImageBuild>? builds = null)
     {
         var stack = new StackDraft(project, files, problems);
         Array.ForEach(ReadAtRoot, key => stack.Root[key].Whole());
@@ -54,7 +55,7 @@ public static class StackTranslator
         foreach (ServiceDraft service in stack.Services.Values)
         {
             LabelKeys.Apply(service);
-            ImageKeys.Apply(service);
+            ImageKeys.Apply(service, builds is not null);
             ContainerKeys.Apply(service);
             HostKeys.Apply(service);
             ResourceKeys.Apply(service);
@@ -70,6 +71,7 @@ public static class StackTranslator
                 return null;
             }
         }
+        builds?.AddRange(BuildKeys.Of(stack));
         AliasKeys.Apply(stack);
         binds.ReportNestedVolumes();
         UnsupportedKeys.Report(stack.Root);

@@ -61,7 +61,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _source = source;
         _time = time;
         _logger = logs.CreateLogger<AgentHost>();
-        DockerExecutor containers = NodeExecutors.Containers(options, logs, time, node.TaskSockets);
+        DockerExecutor containers = NodeExecutors.Containers(options, logs, time, node.TaskSockets, ImageSources);
         _executor = NodeExecutors.Create(containers, options, logs);
         var random = new Random();
         var remotes = new Remotes(
@@ -131,6 +131,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _meter = NodeMetrics.OfAgent(_agent);
         NodeMetrics.AddCertificate(_meter, source, time);
         NodeMetrics.AddEngine(_meter, () => containers.IsEngineUnresponsive);
+        NodeMetrics.AddImages(_meter, () => containers.ImageFailures);
         NetworkMetrics.Add(_meter, ReadNetworkStatistics);
         _disks = new DiskWatch(options.StateDirectory, containers, _agent.ReportDisks, logs.CreateLogger<DiskWatch>());
         _disks.AddMetrics(_meter);
@@ -273,6 +274,10 @@ internal sealed partial class AgentHost : IAsyncDisposable
         NetworkStatistics network = _agent.Network.Statistics;
         return network with { Problems = [.. network.Problems, .. _feed?.Problems ?? []] };
     }
+
+    // A manager's own disk comes first. Other nodes choose at random, which spreads the load.
+    private IEnumerable<ImageSource> ImageSources() => _remotes.All.Shuffle().OrderBy(manager => manager.NodeId != _source.Current.NodeId)
+        .Select(manager => new ImageSource(manager.Address, () => ManagerChannel.As(_source, _addressOf(manager))));
 
     private string AnyManager() => _addressOf(_remotes.Select() ?? throw new IOException("no manager is known yet"));
 

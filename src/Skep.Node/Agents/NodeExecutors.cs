@@ -13,12 +13,17 @@ internal static class NodeExecutors
 
     /// <exception cref="NodeStartException">The engine address is invalid.</exception>
     public static DockerExecutor Containers(
-        NodeOptions options, ILoggerFactory logs, TimeProvider time, IEngineApiSockets? api = null) => new(
+        NodeOptions options,
+        ILoggerFactory logs,
+        TimeProvider time,
+        IEngineApiSockets? api = null,
+        Func<IEnumerable<ImageSource>>? imageSources = null) => new(
         new DockerExecutorOptions
         {
             Socket = EngineSocket(options.EngineAddress),
             StateDirectory = options.StateDirectory,
             EngineApi = api,
+            ImageSources = imageSources ?? (static () => []),
             AllowedHostAccess = HostAccessFlag.Parse(options.AllowHostAccess),
             Time = time,
         },

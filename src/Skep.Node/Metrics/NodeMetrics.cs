@@ -56,6 +56,15 @@ internal static class NodeMetrics
         () => isUnresponsive() ? 1 : 0,
         description: "Whether the container engine has tasks of this node, and is frozen or stopped");
 
+    /// <summary>The node's failures to get images of the cluster.</summary>
+    public static void AddImages(Meter meter, Func<(long Fetches, long Loads)> failures)
+    {
+        meter.CreateObservableCounter(
+            "skep.agent.image_fetch_failures", () => failures().Fetches, description: "Blobs that a manager did not provide intact");
+        meter.CreateObservableCounter(
+            "skep.agent.image_load_failures", () => failures().Loads, description: "Images of the cluster that the engine did not load");
+    }
+
     /// <summary>The validity of the node's certificate.</summary>
     public static void AddCertificate(Meter meter, NodeIdentitySource source, TimeProvider time) => meter.CreateObservableGauge(
         "skep.node.certificate_remaining",

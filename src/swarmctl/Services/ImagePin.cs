@@ -1,9 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using Docker.Swarmkit.V1;
+using Grpc.Core;
 using Skep.Registries;
 using Skep.Specs;
 using Skep.Specs.Flags;
+using Skep.V1;
 using Swarmctl.Connection;
+using Swarmctl.Images;
 using Swarmctl.Registries;
 using Swarmctl.Sketches;
 
@@ -29,23 +32,35 @@ internal sealed class ImagePin(Session s, string skipFlag)
     /// <summary>Whether an image has the repository and the tag of another.</summary>
     public static bool HasTagOf([NotNullWhen(true)] string? present, ImageReference image) =>
         ImageReference.TryParse(present, out ImageReference? other) && other is not { Tag: null, Digest: not null }
-        && KeyOf(other) == KeyOf(image);
+        && (KeyOf(other) == KeyOf(image)
+            || (ClusterImage.Of(present) is { } own && own with { Digest = image.Digest } == ClusterImage.Named(image.ToString())));
 
     /// <summary>Pins the image if the flags of a service command have set it.</summary>
-    /// <param name="container">The spec with the flags applied; null for a process.</param>
+    /// <param name="spec">The spec with the flags applied.</param>
     /// <param name="present">The image that the service has before the change; null for a new service.</param>
-    public Task ApplyAsync(GivenFlags flags, ContainerSpec? container, string? present, CancellationToken ct) =>
-        container is null || !flags.Has(ServiceFlags.Image) || flags.Switch(ServiceFlags.NoResolveImage, SkipsByDefault(s))
+    public Task ApplyAsync(GivenFlags flags, ServiceSpec spec, string? present, CancellationToken ct) =>
+        spec.Task?.Container is null || !flags.Has(ServiceFlags.Image) || flags.Switch(ServiceFlags.NoResolveImage, SkipsByDefault(s))
             ? Task.CompletedTask
-            : ApplyAsync([(container, present)], ct);
+            : ApplyAsync([(spec, present)], ct);
 
-    /// <summary>Adds the digest to each image that has none. If the registry does not return one, warns instead.</summary>
-    public async Task ApplyAsync(IEnumerable<(ContainerSpec Container, string? Present)> services, CancellationToken ct)
+    /// <summary>Adds the digest to each image that has none, from the cluster or else its registry. If there is none, it warns.</summary>
+    public async Task ApplyAsync(IReadOnlyList<(ServiceSpec Spec, string? Present)> services, CancellationToken ct)
     {
+        string?[] resolved = new string?[services.Count];
+        await Parallel.ForAsync(
+            0,
+            services.Count,
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentLookups, CancellationToken = ct },
+            async (i, _) => resolved[i] = await ResolveInClusterAsync(services[i].Spec, ct));
         List<(ContainerSpec Container, string? Present, ImageReference Image)> open = [];
-        foreach ((ContainerSpec container, string? present) in services)
+        foreach (((ServiceSpec spec, string? present), string? reference) in services.Zip(resolved))
         {
-            if (ImageReference.TryParse(container.Image, out ImageReference? image) && image.Digest is null)
+            ContainerSpec container = spec.Task.Container;
+            container.Image = reference ?? container.Image;
+
+            // No registry has an image of the cluster. If it is missing, the manager refuses the spec.
+            if (ImageReference.TryParse(container.Image, out ImageReference? image) && image.Digest is null
+                && !ClusterImage.Is(container.Image))
             {
                 open.Add((container, present, image));
             }
@@ -77,6 +92,32 @@ internal sealed class ImagePin(Session s, string skipFlag)
     private string EffectOnDigest => skipFlag == ServiceFlags.NoResolveImage.Name ? "removes it" : "skips the lookup";
 
     private static (string, string) KeyOf(ImageReference image) => (image.Repository, image.Tag ?? "latest");
+
+    // Null if the cluster has neither the image nor a login for its registry. Any other failure ends the command, because a registry's
+    // image of the same name may be someone else's.
+    private async Task<string?> ResolveInClusterAsync(ServiceSpec spec, CancellationToken ct)
+    {
+        if (!ImageReference.TryParse(spec.Task.Container.Image, out ImageReference? image) || image.Digest is not null)
+        {
+            return null;
+        }
+        var request = new ResolveImageRequest { Image = spec.Task.Container.Image, Labels = { spec.Annotations.Labels } };
+        using var timer = new CancellationTokenSource(ImageCalls.Timeout, s.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
+        try
+        {
+            var client = new ClusterImages.ClusterImagesClient(s.Connection.Invoker);
+            return (await client.ResolveAsync(request, cancellationToken: either.Token)).Reference;
+        }
+        catch (RpcException e) when (e.StatusCode is StatusCode.NotFound or StatusCode.Unimplemented or StatusCode.PermissionDenied)
+        {
+            return null;
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            throw ImageCalls.Stalled(ImageCalls.Timeout);
+        }
+    }
 
     private async Task StartLookupsAsync(IEnumerable<ImageReference> images, CancellationToken ct)
     {

@@ -57,7 +57,7 @@ internal static class ServiceCommands
         ServiceSpec spec = SpecBuilder.NewSpec();
         await SpecMerge.MergeAsync(s, flags, spec, ct);
         EngineApiMounts.Restrict(spec); // a leader of an earlier release would store the bind as it is
-        await new ImagePin(s, ServiceFlags.NoResolveImage.Name).ApplyAsync(flags, spec.Task.Container, present: null, ct);
+        await new ImagePin(s, ServiceFlags.NoResolveImage.Name).ApplyAsync(flags, spec, present: null, ct);
         if (s.Flags.GetValue(PlannedChange.DryRun))
         {
             await PlannedChange.ShowAsync(s, null, spec, ct);
@@ -83,7 +83,7 @@ internal static class ServiceCommands
                 : await s.ServiceAsync(name, ct);
             ServiceSpec wanted = stored.Spec.Clone();
             await SpecMerge.MergeAsync(s, flags, wanted, ct);
-            await pin.ApplyAsync(flags, wanted.Task.Container, stored.Spec.Task?.Container?.Image, ct);
+            await pin.ApplyAsync(flags, wanted, stored.Spec.Task?.Container?.Image, ct);
             await PlannedChange.ShowAsync(s, stored, wanted, ct);
             return;
         }
@@ -94,7 +94,7 @@ internal static class ServiceCommands
             {
                 ServiceSpec before = spec.Clone();
                 await SpecMerge.MergeAsync(s, flags, spec, ct);
-                await pin.ApplyAsync(flags, spec.Task.Container, before.Task?.Container?.Image, ct);
+                await pin.ApplyAsync(flags, spec, before.Task?.Container?.Image, ct);
                 if (!rollback && spec.Equals(before) && !ServiceFlags.ChangesEntries(flags))
                 {
                     throw new UserException("no changes detected");

@@ -58,11 +58,12 @@ internal static class ComposeFlags
     }
 
     /// <summary>The specs of the stack. Null if the files have errors; the command has then failed.</summary>
-    public static StackSpec? ReadStack(Session s)
+    /// <param name="builds">Receives the images to build; null to ignore the key <c>build</c>.</param>
+    public static StackSpec? ReadStack(Session s, List<ImageBuild>? builds)
     {
         var problems = new Problems();
         (ComposeProject? project, DiskFiles files) = Read(s, GivenName(s), problems);
-        StackSpec? stack = project is null ? null : StackTranslator.Translate(project, files, problems);
+        StackSpec? stack = project is null ? null : StackTranslator.Translate(project, files, problems, builds);
         Print(s, problems.All);
         return stack;
     }

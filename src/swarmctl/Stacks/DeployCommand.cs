@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Grpc.Core;
+using Skep.Compose.Translation;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -14,6 +15,10 @@ internal static class DeployCommand
     public const string Name = "deploy";
 
     private static readonly Option<bool> Prune = new("--prune") { Description = "Remove the stack's services that are not in the files" };
+    private static readonly Option<bool> NoBuild = new("--no-build")
+    {
+        Description = "Ignore the key build, and use the images that the cluster or a registry already has",
+    };
     private static readonly Option<bool> Detach = new("--detach", "-d")
     {
         Description = "Return once the deployment has started, instead of following it",
@@ -23,18 +28,23 @@ internal static class DeployCommand
         "--timeout", "How long each service may take to become ready before the deployment fails (default 15m)", "duration");
 
     public static Command Plan() => CommandFactory.Make(
-        "plan", "Show what a deployment would do, and change nothing", ShowPlanAsync,
-        [ComposeFlags.Name, .. ComposeFlags.All, Prune, .. StackImages.Flags]);
+        "plan", "Show what a deployment would do, and change nothing; images are neither built nor pushed", ShowPlanAsync,
+        [ComposeFlags.Name, .. ComposeFlags.All, Prune, NoBuild, .. StackImages.Flags]);
 
     public static Command Deploy() => CommandFactory.Make(
-        Name, "Deploy a new stack or update an existing one, and follow the deployment", DeployAsync,
-        [ComposeFlags.Name, .. ComposeFlags.All, Prune, .. StackImages.Flags, Detach, Quiet, Timeout]).Alias("up");
+        Name, "Build and push a stack's images, deploy or update it, and follow the deployment", DeployAsync,
+        [ComposeFlags.Name, .. ComposeFlags.All, Prune, NoBuild, .. StackImages.Flags, Detach, Quiet, Timeout]).Alias("up");
 
     private static async Task ShowPlanAsync(Session s, CancellationToken ct)
     {
-        if (await PlanAsync(s, new(), ct) is not var (request, plan))
+        if (await PlanAsync(s, new(), ct) is not var (request, plan, builds))
         {
             return;
+        }
+        if (builds is not null)
+        {
+            s.Around.Warn(
+                $"a plan builds and pushes nothing, so it does not show changes to these images: {string.Join(", ", builds.Images)}");
         }
         if (s.Json)
         {
@@ -48,12 +58,19 @@ internal static class DeployCommand
 
     private static async Task DeployAsync(Session s, CancellationToken ct)
     {
-        if (await PlanAsync(s, new() { Timeout = s.Has(Timeout) ? CommonFlags.Duration(s, Timeout) : null }, ct) is not var (request, plan))
+        var request = new DeployStackRequest { Timeout = s.Has(Timeout) ? CommonFlags.Duration(s, Timeout) : null };
+        if (await PlanAsync(s, request, ct) is not var (_, plan, builds))
         {
             return;
         }
         string name = request.Stack.Name;
         bool isSilent = s.Json || s.Flags.GetValue(Quiet);
+        if (builds is not null && !s.HasFailed)
+        {
+            // The first plan has checked everything but the new images.
+            await builds.RunAsync(isSilent, ct);
+            plan = await RequestPlanAsync(s, request, ct);
+        }
         GetStackResponse? stack = null;
         if (!s.HasFailed)
         {
@@ -74,17 +91,25 @@ internal static class DeployCommand
     }
 
     // Null if the files have errors.
-    private static async Task<(DeployStackRequest, StackPlan)?> PlanAsync(Session s, DeployStackRequest request, CancellationToken ct)
+    private static async Task<(DeployStackRequest, StackPlan, StackBuilds?)?> PlanAsync(
+        Session s, DeployStackRequest request, CancellationToken ct)
     {
+        List<ImageBuild>? images = s.Flags.GetValue(NoBuild) ? null : [];
         request.Prune = s.Flags.GetValue(Prune);
-        if ((request.Stack = ComposeFlags.ReadStack(s)) is not { } stack)
+        if ((request.Stack = ComposeFlags.ReadStack(s, images)) is not { } stack)
         {
             return null;
         }
-        await StackImages.ApplyAsync(s, stack, ct);
+        StackBuilds? builds = images is { Count: > 0 } ? new(s, stack, images) : null;
+        await StackImages.ApplyAsync(s, stack, builds, ct);
+        return (request, await RequestPlanAsync(s, request, ct), builds);
+    }
+
+    private static async Task<StackPlan> RequestPlanAsync(Session s, DeployStackRequest request, CancellationToken ct)
+    {
         StackPlan plan = await StackCalls.CallAsync(s, c => c.PlanAsync(request, cancellationToken: ct));
-        PlanText.WriteProblems(s, stack, plan);
-        return (request, plan);
+        PlanText.WriteProblems(s, request.Stack, plan);
+        return plan;
     }
 
     private static async Task<DeployStackResponse> StartAsync(Session s, DeployStackRequest request, CancellationToken ct)

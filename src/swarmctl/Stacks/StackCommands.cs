@@ -20,7 +20,7 @@ internal static class StackCommands
     public static Command All() => CommandFactory.Group(
         "stack", "Deploy and manage applications from compose files. Without STACK, commands take the name from the compose file",
         CommandFactory.Make(
-            "config", "Print the compose files, merged and with variables replaced; needs no cluster", ConfigAsync,
+            "config", "Print the compose files, merged and with variables replaced; builds nothing, and needs no cluster", ConfigAsync,
             [ComposeFlags.Name, .. ComposeFlags.All]),
         DeployCommand.Deploy(),
         ServiceLogs.Command("Obtain log output from the services of a stack", StackAndServices, SelectLogsAsync, ComposeFlags.ForName),

@@ -22,14 +22,15 @@ internal static class StackImages
 
     public static readonly Option[] Flags = [Resolve, WithRegistryAuth];
 
-    public static async Task ApplyAsync(Session s, StackSpec stack, CancellationToken ct)
+    /// <param name="builds">Its services keep their present image of the cluster until the new one is pushed.</param>
+    public static async Task ApplyAsync(Session s, StackSpec stack, StackBuilds? builds, CancellationToken ct)
     {
         string mode = s.Has(Resolve) ? Choice.Of(s, Resolve, "always", "changed", "never")
             : ImagePin.SkipsByDefault(s) ? "never" : "always";
         var deployed = (await StackCalls.ServicesAsync(s, stack.Name, ct))
             .ToDictionary(static x => x.Spec.Annotations.Name, static x => x.Spec.Task?.Container?.Image);
         Dictionary<string, ContainerSpec.Types.PullOptions?> logins = [];
-        List<(ContainerSpec, string?)> toResolve = [];
+        List<(ServiceSpec, string?)> toResolve = [];
         foreach (ServiceSpec spec in stack.Services.Select(static x => x.Spec))
         {
             if (spec.Task?.Container is not { } container || !ImageReference.TryParse(container.Image, out ImageReference? image))
@@ -37,13 +38,21 @@ internal static class StackImages
                 continue;
             }
             string? present = deployed.GetValueOrDefault(spec.Annotations.Name);
+            if (builds?.IsBuilt(spec) == true)
+            {
+                // The first plan precedes the push, so it cannot name an image of the cluster that does not exist yet.
+                container.Image = ClusterImage.Is(present) ? present
+                    : ClusterImage.Of(container.Image) is { } own ? $"{own.Name}:{own.Tag}"
+                    : container.Image;
+                continue;
+            }
             if (mode != "always" && image.Digest is null && ImagePin.HasTagOf(present, image))
             {
                 container.Image = present;
             }
             else if (mode != "never")
             {
-                toResolve.Add((container, present));
+                toResolve.Add((spec, present));
             }
             if (s.Flags.GetValue(WithRegistryAuth) && !logins.ContainsKey(image.Domain))
             {

@@ -264,10 +264,20 @@ public sealed class A_translated_service
         Translated.OfWeb($"platform: {platform}").Web.Task.Placement.Platforms);
 
     [Fact]
-    public void Uses_its_image_instead_of_building_and_is_refused_without_one()
+    public void Uses_its_image_or_that_of_the_cluster_if_nothing_is_built()
     {
-        Assert.Contains("does not build images, and uses nginx", Assert.Single(Translated.OfWeb("build: .").Warnings));
-        Assert.StartsWith("compose.yaml:3: services.web.build: ", Assert.Single(Translated.Of("services:\n  web:\n    build: .").Errors));
+        Assert.Equal("nginx:latest", Translated.OfWeb("build: .").Container.Image);
+        Assert.Equal("skep.internal/shop-web:latest", Translated.Of("services:\n  web:\n    build: .").Container.Image);
+    }
+
+    [Fact]
+    public void Cannot_be_built_from_a_pasted_file()
+    {
+        Skep.V1.TranslateComposeResponse pasted =
+            Skep.Compose.Translation.PastedFile.Translate(new() { Text = "services:\n  web:\n    build: ." });
+
+        Assert.Null(pasted.Stack);
+        Assert.StartsWith("services.web.build: a pasted file cannot be built", Assert.Single(pasted.Problems).Message);
     }
 
     [Theory]

@@ -42,6 +42,8 @@ public sealed class FakeManager : IAsyncDisposable
 
     public FakeStacks Stacks { get; } = new();
 
+    public FakeImages Images { get; } = new();
+
     public FakeVolumes Volumes { get; } = new();
 
     /// <summary>The working directory of commands.</summary>
@@ -79,7 +81,7 @@ public sealed class FakeManager : IAsyncDisposable
         builder.Services.AddSingleton(Control)
             .AddSingleton(Logs).AddSingleton(Why).AddSingleton(Ca).AddSingleton(Managers).AddSingleton(Unlocking).AddSingleton(Packages);
         builder.Services.AddSingleton(Usage).AddSingleton(Streams).AddSingleton(Plans).AddSingleton(Lists).AddSingleton(Stacks)
-            .AddSingleton(Volumes);
+            .AddSingleton(Volumes).AddSingleton(Images);
         _server = builder.Build();
         _server.Use((call, next) =>
         {
@@ -102,6 +104,8 @@ public sealed class FakeManager : IAsyncDisposable
         _server.MapGrpcService<FakeStreams>();
         _server.MapGrpcService<FakeStacks>();
         _server.MapGrpcService<FakeVolumes>();
+        _server.MapGrpcService<FakeImages>();
+        _server.MapGrpcService<FakePeople>();
         await _server.StartAsync();
         return this;
     }

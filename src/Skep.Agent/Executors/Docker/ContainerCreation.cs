@@ -68,7 +68,7 @@ internal sealed class ContainerCreation(
     private async Task<ContainerInspectResponse> MakeAsync(CreateContainerParameters request, CancellationToken ct)
     {
         string auth = task.Spec.Container.PullOptions?.RegistryAuth ?? "";
-        string? pulled = await services.Images.ProvideAsync(task.ServiceId, request.Image, auth, ct);
+        string? pulled = await services.Images.ProvideAsync(task.ServiceId, task.Spec.Container.Image, auth, ct);
         services.LogRotation.AddIfKnown(request.HostConfig!);
         ContainerInspectResponse container = await CreateAsync(request, pulled, ct);
         if (container.State?.Status == "created" && services.LogRotation.AddIfMissing(request.HostConfig!, container.HostConfig!))

@@ -33,7 +33,7 @@ internal static class ContainerRequest
         return new Engine.CreateContainerParameters
         {
             Name = ObjectNames.Of(task),
-            Image = ImageReference.Tagged(spec.Image),
+            Image = ImageReference.InEngine(spec.Image),
             Labels = ContainerLabels.Of(task, stateDirectory),
             StopSignal = Given(spec.StopSignal),
             StopTimeout = spec.StopGracePeriod is { } grace ? ContainerStop.WholeSeconds(grace.ToTimeSpan()) : null,

@@ -48,7 +48,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _stop = new ContainerStop(
             _name, task.Id, task.Spec.Container.StopGracePeriod?.ToTimeSpan() ?? ContainerStop.DefaultGrace, _watch, services);
         _process = new ContainerProcess(_watch, _stop, dependencies.Network);
-        services.Images.Hold(this, task.ServiceId, ImageReference.Tagged(task.Spec.Container.Image));
+        services.Images.Hold(this, task.ServiceId, ImageReference.InEngine(task.Spec.Container.Image));
     }
 
     /// <summary>The engine's warnings when it created the container, and this node's.</summary>

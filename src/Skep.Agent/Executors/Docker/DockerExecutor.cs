@@ -52,12 +52,17 @@ public sealed class DockerExecutor : IExecutor
     /// <summary>Whether the engine has containers of this node, and is frozen or stopped.</summary>
     public bool IsEngineUnresponsive => _services.Health.IsUnresponsive;
 
+    /// <summary>
+    /// How often a manager did not provide a blob of an image of the cluster, and how often the engine refused such an image.
+    /// </summary>
+    public (long Fetches, long Loads) ImageFailures => _services.Images.Failures;
+
     /// <summary>The directory of the engine's images and containers; null until the engine has been described.</summary>
     public string? DataRoot { get; private set; }
 
     /// <summary>
-    /// Removes images that this node has pulled, the oldest first. It keeps those of containers and tasks, the last two of each service
-    /// that has a task here, and those that have received another name.
+    /// Removes images that this node has pulled or loaded, the oldest first. It keeps those of containers and tasks, the last two of each
+    /// service that has a task here, and those that have received another name.
     /// </summary>
     /// <param name="isEnough">Called before each image; true ends the removal.</param>
     /// <param name="ct">Cancels the removal.</param>

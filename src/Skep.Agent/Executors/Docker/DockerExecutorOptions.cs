@@ -23,7 +23,10 @@ public sealed record DockerExecutorOptions
     /// <summary>The maximum number of requests to the engine at the same time, without pulls.</summary>
     public int MaxRequests { get; init; } = 24;
 
-    /// <summary>The maximum number of images pulled at the same time.</summary>
+    /// <summary>Returns the managers, in the order in which to try them for an image of the cluster.</summary>
+    public Func<IEnumerable<ImageSource>> ImageSources { get; init; } = static () => [];
+
+    /// <summary>The maximum number of images pulled or loaded at the same time.</summary>
     public int MaxPulls { get; init; } = 3;
 
     public TimeProvider Time { get; init; } = TimeProvider.System;

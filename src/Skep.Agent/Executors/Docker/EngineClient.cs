@@ -183,6 +183,19 @@ internal sealed class EngineClient : IDisposable
         }
     }
 
+    /// <summary>Sends an archive that is written on demand, and returns the response's text.</summary>
+    public Task<string> UploadAsync(string path, Func<Stream, CancellationToken, Task> write, TimeSpan timeout, CancellationToken ct) =>
+        CallUnboundedAsync(
+            async (_, token) =>
+            {
+                using HttpResponseMessage response = await EngineUpload.PostAsync(
+                    _options.Socket, await UriAsync(path, token), write, token);
+                await CheckAsync(response, token);
+                return await response.Content.ReadAsStringAsync(token);
+            },
+            timeout,
+            ct);
+
     /// <summary>Sends a slow request without a body. It exists because the client library omits numbers that are 0 from queries.</summary>
     /// <param name="path">The path and query after the version.</param>
     public Task PostAsync(string path, TimeSpan timeout, CancellationToken ct) => CallUnboundedAsync(

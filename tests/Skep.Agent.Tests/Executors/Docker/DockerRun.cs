@@ -18,13 +18,24 @@ internal sealed class DockerRun : IAsyncDisposable
     private readonly bool _ownsDirectory;
 
     public DockerRun(
-        DockerEngine engine, string? stateDirectory = null, IEngineApiSockets? engineApi = null, HostAccess allowed = HostAccess.None)
+        DockerEngine engine,
+        string? stateDirectory = null,
+        IEngineApiSockets? engineApi = null,
+        HostAccess allowed = HostAccess.None,
+        ImageSource[]? sources = null)
     {
         Engine = engine;
         _ownsDirectory = stateDirectory is null;
         StateDirectory = stateDirectory ?? Directory.CreateTempSubdirectory("skep-agent-docker-").FullName;
         Executor = new DockerExecutor(
-            new() { Socket = engine.Socket, StateDirectory = StateDirectory, EngineApi = engineApi, AllowedHostAccess = allowed },
+            new()
+            {
+                Socket = engine.Socket,
+                StateDirectory = StateDirectory,
+                EngineApi = engineApi,
+                AllowedHostAccess = allowed,
+                ImageSources = () => sources ?? [],
+            },
             NullLogger<DockerExecutor>.Instance);
     }
 

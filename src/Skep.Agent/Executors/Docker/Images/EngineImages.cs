@@ -29,6 +29,22 @@ internal static class EngineImages
             .Select(static image => image.ID),
     ];
 
+    /// <summary>Loads an archive in the format of <c>docker save</c>.</summary>
+    public static async Task LoadImageAsync(
+        this EngineClient engine, Func<Stream, CancellationToken, Task> write, TimeSpan timeout, CancellationToken ct)
+    {
+        // Some engines report an error as a line of a successful response.
+        string response = await engine.UploadAsync("/images/load?quiet=1", write, timeout, ct);
+        foreach (string line in response.Split('\n').Where(static line => line.StartsWith('{')))
+        {
+            JsonNode message = JsonNode.Parse(line)!;
+            if ((message["errorDetail"]?["message"] ?? message["error"]) is { } error)
+            {
+                throw new EngineException(HttpStatusCode.InternalServerError, error.ToString());
+            }
+        }
+    }
+
     /// <summary>Removes an image without force: the engine refuses if a container or another image needs it.</summary>
     public static Task RemoveImageAsync(this EngineClient engine, string id, CancellationToken ct) =>
         engine.CallAsync((c, token) => c.Images.DeleteImageAsync(id, new ImageDeleteParameters { NoPrune = true }, token), ct);

@@ -18,4 +18,16 @@ internal static partial class ImageLog
 
     [LoggerMessage(5225, LogLevel.Warning, "failed to list the engine's images, so {Image} will not be removed when unused: {Reason}")]
     public static partial void NotListed(ILogger logger, string image, string reason);
+
+    [LoggerMessage(8850, LogLevel.Information, "loaded the cluster's image {Image} ({Digest}); fetched {Fetched} of {Layers} layers")]
+    public static partial void Loaded(ILogger logger, string image, string digest, int fetched, int layers);
+
+    [LoggerMessage(8851, LogLevel.Warning, "the manager at {Address} did not provide blob {Digest}: {Reason}")]
+    public static partial void FetchFailed(ILogger logger, string digest, string address, string reason);
+
+    [LoggerMessage(8852, LogLevel.Warning, "the engine did not load the cluster's image {Image}: {Reason}")]
+    public static partial void LoadFailed(ILogger logger, string image, string reason);
+
+    [LoggerMessage(8853, LogLevel.Information, "the engine did not load {Image} from its new layers alone, so all are sent: {Reason}")]
+    public static partial void PartialLoadFailed(ILogger logger, string image, string reason);
 }

@@ -2,11 +2,15 @@ using System.Collections.Concurrent;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 using Microsoft.Extensions.Logging;
+using Skep.Specs;
 
 namespace Skep.Agent.Executors.Docker.Images;
 
-/// <summary>Pulls images, and records those that are new to the engine. If several tasks need the same image, it is pulled once.</summary>
-internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger ledger, ILogger logger) : IDisposable
+/// <summary>
+/// Pulls images, or loads them if they are the cluster's, and records those that are new to the engine. If several tasks need the same
+/// image, it is transferred once.
+/// </summary>
+internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLoads loads, ImageLedger ledger, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromHours(1);
     private readonly ConcurrentDictionary<(string Image, string Auth), Lazy<Pull>> _running = new();
@@ -56,6 +60,12 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLedger 
                 await _slots.WaitAsync(pull.Token);
                 try
                 {
+                    if (ClusterImage.Of(key.Image) is { } own)
+                    {
+                        await loads.LoadAsync(own, pull.Token);
+                        return null;
+                    }
+
                     return await PullAndRecordAsync(key.Image, key.Auth, pull.Token);
                 }
                 finally

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Docker.DotNet.Models;
 using Microsoft.Extensions.Logging;
+using Skep.Specs;
 
 namespace Skep.Agent.Executors.Docker.Images;
 
@@ -10,6 +11,7 @@ internal sealed class NodeImages : IDisposable
     private readonly EngineClient _engine;
     private readonly ILogger _logger;
     private readonly ImageLedger _ledger;
+    private readonly ImageLoads _loads;
     private readonly ImagePulls _pulls;
     private readonly ConcurrentDictionary<object, (string ServiceId, string Image)> _held = new();
 
@@ -20,27 +22,40 @@ internal sealed class NodeImages : IDisposable
     {
         (_engine, _logger) = (engine, logger);
         _ledger = new ImageLedger(Path.Combine(options.StateDirectory, "worker", "images.json"), logger);
-        _pulls = new ImagePulls(engine, options.MaxPulls, _ledger, logger);
+        _loads = new ImageLoads(engine, options, _ledger, logger);
+        _pulls = new ImagePulls(engine, options.MaxPulls, _loads, _ledger, logger);
     }
+
+    /// <inheritdoc cref="DockerExecutor.ImageFailures"/>
+    public (long Fetches, long Loads) Failures => (_loads.FetchFailures, _loads.LoadFailures);
 
     /// <summary>Protects the image of a task from removal, until <see cref="Release"/> is called with the same owner.</summary>
     public void Hold(object owner, string serviceId, string image) => _held[owner] = (serviceId, image);
 
     public void Release(object owner) => _held.TryRemove(owner, out _);
 
-    /// <summary>Pulls an image that is held, unless it is pinned to a digest and the engine has it.</summary>
+    /// <summary>Pulls or loads an image that is held, unless it is pinned to a digest and the engine has it.</summary>
+    /// <param name="image">As in the task's spec.</param>
     /// <returns>Why the pull failed; null if it succeeded or was not needed.</returns>
     /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
     public async Task<string?> ProvideAsync(string serviceId, string image, string registryAuth, CancellationToken ct)
     {
+        bool isOwn = ClusterImage.Is(image);
+        if (isOwn && !ImageReference.IsDigest(ClusterImage.Of(image)?.Digest))
+        {
+            throw new TaskRejectedException($"image {image} has no digest: the manager does not store images, or is of an earlier release");
+        }
+
+        string name = ImageReference.InEngine(image);
         await _removing.WaitAsync(ct);
         _removing.Release();
         if (serviceId.Length > 0)
         {
-            _ledger.Use(serviceId, image);
+            _ledger.Use(serviceId, name);
         }
 
-        return await HasPinnedAsync(image, ct) ? null : await _pulls.PullAsync(image, registryAuth, ct);
+        bool isPresent = image.Contains('@', StringComparison.Ordinal) && await HasAsync(name, ct);
+        return isPresent ? null : await (isOwn ? _pulls.PullAsync(image, "", ct) : _pulls.PullAsync(name, registryAuth, ct));
     }
 
     /// <inheritdoc cref="DockerExecutor.RemoveUnusedImagesAsync"/>
@@ -75,7 +90,7 @@ internal sealed class NodeImages : IDisposable
                     {
                         gone.Add(pulled.Id);
                     }
-                    else if (!neededIds.Contains(pulled.Id) && present.Names.All(pulled.Names.Contains) && await RemoveAsync(pulled, ct))
+                    else if (!neededIds.Contains(pulled.Id) && present.Names.All(pulled.Names.Contains) && await RemoveAsync(present, ct))
                     {
                         gone.Add(pulled.Id);
                         removed++;
@@ -101,11 +116,11 @@ internal sealed class NodeImages : IDisposable
         _removing.Dispose();
     }
 
-    private async Task<bool> HasPinnedAsync(string image, CancellationToken ct)
+    private async Task<bool> HasAsync(string image, CancellationToken ct)
     {
         try
         {
-            return image.Contains('@', StringComparison.Ordinal) && await _engine.FindImageAsync(image, ct) is not null;
+            return await _engine.FindImageAsync(image, ct) is not null;
         }
         catch (EngineException)
         {
@@ -136,6 +151,13 @@ internal sealed class NodeImages : IDisposable
         string name = image.Names.FirstOrDefault() ?? image.Id;
         try
         {
+            // The engine refuses the ID of an image that has several repositories, as one with several names in the cluster does.
+            string[] tags = [.. image.Names.Where(static n => ClusterImage.Is(n) && !n.Contains('@', StringComparison.Ordinal))];
+            foreach (string tag in tags.Skip(1))
+            {
+                await _engine.RemoveImageAsync(tag, ct);
+            }
+
             await _engine.RemoveImageAsync(image.Id, ct);
             ImageLog.Removed(_logger, name);
             return true;

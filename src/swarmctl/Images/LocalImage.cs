@@ -26,12 +26,12 @@ internal sealed record LocalImage(string Name, string Id, string Architecture, I
             JsonElement image = json.RootElement[0];
 
             // Podman omits the algorithm.
-            string id = image.GetProperty("Id").GetString() ?? "";
+            string id = image.GetProperty(nameof(Id)).GetString() ?? "";
             return new(
                 name,
                 id.Contains(':', StringComparison.Ordinal) ? id : "sha256:" + id,
-                image.GetProperty("Architecture").GetString() ?? "",
-                image.GetProperty("RootFS").TryGetProperty("Layers", out JsonElement layers) ? Texts(layers) : []);
+                image.GetProperty(nameof(Architecture)).GetString() ?? "",
+                image.GetProperty("RootFS").TryGetProperty(nameof(Layers), out JsonElement layers) ? Texts(layers) : []);
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or IndexOutOfRangeException)
         {

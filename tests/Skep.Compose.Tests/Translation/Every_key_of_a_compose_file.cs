@@ -132,7 +132,8 @@ public sealed class Every_key_of_a_compose_file
     // Only the default is valid for these, and other tests show that another value is an error.
     private static readonly string[] OnlyDefault = ["networks.*.driver", "networks.*.enable_ipv4", "networks.*.ipam.driver"];
 
-    private static readonly ProjectFiles Files = new ProjectFiles().With("compose.yaml", Honored).With("f", "f").With(".env", "V=v");
+    private static readonly ProjectFiles Files =
+        new ProjectFiles().With("compose.yaml", Honored).With("Dockerfile", "").With("f", "f").With(".env", "V=v");
     private static readonly ComposeProject Project = Read();
 
     public static TheoryData<string> Unsupported => [.. UnsupportedKeys.Ignored.Keys, .. UnsupportedKeys.Refused.Keys];
@@ -213,7 +214,9 @@ public sealed class Every_key_of_a_compose_file
     private static TranslateComposeResponse Translate(MapNode root, ComposeProject? project = null)
     {
         var problems = new Problems();
-        StackSpec? stack = StackTranslator.Translate((project ?? Project) with { Root = root }, Files, problems);
+        List<ImageBuild> builds = [];
+        StackSpec? stack = StackTranslator.Translate((project ?? Project) with { Root = root }, Files, problems, builds);
+        builds.ForEach(build => problems.Warning(build.At, string.Join(' ', build.Arguments)));
         stack?.Locations.Clear();
         return new() { Stack = stack, Problems = { problems.All } };
     }

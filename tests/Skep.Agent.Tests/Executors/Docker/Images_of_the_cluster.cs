@@ -31,7 +31,7 @@ public sealed class Images_of_the_cluster(EngineFixture fixture)
         corrupt.Blobs[DigestOf(first)] = Layer("bad");
 
         Assert.Equal("one", await run.OutputOfAsync(Reading(image)));
-        Assert.Equal((3, 0), run.Executor.ImageFailures);
+        Assert.Equal((2, 0), run.Executor.ImageFailures);
 
         good.Fetched.Clear();
         Assert.Equal("one", await run.OutputOfAsync(Reading(image)));

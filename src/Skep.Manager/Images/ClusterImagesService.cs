@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Scheduling;
+using Skep.Manager.Registries;
 using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
@@ -82,12 +83,12 @@ public sealed class ClusterImagesService : ClusterImages.ClusterImagesBase
         return new();
     }
 
-    public override Task<ResolveImageResponse> Resolve(ResolveImageRequest request, ServerCallContext context)
+    public override async Task<ResolveImageResponse> Resolve(ResolveImageRequest request, ServerCallContext context) => new()
     {
-        ClusterImage pinned = _parts.Store.Read(view => ImagePins.Resolve(view, request.Image, request.Labels))
-            ?? throw Refusal.NotFound($"the cluster has no image {UserText.Short(request.Image)} for a service with these labels");
-        return Task.FromResult(new ResolveImageResponse { Reference = pinned.ToString() });
-    }
+        Reference = _parts.Store.Read(view => ImagePins.Resolve(view, request.Image, request.Labels))?.ToString()
+            ?? await new RegistryPin(_parts.Store, _parts.Time).PinAsync(request.Image, context.CancellationToken)
+            ?? throw Refusal.NotFound($"the cluster has no image {UserText.Short(request.Image)} for a service with these labels"),
+    };
 
     private static ImageRow RowOf(
         ImageCensus census, StoredImageName name, StoredImageTag entry, ILookup<(string, string?), Service> users, LabelScope scope)

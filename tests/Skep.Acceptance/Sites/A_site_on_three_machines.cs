@@ -154,7 +154,7 @@ public sealed class A_site_on_three_machines(A_site_on_three_machines.Fixture fi
             await c.UntilLogsAsync(c[2], $@"shop_web\.\d\.{cutOff.Id}");
             await c.UntilPrintsAsync($@"{cutOff.Id}.*node-1.*(connect|down)", "route", "why", Host);
             await c.UntilPrintsAsync("node-1.*(?i:unreachable)", "cluster", "status");
-            Assert.True(await c[2].MetricAsync("skep_router_task_failures_total") > 0);
+            Assert.True(await c[2].MetricAsync("skep_router_retries_total") > 0);
             await ContinuesAsync("the other tasks respond", static v => v.Page.Length > 0, visitor);
         }
         finally
@@ -180,7 +180,7 @@ public sealed class A_site_on_three_machines(A_site_on_three_machines.Fixture fi
         Daemon daemon = await c.Skep.LeaderAsync();
         LanNode leader = c.Nodes.Single(n => n.Daemon == daemon);
         await c.UntilLogsAsync(leader, $"{host}.*{reason}");
-        Assert.True(await leader.MetricAsync("skep_site_certificate_order_failures_total") > 0);
+        Assert.True(await leader.MetricAsync("skep_acme_failed_orders_total") > 0);
     }
 
     // Waits for a condition and for 20 more responses, and asserts that no request has failed since the start.

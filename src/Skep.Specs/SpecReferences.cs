@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
+using Skep.Specs.Labels;
 using Skep.V1;
 
 namespace Skep.Specs;
@@ -13,7 +14,7 @@ public static class SpecReferences
 
     /// <summary>A copy of a spec without its references to the objects that a plan would create.</summary>
     public static ServiceSpec Without(ServiceSpec spec, PlanRequest plan) => Without(
-        spec,
+        WithoutCertificate(spec, plan.Secrets),
         [.. plan.Networks.Select(static n => n.Annotations?.Name).OfType<string>()],
         [.. plan.Secrets.Select(static s => s.Annotations?.Name).OfType<string>()],
         [.. plan.Configs.Select(static c => c.Annotations?.Name).OfType<string>()]);
@@ -35,6 +36,25 @@ public static class SpecReferences
         return rest;
     }
 #pragma warning restore CS0612
+
+    /// <summary>A spec that does not name one of these secrets as its routes' certificate. It is a copy if it differs.</summary>
+    public static ServiceSpec WithoutCertificate(ServiceSpec spec, IEnumerable<SecretSpec> secrets)
+    {
+        if (CertificateOf(spec) is null || !secrets.Any(secret => HasCertificate(spec, secret.Annotations?.Name)))
+        {
+            return spec;
+        }
+        ServiceSpec rest = spec.Clone();
+        rest.Annotations.Labels.Remove(SkepLabels.RouteCertificate.Name);
+        return rest;
+    }
+
+    /// <summary>The name of the secret with the certificate of a spec's routes, in any letter case; null if there is none.</summary>
+    public static string? CertificateOf(ServiceSpec? spec) => SkepLabels.Requested(spec)[SkepLabels.RouteCertificate];
+
+    /// <summary>Whether the secret with this name is the certificate of a spec's routes.</summary>
+    public static bool HasCertificate(ServiceSpec? spec, string? secret) =>
+        CertificateOf(spec)?.Equals(secret, StringComparison.OrdinalIgnoreCase) == true;
 
     /// <summary>A spec's attachments to one network, which it names by ID or by name.</summary>
     public static IEnumerable<NetworkAttachmentConfig> AttachmentsTo(ServiceSpec? spec, Network network) => NetworksOf(spec)

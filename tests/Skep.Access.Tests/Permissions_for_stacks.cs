@@ -83,6 +83,21 @@ public sealed class Permissions_for_stacks : IAsyncLifetime
         Assert.Null(RefusalOf(AllOfA, Stack(spec)));
     }
 
+    [Theory]
+    [InlineData("a")]
+    [InlineData("new")]
+    public void The_certificate_of_routes_needs_the_permission_for_its_secret(string service)
+    {
+        StackSpec Naming(string secret) =>
+            Stack(new ServiceSpec { Annotations = new(Named(service, team: "a")) { Labels = { ["skep.route-certificate"] = secret } } });
+
+        Assert.Null(RefusalOf(AllOfA, Naming("a")));
+        Assert.Null(RefusalOf(AllOfA, new(Naming("a")) { Secrets = { SecretOf("a", "changed") } }));
+        Assert.Contains("using secret a", RefusalOf("operator for team=a", Naming("a")));
+        Assert.Contains("using secret b", RefusalOf(AllOfA, Naming("B")));
+        Assert.Contains("using secret missing", RefusalOf(AllOfA, Naming("missing")));
+    }
+
     [Fact]
     public void A_service_may_use_the_stacks_new_objects_but_no_external_ones_of_others()
     {

@@ -117,6 +117,10 @@ internal static class ServiceChecks
             {
                 caller.RequireShare(value);
             }
+            else if (label.Permission == LabelPermission.Secret)
+            {
+                caller.Require(Permission.Secrets, caller.View.ByName<Secret>(value)?.Spec?.Annotations, $"using secret {value}");
+            }
             else if (label.Permission != LabelPermission.None)
             {
                 Permission needed = label.Permission switch

@@ -71,9 +71,12 @@ internal static class StackChecks
 
         // A user who may create an object may also use it, so only references to stored objects are left to check.
         HashSet<string> created = [.. stack.Objects.Where(static o => o.IsNew).Select(static o => o.Used.Id)];
+        SecretSpec[] newSecrets =
+            [.. stack.Objects.Where(static o => o.IsNew).Select(static o => o.Used).OfType<Secret>().Select(static s => s.Spec)];
         foreach (ResolvedService service in stack.Services)
         {
             ServiceSpec spec = SpecReferences.Without(service.Spec, created, created, created);
+            spec = SpecReferences.WithoutCertificate(spec, newSecrets);
             if (service.Stored is not { } stored)
             {
                 ServiceChecks.Create(caller, new() { Spec = spec });

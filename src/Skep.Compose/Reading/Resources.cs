@@ -1,6 +1,7 @@
 using Skep.Compose.Model;
 using Skep.Compose.Schema;
 using Skep.Compose.Syntax;
+using Skep.Specs.Labels;
 
 namespace Skep.Compose.Reading;
 
@@ -19,7 +20,7 @@ internal static class Resources
             var used = new Dictionary<string, ComposeNode>();
             foreach ((string service, ComposeNode definition) in root["services"].Pairs())
             {
-                foreach ((string name, Location at) in References(definition, section).Where(r => !used.ContainsKey(r.Name)))
+                foreach ((string name, Location at) in References(definition, section, defined).Where(r => !used.ContainsKey(r.Name)))
                 {
                     if ((defined[name] ?? Implicit(section, name, at)) is MapNode resource)
                     {
@@ -32,7 +33,8 @@ internal static class Resources
                     scope["services"][service][section].Error(at, $"the {section[..^1]} {Nodes.Quote(name)} is not defined{advice}");
                 }
             }
-            var mentioned = all.Entries.Values.SelectMany(service => References(service, section)).Select(static r => r.Name).ToHashSet();
+            var mentioned = all.Entries.Values.SelectMany(service => References(service, section, defined))
+                .Select(static r => r.Name).ToHashSet();
             foreach ((string name, ComposeNode unused) in defined.Entries.Where(entry => !mentioned.Contains(entry.Key)))
             {
                 scope[section][name].Warning(unused.At, $"no service uses this {section[..^1]}, so it is ignored");
@@ -45,13 +47,22 @@ internal static class Resources
     private static MapNode? Implicit(string section, string name, Location at) =>
         section == "networks" && name == "default" ? Nodes.Map(at).With("ipam", Nodes.Map(at)) : null;
 
-    private static IEnumerable<(string Name, Location At)> References(ComposeNode service, string section) => section switch
-    {
-        "networks" or "models" => service.Get(section).Pairs().Select(static entry => (entry.Key, entry.Value.At)),
-        "volumes" => SourcesOf(service.Get(section).Items().Where(static mount => mount.Text("type") == "volume")),
-        "secrets" => SourcesOf(service.Get(section).Items().Concat(service.Get("build").Get(section).Items())),
-        _ => SourcesOf(service.Get(section).Items().Append(CredentialSpec(service))),
-    };
+    private static IEnumerable<(string Name, Location At)> References(
+        ComposeNode service, string section, MapNode defined) => section switch
+        {
+            "networks" or "models" => service.Get(section).Pairs().Select(static entry => (entry.Key, entry.Value.At)),
+            "volumes" => SourcesOf(service.Get(section).Items().Where(static mount => mount.Text("type") == "volume")),
+            "secrets" => SourcesOf(service.Get(section).Items().Concat(service.Get("build").Get(section).Items()))
+                .Concat(RouteCertificates(service).Where(certificate => defined[certificate.Name] is not null)),
+            _ => SourcesOf(service.Get(section).Items().Append(CredentialSpec(service))),
+        };
+
+    // The label may also name a secret that exists in the cluster.
+    private static IEnumerable<(string Name, Location At)> RouteCertificates(ComposeNode service) =>
+        from labels in new[] { service.Get("labels"), service.Get("deploy").Get("labels") }
+        let name = labels.Text(SkepLabels.RouteCertificate.Name)
+        where name is not null
+        select (name, service.At);
 
     private static MapNode CredentialSpec(ComposeNode service) =>
         Nodes.Map((service.Get("credential_spec") ?? service).At, ("source", service.Get("credential_spec").Text("config")));

@@ -3,6 +3,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Notations;
 
 namespace Skep.Compose.Translation;
@@ -37,6 +38,7 @@ internal sealed class DataObjects
         {
             HashSet<string?> used =
                 [.. stack.Services.Values.SelectMany(s => s[kind + "s"].Items, static (_, item) => item["source"].Text)];
+            used.UnionWith(kind == Secret ? stack.Services.Values.Select(LabelKeys.CertificateOf) : []);
             foreach (Setting keys in stack.Root[kind + "s"].Entries)
             {
                 string name = _names[(kind, keys.Key)] = stack.NameOf(keys);
@@ -63,6 +65,10 @@ internal sealed class DataObjects
         foreach ((string name, FileTarget file) in References(service, Config))
         {
             service.Container.Configs.Add(new ConfigReference { ConfigId = name, ConfigName = name, File = file });
+        }
+        if (LabelKeys.CertificateOf(service) is { } key && _names.TryGetValue((Secret, key), out string? certificate))
+        {
+            service.Spec.Annotations.Labels[SkepLabels.RouteCertificate.Name] = certificate;
         }
     }
 

@@ -28,6 +28,11 @@ internal static class LabelKeys
             }
         }
 
+        // They mean nothing on a container, and changing them there would replace the tasks.
+        service.Container.Labels.Remove(SkepLabels.Route.Name);
+        service.Container.Labels.Remove(SkepLabels.RouteCertificate.Name);
+
+        TraefikPort.Detect(service);
         bool needsPort = !labels.Any(static label => IsTraefiks(label.Key) && (label.Key.Contains(".loadbalancer.server.", AnyCase)
             || (label.Key.Equals("traefik.enable", AnyCase) && label.Value.Equals("false", AnyCase))));
         if (needsPort && all.Find(static label => IsTraefiks(label.Key) && label.Key.Contains(".routers.", AnyCase)) is { } router)
@@ -36,6 +41,10 @@ internal static class LabelKeys
                 "Traefik cannot detect the port of a service; add the label traefik.http.services.NAME.loadbalancer.server.port");
         }
     }
+
+    /// <summary>The secret that a service names as the certificate of its routes, as the file has it; null if there is none.</summary>
+    public static string? CertificateOf(ServiceDraft service) => service["deploy"]["labels"].Entries.Concat(service["labels"].Entries)
+        .FirstOrDefault(static label => label.Key == SkepLabels.RouteCertificate.Name)?.Text;
 
     private static bool IsSkeps(string key) => key.StartsWith(SkepLabels.Prefix, StringComparison.Ordinal);
 

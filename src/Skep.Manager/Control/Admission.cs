@@ -184,6 +184,12 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         }
         CheckFiles("secret", SpecReferences.SecretsOf(spec.Task), id => tx.Get<Secret>(id)?.Spec?.Annotations);
         CheckFiles("config", SpecReferences.ConfigsOf(spec.Task), id => tx.Get<Config>(id)?.Spec?.Annotations);
+        if (SpecReferences.CertificateOf(spec) is { } certificate && tx.ByName<Secret>(certificate) is null)
+        {
+            errors.Add(
+                $"annotations.labels.{SkepLabels.RouteCertificate.Name}",
+                $"secret not found: {certificate}; create it from the key and the certificate chain in PEM with swarmctl secret create");
+        }
 
         // References to tasks belong to volumes of plugins, which a manager cannot check.
         foreach ((ResourceReference reference, SpecErrors at) in errors.Each("task.resource_references", spec.Task?.ResourceReferences))

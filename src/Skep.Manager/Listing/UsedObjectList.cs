@@ -36,7 +36,9 @@ internal sealed class UsedObjectList(RowsRequest request, ClusterStore store)
         where T : class, IStoreObject
     {
         (IEnumerable<T> page, uint total) = Find(annotationsOf);
-        ILookup<string, Service> users = ServicesBy(s => SpecReferences.IdsOf(s.Spec.Task, type));
+        ILookup<string, Service> users = ServicesBy(s => SpecReferences.IdsOf(s.Spec.Task, type).Concat(
+            type == ResourceType.Secret && SpecReferences.CertificateOf(s.Spec) is { } name
+                && store.Read(view => view.ByName<Secret>(name)) is { } certificate ? [certificate.Id] : []));
         IEnumerable<FileRow> rows = page.Select(file => new FileRow
         {
             Id = file.Id,

@@ -10,17 +10,25 @@ namespace Skep.Manager.Stacks;
 /// <summary>Finds what uses networks, secrets and configs.</summary>
 internal static class ObjectUses
 {
-    /// <summary>The IDs of the networks, secrets and configs that a spec refers to.</summary>
+    /// <summary>The IDs of the networks, secrets and configs that a spec gives its tasks.</summary>
     public static IEnumerable<string> Of(ServiceSpec? spec) => SpecReferences.NetworksOf(spec).Select(static n => n.Target)
         .Concat(FilesOf(spec?.Task));
 
     /// <summary>The IDs of the objects that services use, or that deployments are about to give them.</summary>
     /// <param name="withPrevious">Whether the specs that a rollback returns to count.</param>
-    public static HashSet<string> BySpecs(IStoreLists view, bool withPrevious) =>
-    [
-        .. view.List<Service>().SelectMany(s => Of(s.Spec).Concat(withPrevious ? FilesOf(s.PreviousSpec?.Task) : [])),
-        .. StoredDeployments.Specs.All(view).SelectMany(static s => Of(s.Value)),
-    ];
+    public static HashSet<string> BySpecs(IStoreLists view, bool withPrevious)
+    {
+        ServiceSpec[] specs =
+            [.. view.List<Service>().Select(static s => s.Spec), .. StoredDeployments.Specs.All(view).Select(static s => s.Value)];
+        ServiceSpec?[] previous = withPrevious ? [.. view.List<Service>().Select(static s => s.PreviousSpec)] : [];
+        HashSet<string?> certificates = new(specs.Concat(previous).Select(SpecReferences.CertificateOf), StringComparer.OrdinalIgnoreCase);
+        return
+        [
+            .. specs.SelectMany(Of),
+            .. previous.SelectMany(static spec => FilesOf(spec?.Task)),
+            .. view.List<Secret>().Where(s => certificates.Contains(s.Spec?.Annotations?.Name ?? "")).Select(static s => s.Id),
+        ];
+    }
 
     /// <summary>The tasks that still need one of these objects, by the object's ID. It does not hold the store while it walks.</summary>
     public static ILookup<string, SwarmTask> ByTasks(ClusterStore store, IReadOnlyCollection<IStoreObject> objects)

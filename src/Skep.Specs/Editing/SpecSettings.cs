@@ -19,7 +19,7 @@ internal static class SpecSettings
         gui = GuiFlag.Gui.Choices.Contains(gui) ? gui : null;
         ulong? replicas = spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions;
         var labels = SkepLabels.Requested(spec);
-        IEnumerable<string> ofOtherFlags = SkepLabels.HostOptionLabels.Where(l => labels[l] is not null).Select(l => l.Name);
+        IEnumerable<string> ofOtherFlags = SkepLabels.FlagLabels.Where(l => labels[l] is not null).Select(l => l.Name);
         return
         [
             One(F.Name, spec.Annotations?.Name),
@@ -37,6 +37,8 @@ internal static class SpecSettings
                 with { HasLongForm = true, KeyOf = SecurityOptionSyntax.KeyOf },
             List(F.Ports, (spec.Endpoint?.Ports ?? []).Select(PortSyntax.Format).Concat(labels.BoundPorts.Select(p => $"{p}")))
                 with { Flag = F.Publish, HasLongForm = true, HasUniqueKeys = false },
+            List(F.Route, labels.Routes.Select(r => $"{r}")) with { KeyOf = entry => RouteEntry.Parse(entry).Site },
+            One(F.RouteCertificate, labels[SkepLabels.RouteCertificate]),
             List(F.Network, task.Networks.Select(n => NetworkSyntax.Format(networks.Find(n.Target)?.Name ?? n.Target, n)))
                 with { HasLongForm = true, KeyOf = entry => Field(entry, "name") ?? entry },
             Keyword(F.EndpointMode, spec.Endpoint?.Mode ?? default),

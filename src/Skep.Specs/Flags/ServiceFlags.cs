@@ -98,6 +98,14 @@ public static class ServiceFlags
         "--stop-grace-period", "time to wait for a task to stop before killing it (default \"10s\")", "duration");
     public static readonly Flag Config = Flag.List("--config", "add a config from swarm");
     public static readonly Flag RollbackNow = Flag.Switch("--rollback", "roll back to the previous spec");
+    public static readonly ListFlags Route = new(
+        Flag.List("--route", "send HTTP and HTTPS requests for a host to a port of the tasks: host[/path]:port"),
+        "--route",
+        "an HTTP route",
+        "host[/path]",
+        "shop.example.com/api:8080");
+    public static readonly Flag RouteCertificate = Flag.Text(
+        "--route-certificate", "secret with the key and certificate chain (PEM) for the hosts of the routes; empty removes it", "secret");
 
     // Docker's flags.
     public static readonly ListFlags ContainerLabel = new(
@@ -208,10 +216,10 @@ public static class ServiceFlags
             Others = [PlacementPref],
             CreateOnly = [Mode],
         },
-        new("Networks and ports", EndpointMode)
+        new("Networks and ports", EndpointMode, RouteCertificate)
         {
             Replaceable = [Network, Ports],
-            Others = [Dns, DnsOption, DnsSearch, Host],
+            Others = [Dns, DnsOption, DnsSearch, Host, Route],
             CreateOnly = [Publish],
         },
         new("Mounts, secrets and configs", Bind, Npipe, Tmpfs, Volume)

@@ -25,6 +25,7 @@ public static class SpecBuilder
         task.Resources = ResourceFlags.Merge(flags, task.Resources);
         HostOptionFlags.Merge(flags, spec);
         PortMerge.Merge(flags, spec);
+        RouteFlags.Merge(flags, spec);
         NetworkFlags.Merge(flags, task.Networks);
         MergeRestart(flags, spec);
         spec.Update = F.Update.Merge(flags, spec.Update);
@@ -95,7 +96,7 @@ public static class SpecBuilder
         string[] names =
         [
             SkepLabels.Workdir.Name, SkepLabels.Ingress.Name,
-            .. SkepLabels.HostOptionLabels.Select(static label => label.Name).Except(flags.Entries(F.Label.Remove, PairList.SplitNames)),
+            .. SkepLabels.FlagLabels.Select(static label => label.Name).Except(flags.Entries(F.Label.Remove, PairList.SplitNames)),
         ];
         KeyValuePair<string, string>[] kept = [.. annotations.Labels.Where(label => names.Contains(label.Key))];
         Array.ForEach(kept, label => annotations.Labels.Remove(label.Key));

@@ -32,4 +32,7 @@ public enum LabelPermission
 
     /// <summary>The administrator role for the whole cluster.</summary>
     Administrator,
+
+    /// <summary>The permission to use the secret that the value names.</summary>
+    Secret,
 }

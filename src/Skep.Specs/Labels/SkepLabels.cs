@@ -110,7 +110,7 @@ public readonly struct SkepLabels
 
     /// <summary>The name of the secret with the key and certificate chain for the hosts of the service's routes.</summary>
     public static readonly ServiceLabel RouteCertificate = Row(new(
-        "skep.route-certificate", Level: 2,
+        "skep.route-certificate", Level: 2, LabelPermission.Secret,
         Validate: static value => value.Length is > 0 and <= 64 && value.All(static c => char.IsAsciiLetterOrDigit(c) || "-_.".Contains(c))
             ? null
             : "label skep.route-certificate: expected the name of a secret that holds the key and the certificate chain in PEM"));
@@ -128,6 +128,9 @@ public readonly struct SkepLabels
 
     /// <summary>The labels that <see cref="HostOptions"/> writes. A task must not start without them.</summary>
     public static IReadOnlyList<ServiceLabel> HostOptionLabels { get; } = [Privileged, Devices, SecurityOpt, Ports];
+
+    /// <summary>The labels that have their own flags and their own lines in a service's summary.</summary>
+    public static IReadOnlyList<ServiceLabel> FlagLabels { get; } = [.. HostOptionLabels, Route, RouteCertificate];
 
     /// <summary>The share; <see cref="RolePaths.None"/> without one.</summary>
     public string Share => this[Role] ?? RolePaths.None;

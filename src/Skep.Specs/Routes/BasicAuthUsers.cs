@@ -17,8 +17,8 @@ internal static class BasicAuthUsers
         }
         int invalid = Array.FindIndex(users, static user => user.Split(':') is not [var name, var hash] || !IsName(name) || !IsHash(hash));
         return invalid < 0 ? users : throw option.Error(
-            $"entry {invalid + 1} is not NAME:HASH with a bcrypt, apr1 or SHA1 hash, as `htpasswd -nB NAME` prints it; "
-            + "write each $ as $$ in a stack file, and only there");
+            $"entry {invalid + 1} is not NAME:HASH with an apr1 or SHA1 hash, or bcrypt with a cost of 4 to 14, "
+            + "as `htpasswd -nB NAME` prints it; write each $ as $$ in a stack file, and only there");
     }
 
     // The name may become the value of a header.
@@ -28,7 +28,7 @@ internal static class BasicAuthUsers
     {
         ["", "apr1", { Length: > 0 and <= 8 } salt, { Length: 22 } digest] =>
             salt.All(static c => c is > ' ' and <= '~') && IsCrypt(digest),
-        ["", "2a" or "2b" or "2y", [>= '0' and <= '3', >= '0' and <= '9'], { Length: 53 } digest] => IsCrypt(digest),
+        ["", "2a" or "2b" or "2y", ['0', >= '4' and <= '9'] or ['1', >= '0' and <= '4'], { Length: 53 } digest] => IsCrypt(digest),
         [{ Length: 33 }] => hash.StartsWith("{SHA}", StringComparison.Ordinal)
             && Convert.TryFromBase64String(hash[5..], new byte[20], out int length) && length == 20,
         _ => false,

@@ -29,7 +29,7 @@ public sealed record ServiceRoutes(IReadOnlyList<DeclaredRoute> Routes, IReadOnl
     /// <summary>The middlewares that a spec defines for other services. Its chains can contain only its own middlewares.</summary>
     public static IReadOnlyDictionary<string, SharedMiddleware> MiddlewaresOf(ServiceSpec? spec)
     {
-        TraefikLabels labels = TraefikLabels.Of(spec);
+        var labels = TraefikLabels.Of(spec);
         var middlewares = new TraefikMiddlewares(labels, static _ => null);
         return labels.Middlewares.Values.ToDictionary(static section => section.Name, middlewares.Of, StringComparer.OrdinalIgnoreCase);
     }

@@ -8,6 +8,7 @@ internal sealed class TraefikLabels
     public const int MaxLabels = 1000;
 
     private const string Prefix = "traefik.";
+    private const string Enable = "traefik.enable";
 
     private TraefikLabels()
     {
@@ -26,8 +27,13 @@ internal sealed class TraefikLabels
     public string? Fault { get; private set; }
 
     public static bool IsEnabled(ServiceSpec? spec) => spec?.Annotations?.Labels is { Count: > 0 } labels
-        && labels.Where(static label => label.Key.Equals("traefik.enable", StringComparison.OrdinalIgnoreCase))
+        && labels.Where(static label => label.Key.Equals(Enable, StringComparison.OrdinalIgnoreCase))
             .Select(static label => TraefikOption.BooleanOf(label.Value) == true).DefaultIfEmpty().All(static isOn => isOn);
+
+    /// <summary>Whether a spec has a router, and relies on Traefik's default of reading the labels of all services.</summary>
+    public static bool LacksEnable(ServiceSpec spec) => spec.Annotations?.Labels.Keys is { } keys
+        && keys.Any(static key => key.StartsWith("traefik.http.routers.", StringComparison.OrdinalIgnoreCase))
+        && !keys.Any(static key => key.Equals(Enable, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>The labels of a spec; none unless it has <c>traefik.enable=true</c>.</summary>
     public static TraefikLabels Of(ServiceSpec? spec)
@@ -51,7 +57,8 @@ internal sealed class TraefikLabels
             switch (Array.ConvertAll(parts, static part => part.ToLowerInvariant()))
             {
                 case [_, "http", ("routers" or "services" or "middlewares") and var kind, not "", not ""]:
-                    var sections = kind == "routers" ? result.Routers : kind == "services" ? result.Services : result.Middlewares;
+                    OrderedDictionary<string, TraefikSection> sections =
+                        kind == "routers" ? result.Routers : kind == "services" ? result.Services : result.Middlewares;
                     sections.TryAdd(parts[3], new TraefikSection(parts[3], TraefikOption.Printable(string.Join('.', parts[..4]))));
                     sections[parts[3]].Add(new TraefikOption(key, parts[4], value.Trim()));
                     break;

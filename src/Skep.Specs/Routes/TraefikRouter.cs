@@ -38,7 +38,7 @@ internal sealed record TraefikRouter(TraefikRule Rule, HttpRoute Template, bool 
             return null;
         }
 
-        TraefikRule rule = TraefikRule.Parse(text.Value);
+        var rule = TraefikRule.Parse(text.Value);
         var route = new HttpRoute { Name = TraefikOption.Printable(router.Name), Priority = text.Value.Length };
         bool isOpen = SetSchemes(route, router, ours);
         if (rule.Problem is not null)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs.Labels;
 using Skep.V1;
 
 namespace Skep.Specs.Stacks;
@@ -129,12 +130,10 @@ public sealed class ResolvedStack
 
     private static string? StackOf(IStoreObject stored) => StackLabels.StackOf(StackObjects.AnnotationsOf(stored));
 
-    private static IEnumerable<string> FileIdsOf(TaskSpec? task)
-    {
-        ProcessSpec? process = ProcessRuntime.Of(task);
-        return (task?.Container?.Secrets ?? process?.Secrets ?? []).Select(static s => s.SecretId)
-            .Concat((task?.Container?.Configs ?? process?.Configs ?? []).Select(static c => c.ConfigId));
-    }
+    private IEnumerable<string> FileIdsOf(Service service) =>
+        SpecReferences.SecretsOf(service.Spec?.Task).Concat(SpecReferences.ConfigsOf(service.Spec?.Task)).Select(static file => file.Id)
+            .Concat(SpecReferences.CertificateOf(service.Spec) is { } name && _cluster.Named(typeof(Secret), name) is { } certificate
+                ? [certificate.Id] : []);
 
     // The version in effect of the secret or config that a stack declares with this name; null if no single stack does.
     private IStoreObject? CurrentVersion(Type type, string name)
@@ -159,8 +158,7 @@ public sealed class ResolvedStack
 
     private bool IsUsedByItsStack(IStoreObject file)
     {
-        _fileUses ??=
-            [.. _cluster.All.OfType<Service>().SelectMany(static s => FileIdsOf(s.Spec?.Task), static (s, id) => (StackOf(s), id))];
+        _fileUses ??= [.. _cluster.All.OfType<Service>().SelectMany(FileIdsOf, static (s, id) => (StackOf(s), id))];
         return _fileUses.Contains((StackOf(file), file.Id));
     }
 
@@ -230,6 +228,11 @@ public sealed class ResolvedStack
                 ResourceType.Config => Find<Config>(reference.ResourceId, field, missing).Id,
                 _ => reference.ResourceId,
             };
+        }
+        if (SpecReferences.CertificateOf(spec) is { } certificate)
+        {
+            string label = SkepLabels.RouteCertificate.Name;
+            spec.Annotations.Labels[label] = Find<Secret>(certificate, $"annotations.labels.{label}", missing).Name;
         }
         var holder = (Service?)_cluster.Named(typeof(Service), spec.Annotations?.Name ?? "");
         if (holder is not null && _cluster.Owns(holder))

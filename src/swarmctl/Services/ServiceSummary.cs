@@ -22,11 +22,13 @@ internal static class ServiceSummary
         Annotations? annotations = service.Spec?.Annotations?.Clone();
         annotations?.Labels.Remove(SkepLabels.Workdir.Name);
 
-        // Host options have their own lines.
+        // Host options and routes have their own lines.
         var labels = SkepLabels.Of(service);
-        SkepLabels.HostOptionLabels.Where(label => labels[label] is not null).ToList().ForEach(l => annotations?.Labels.Remove(l.Name));
+        SkepLabels.FlagLabels.Where(label => labels[label] is not null).ToList().ForEach(l => annotations?.Labels.Remove(l.Name));
         NamedObjectText.LabelLines(text, annotations);
-        text.LineIf("Replicas", count);
+        text.LineIf("Replicas", count)
+            .LineIf("Routes", OneLine.Of(string.Join(", ", labels.Routes)))
+            .LineIf("Route Certificate", labels[SkepLabels.RouteCertificate]);
         if (service.UpdateStatus is { } update)
         {
             AddUpdate(text, update, now);

@@ -209,6 +209,31 @@ public sealed class A_translated_service
         Assert.Empty(Translated.OfWeb(route + "\n- traefik.http.services.a.loadbalancer.server.port=80").Warnings);
     }
 
+    [Theory]
+    [InlineData("expose: [80]", "shop_web=80")]
+    [InlineData("expose: [80/tcp]\nports: ['8080:80', '53:53/udp']", "shop_web=80")]
+    [InlineData("ports: ['8080:80']\ndeploy: {labels: [traefik.http.services.a.loadbalancer.passhostheader=true]}", "a=80")]
+    [InlineData("expose: [80]\ndeploy: {labels: [traefik.http.services.a.loadbalancer.server.port=81]}", "a=81")]
+    [InlineData("expose: [80, 81]", "")]
+    public void Gives_Traefik_its_only_port(string keys, string ports) => Assert.Equal(
+        ports,
+        string.Join(' ', Translated.OfWeb($"labels:\n- traefik.http.routers.a.rule=Host(`a`)\n{keys}").Web.Annotations.Labels
+            .Where(static l => l.Key.EndsWith(".port", StringComparison.Ordinal)).Select(static l => $"{l.Key.Split('.')[3]}={l.Value}")));
+
+    [Theory]
+    [InlineData("labels: [skep.route=a.com:80, skep.route-certificate=tls]", "shop_tls")]
+    [InlineData("deploy: {labels: {skep.route-certificate: tls}}", "shop_tls")]
+    [InlineData("labels: [skep.route-certificate=existing]", "existing")]
+    public void Names_a_certificate_of_the_file_or_the_cluster_without_mounting_it(string keys, string name)
+    {
+        var result = Translated.OfWeb(keys, new ProjectFiles().With("tls.pem", "key"), "secrets: {tls: {file: tls.pem}}");
+
+        Assert.Equal(name, result.Web.Annotations.Labels["skep.route-certificate"]);
+        Assert.Equal(name == "existing" ? [] : [name], result.Stack.Secrets.Select(static s => s.Annotations.Name));
+        Assert.Empty(result.Container.Secrets);
+        Assert.Equal([StackLabels.Namespace], result.Container.Labels.Keys);
+    }
+
     [Fact]
     public void Cannot_claim_another_stack() =>
         Assert.Equal("shop", StackLabels.StackOf(Translated.OfWeb("deploy: {labels: [com.docker.stack.namespace=bank]}").Web.Annotations));

@@ -127,6 +127,22 @@ public sealed class SecretAndConfigTests : IDisposable
     }
 
     [Fact]
+    public async Task The_certificate_of_routes_must_exist_and_is_not_removed()
+    {
+        ServiceSpec spec = ControlCluster.ServiceSpec("web");
+        spec.Annotations.Labels["skep.route-certificate"] = "TLS";
+        await ControlCluster.RefusedAbout(StatusCode.InvalidArgument, "secret not found: TLS", () => _cluster.CreateService(spec));
+
+        Secret secret = await _cluster.CreateSecret("tls");
+        await _cluster.CreateService(spec);
+
+        await ControlCluster.Refused(
+            StatusCode.InvalidArgument,
+            "secret 'tls' is in use by the following service: web",
+            () => _cluster.Api.RemoveSecret(new() { SecretId = secret.Id }, null!));
+    }
+
+    [Fact]
     public async Task Names_and_prefixes_are_alternatives_and_internal_secrets_are_hidden()
     {
         Secret a = await _cluster.CreateSecret("alpha");

@@ -396,6 +396,27 @@ public sealed class A_deployment
     }
 
     [Fact]
+    public void Numbers_the_certificate_of_routes_and_keeps_the_previous_one_without_replacing_tasks()
+    {
+        string Deploy(string data)
+        {
+            StackSpec stack = Shop.Of(Shop.Service("web")).WithSecret(data);
+            stack.Services[0].Spec.Task.Container.Secrets.Clear();
+            stack.Services[0].Spec.Annotations.Labels["skep.route-certificate"] = "shop_key";
+            _cluster.Succeed(stack);
+            Manager.Run(5);
+            return _cluster.Service("web")!.Spec.Annotations.Labels["skep.route-certificate"];
+        }
+        Assert.Equal("shop_key", Deploy("one"));
+        string[] tasks = _cluster.TaskIds("web");
+
+        Assert.Equal(["shop_key.2", "shop_key.3"], [Deploy("two"), Deploy("three")]);
+
+        Assert.Equal(["shop_key.2", "shop_key.3"], _cluster.Names<Secret>());
+        Assert.Equal(tasks, _cluster.TaskIds("web"));
+    }
+
+    [Fact]
     public void Keeps_an_old_secret_until_its_last_task_has_stopped()
     {
         _cluster.Succeed(Shop.Of(Shop.Service("web")).WithSecret("one"));

@@ -45,6 +45,7 @@ public sealed class Edits_of_a_spec
         "--rm-capability D#", "--log-driver local", "--log-opt k#=v", "--privileged true", "--device /dev/d#", "--device /dev/d#:/dev/e#:r",
         "--security-opt no-new-privileges", "--security-opt label=level:s#:c1,c2", "--security-opt seccomp={\"a\":#,\"b\":1}",
         "--security-opt apparmor=p#", "--shm-size #m", "--publish 127.0.0.1:#:#", "--publish [::1]::#/udp",
+        "--route h#.example.com:80", "--route *.example.com/p#:80", "--route-certificate key",
         .. ((string[])["update", "rollback"]).SelectMany(kind => (string[])
         [
             $"--{kind}-parallelism 0", $"--{kind}-delay #s", $"--{kind}-monitor #s", $"--{kind}-max-failure-ratio 0.#",

@@ -51,6 +51,8 @@ export const GROUPS: Record<string, Setting[]> = {
   ],
   "Ports and networks": [
     list("Published ports", "--publish", { example: "8080:80" }),
+    list("Routes", "--route", { example: "shop.example.com:8080" }),
+    setting("Route certificate", "--route-certificate", { example: "NAME of a secret" }),
     list("Networks", "--network", { refersTo: "networks" }),
     setting("Endpoint mode", "--endpoint-mode"),
     setting("Hostname", "--hostname"),

@@ -118,7 +118,9 @@ public sealed partial class ControlService
             tx =>
             {
                 T file = tx.Get<T>(FileId<T>(id)) ?? throw Refusal.NotFound($"could not find {KindOf<T>()} {id}");
-                List<string> users = [.. tx.List<Service>().Where(s => SpecReferences.IdsOf(s.Spec?.Task, type).Contains(id))
+                string? secret = (file as Secret)?.Spec?.Annotations?.Name;
+                List<string> users = [.. tx.List<Service>()
+                    .Where(s => SpecReferences.IdsOf(s.Spec?.Task, type).Contains(id) || SpecReferences.HasCertificate(s.Spec, secret))
                     .Select(static s => s.Spec.Annotations.Name).Order(StringComparer.Ordinal)];
                 if (users.Count > 0)
                 {

@@ -1,0 +1,106 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Skep.Router.Balancing;
+using Skep.Router.Matching;
+using Skep.Router.Requests;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace Skep.Router.Forwarding;
+
+/// <summary>The router's part in one call of YARP's forwarder. It is reused with its exchange.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The sender owns no connections.")]
+internal sealed class Relay : HttpTransformer
+{
+    // The path has been normalized, and the rest of the client's encoding is kept.
+    private static readonly UriCreationOptions Verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
+
+    private readonly TimeProvider _time;
+    private Route? _route;
+    private Backend? _backend;
+    private HttpMessageInvoker? _connections;
+
+    public Relay(Exchange exchange, TimeProvider time) => (Exchange, _time, Sender) = (exchange, time, new RequestSender(this));
+
+    public Exchange Exchange { get; }
+
+    public Attempt Attempt { get; } = new();
+
+    public HttpMessageInvoker Sender { get; }
+
+    /// <summary>The status of the task's response, which has then been counted; 0 before.</summary>
+    public int TaskStatus { get; private set; }
+
+    public static bool IsIdempotent(string method) => method is "GET" or "HEAD" or "OPTIONS" or "TRACE" or "PUT" or "DELETE";
+
+    /// <summary>gRPC itself, but not gRPC-Web, which works over HTTP/1.1.</summary>
+    public static bool IsGrpc(string? contentType) => IsOfType(contentType, "application/grpc");
+
+    public void Begin(Route route, Backend backend, HttpMessageInvoker connections) =>
+        (_route, _backend, _connections, TaskStatus) = (route, backend, connections, 0);
+
+    /// <summary>Ends the request, so that an idle connection keeps no route or task alive.</summary>
+    public void Reset()
+    {
+        (_route, _backend, _connections, TaskStatus) = (null, null, null, 0);
+        Exchange.Reset();
+    }
+
+    public override ValueTask TransformRequestAsync(
+        HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
+    {
+        proxyRequest.RequestUri = new Uri(string.Concat(destinationPrefix, Exchange.Target.Path, Exchange.Target.Query), in Verbatim);
+        return default;
+    }
+
+    public override ValueTask<bool> TransformResponseAsync(
+        HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
+    {
+        if (proxyResponse is null)
+        {
+            return new(false);
+        }
+        IHeaderDictionary headers = httpContext.Response.Headers;
+        ResponseHeaders.Copy(proxyResponse, headers);
+        string? contentType = headers.ContentType;
+        bool isEventStream = IsOfType(contentType, "text/event-stream");
+        Exchange.EditResponseHeaders();
+
+        _backend!.Responded(Attempt, isEventStream || proxyResponse.StatusCode == HttpStatusCode.SwitchingProtocols);
+        TaskStatus = (int)proxyResponse.StatusCode;
+        _route!.Counters.AddResponse(TaskStatus, _time.GetElapsedTime(Exchange.StartedAt));
+
+        // YARP sends the headers with the first bytes of the body, for which a stream's client may wait a long time. A gRPC status in
+        // the headers must end the stream in the same frame.
+        return isEventStream || (IsGrpc(contentType) && !headers.ContainsKey("grpc-status"))
+            ? SendHeadersAsync(httpContext.Response, cancellationToken)
+            : new(true);
+    }
+
+    private static bool IsOfType(string? contentType, string type) =>
+        contentType is not null && contentType.StartsWith(type, StringComparison.OrdinalIgnoreCase)
+        && (contentType.Length == type.Length || contentType[type.Length] is '+' or ';' or ' ');
+
+    private static async ValueTask<bool> SendHeadersAsync(HttpResponse response, CancellationToken ct)
+    {
+        await response.BodyWriter.FlushAsync(ct);
+        return true;
+    }
+
+    // The headers are written here because YARP does not let a transformer give a request an empty body.
+    private sealed class RequestSender(Relay relay) : HttpMessageInvoker(Unused, disposeHandler: false)
+    {
+        private static readonly SocketsHttpHandler Unused = new();
+
+        public override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            // HttpClient repeats any request without content if the connection closes before the response.
+            if (request.Content is null && !IsIdempotent(request.Method.Method))
+            {
+                request.Content = new ByteArrayContent([]);
+            }
+            RequestHeaders.Copy(relay.Exchange, request, relay._route!.Spec.ReplacesHost);
+            return relay._connections!.SendAsync(request, cancellationToken);
+        }
+    }
+}

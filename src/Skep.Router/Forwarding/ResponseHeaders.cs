@@ -1,0 +1,35 @@
+using System.Net;
+using System.Net.Http.Headers;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
+using Skep.Router.Requests;
+
+namespace Skep.Router.Forwarding;
+
+/// <summary>Copies the headers of the task's response.</summary>
+internal static class ResponseHeaders
+{
+    public static void Copy(HttpResponseMessage response, IHeaderDictionary target)
+    {
+        HttpHeadersNonValidated headers = response.Headers.NonValidated;
+        string connection = headers.TryGetValues("Connection", out HeaderStringValues listed) ? listed.ToString() : "";
+        Copy(headers, target, connection);
+        Copy(response.Content.Headers.NonValidated, target, connection: "");
+        if (response.StatusCode is < HttpStatusCode.OK or HttpStatusCode.NoContent or HttpStatusCode.ResetContent
+            || headers.Contains("Transfer-Encoding"))
+        {
+            target.ContentLength = null;
+        }
+    }
+
+    private static void Copy(HttpHeadersNonValidated source, IHeaderDictionary target, string connection)
+    {
+        foreach ((string name, HeaderStringValues values) in source)
+        {
+            if (!HeaderText.IsHopByHop(name) && (connection.Length == 0 || !HeaderText.Lists(connection, name)))
+            {
+                target[name] = values.Count == 1 ? values.ToString() : new StringValues([.. values]);
+            }
+        }
+    }
+}

@@ -1,0 +1,104 @@
+using System.Net;
+using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.Logging;
+using Skep.Router.Balancing;
+using Skep.Router.Forwarding;
+using Skep.Router.Monitoring;
+using Skep.Router.Serving;
+using Skep.Router.Tls;
+using Skep.V1;
+
+namespace Skep.Router;
+
+/// <summary>A reverse proxy from HTTP and HTTPS listeners to the tasks of services. All members are thread-safe.</summary>
+public sealed class HttpRouter : IAsyncDisposable
+{
+    private const int MaxReportedProblems = 100;
+
+    private readonly TimeProvider _time;
+    private readonly Lock _gate = new();
+    private readonly AcmeChallenges _challenges = new();
+    private readonly TaskHealthBoard _health;
+    private readonly RoutingTable _table;
+    private readonly CertificateTable _certificates;
+    private readonly Listeners _listeners;
+    private readonly RequestHandler _handler;
+    private long _reportedAt;
+
+    public HttpRouter(RouterOptions options, ILoggerFactory logs)
+    {
+        _time = options.Time;
+        _reportedAt = _time.GetTimestamp();
+        var log = new RouterLog(logs.CreateLogger<HttpRouter>(), _time);
+        var metrics = new RouterMetrics(options.Meter, log);
+        _health = new TaskHealthBoard(metrics, log);
+        _table = new RoutingTable(new TaskTable(options, _health), _time, metrics, log);
+        _certificates = new CertificateTable(_time, log);
+        _listeners = new Listeners(options, _certificates, metrics, log);
+        var forwarder = new RequestForwarder(_listeners.Forwarder, options, metrics, log);
+        _handler = new RequestHandler(options, _table.Hosts, _challenges, _certificates, _listeners, forwarder, metrics);
+    }
+
+    /// <summary>The bound address, after the start.</summary>
+    public IPEndPoint? HttpAddress => _listeners.HttpAddress;
+
+    /// <summary>The bound address, after the start.</summary>
+    public IPEndPoint? HttpsAddress => _listeners.HttpsAddress;
+
+    /// <exception cref="IOException">An address cannot be bound.</exception>
+    public Task StartAsync(CancellationToken ct) => _listeners.StartAsync(_handler, ct);
+
+    /// <summary>Applies changes of routes and their tasks. On return, no new request goes to a task that is not serving.</summary>
+    public void Apply(IReadOnlyCollection<EndpointEntry> put, IReadOnlyCollection<string> removedKeys)
+    {
+        lock (_gate)
+        {
+            _table.Apply(put, removedKeys);
+        }
+    }
+
+    /// <summary>Changes the certificates of new connections. One that cannot be loaded is reported, and its predecessor stays.</summary>
+    public void SetCertificates(IReadOnlyCollection<SiteCertificate> put, IReadOnlyCollection<string> removedHosts) =>
+        _certificates.Set(put, removedHosts);
+
+    public void SetChallenges(IReadOnlyCollection<AcmeChallenge> all) => _challenges.Set(all);
+
+    /// <summary>Waits until no request to a task is in flight. WebSockets and event streams do not count.</summary>
+    public Task UntilDrainedAsync(string taskId, CancellationToken ct)
+    {
+        lock (_gate)
+        {
+            return _table.Tasks.UntilDrainedAsync(taskId).WaitAsync(ct);
+        }
+    }
+
+    /// <summary>The present problems, and the traffic since the last call.</summary>
+    public RouterReport TakeReport()
+    {
+        lock (_gate)
+        {
+            long now = _time.GetTimestamp();
+            var report = new RouterReport
+            {
+                HttpAddress = HttpAddress?.ToString() ?? "",
+                HttpsAddress = HttpsAddress?.ToString() ?? "",
+                Period = Duration.FromTimeSpan(_time.GetElapsedTime(_reportedAt, now)),
+                Traffic = { _table.TakeTraffic() },
+                FailingTasks = { _health.Failing().Take(MaxReportedProblems) },
+                Problems = { _certificates.Problems().Concat(_table.Problems()).Order(StringComparer.Ordinal).Take(MaxReportedProblems) },
+            };
+            _reportedAt = now;
+            return report;
+        }
+    }
+
+    /// <summary>Stops listening, and gives requests in flight a few seconds to finish.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _listeners.DisposeAsync();
+        lock (_gate)
+        {
+            _table.Tasks.WithdrawAll();
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using System.Diagnostics.Metrics;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Skep.Router.Forwarding;
+using Skep.Router.Monitoring;
+using Skep.Router.Tls;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace Skep.Router.Serving;
+
+/// <summary>Kestrel, with the router's two listeners and its limits.</summary>
+internal sealed class Listeners : IAsyncDisposable
+{
+    private const int Backlog = 4_096;
+    private const int ReadAheadBytes = 128 * 1024;
+
+    private readonly RouterOptions _options;
+    private readonly CertificateTable _certificates;
+    private readonly ConnectionLimit _connections;
+    private readonly KestrelDiagnostics _diagnostics;
+    private readonly WebApplication _app;
+    private IServer? _server;
+    private ListenOptions? _http;
+    private ListenOptions? _https;
+
+    public Listeners(RouterOptions options, CertificateTable certificates, RouterMetrics metrics, RouterLog log)
+    {
+        (_options, _certificates) = (options, certificates);
+        _connections = new ConnectionLimit(options, metrics);
+        _diagnostics = new KestrelDiagnostics(metrics, log);
+
+        // The application only builds Kestrel and the forwarder; it is never started.
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = "/" });
+        builder.Services.AddSingleton<ILoggerFactory>(_diagnostics).AddSingleton<IMeterFactory>(_diagnostics).AddHttpForwarder();
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure).UseSockets(static sockets =>
+        {
+            sockets.Backlog = Backlog;
+            sockets.MaxReadBufferSize = ReadAheadBytes;
+            sockets.CreateBoundListenSocket = Bind;
+
+            // It saves two thread switches per request, and is safe because nothing here blocks.
+            sockets.UnsafePreferInlineScheduling = true;
+        });
+        _app = builder.Build();
+        Forwarder = _app.Services.GetRequiredService<IHttpForwarder>();
+    }
+
+    public IHttpForwarder Forwarder { get; }
+
+    public IPEndPoint? HttpAddress => _http?.IPEndPoint;
+
+    public IPEndPoint? HttpsAddress => _https?.IPEndPoint;
+
+    public async Task StartAsync(IHttpApplication<Relay> application, CancellationToken ct)
+    {
+        // Without any listener, Kestrel would open its default port.
+        if (_options.Http is not null || _options.Https is not null)
+        {
+            _server = _app.Services.GetRequiredService<IServer>();
+            await _server.StartAsync(application, ct);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        using var timeout = new CancellationTokenSource(_options.Limits.StopTimeout);
+        await (_server?.StopAsync(timeout.Token) ?? Task.CompletedTask);
+        await _app.DisposeAsync();
+        _diagnostics.Dispose();
+    }
+
+    private static Socket Bind(EndPoint address)
+    {
+        Socket socket;
+        try
+        {
+            socket = SocketTransportOptions.CreateDefaultBoundListenSocket(address);
+        }
+        catch (SocketException e)
+        {
+            throw new IOException($"cannot listen on {address}: {e.Message}", e);
+        }
+
+        // Accepted sockets inherit these. They end the idle streams of clients that have disappeared, and keep NAT mappings alive.
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 15);
+        return socket;
+    }
+
+    private void Configure(KestrelServerOptions kestrel)
+    {
+        RouterLimits limits = _options.Limits;
+        kestrel.AddServerHeader = false;
+        kestrel.AllowAlternateSchemes = true;
+
+        // RFC 9112: the authority of an absolute target replaces the Host header.
+        kestrel.AllowHostHeaderOverride = true;
+        kestrel.RequestHeaderEncodingSelector = static _ => Encoding.Latin1;
+        kestrel.ResponseHeaderEncodingSelector = static _ => Encoding.Latin1;
+        kestrel.Limits.MaxRequestBodySize = null;
+        kestrel.Limits.MaxRequestLineSize = RouterLimits.RequestLineBytes;
+        kestrel.Limits.MaxRequestHeadersTotalSize = RouterLimits.HeaderBytes;
+        kestrel.Limits.MaxRequestHeaderCount = RouterLimits.HeaderCount;
+        kestrel.Limits.Http2.MaxRequestHeaderFieldSize = RouterLimits.HeaderBytes;
+        kestrel.Limits.Http2.MaxStreamsPerConnection = RouterLimits.Http2Streams;
+        kestrel.Limits.RequestHeadersTimeout = limits.HeaderTimeout;
+        kestrel.Limits.KeepAliveTimeout = limits.IdleTimeout;
+        kestrel.Limits.MinRequestBodyDataRate = new MinDataRate(RouterLimits.MinBodyBytesPerSecond, limits.SlowBodyGracePeriod);
+        kestrel.Limits.MinResponseDataRate = new MinDataRate(RouterLimits.MinBodyBytesPerSecond, limits.SlowBodyGracePeriod);
+
+        if (_options.Http is { } http)
+        {
+            kestrel.Listen(http, listen =>
+            {
+                _http = listen;
+                listen.Protocols = HttpProtocols.Http1AndHttp2;
+                listen.Use(next => connection => _connections.RunAsync(connection, isTls: false, next));
+                listen.Use(next => connection => CleartextHttp2.DetectAsync(connection, limits.IdleTimeout, next));
+            });
+        }
+        if (_options.Https is { } https)
+        {
+            kestrel.Listen(https, listen =>
+            {
+                _https = listen;
+                listen.Protocols = HttpProtocols.Http1AndHttp2;
+                listen.Use(next => connection => _connections.RunAsync(connection, isTls: true, next));
+                listen.UseHttps(new TlsHandshakeCallbackOptions
+                {
+                    HandshakeTimeout = limits.HandshakeTimeout,
+                    OnConnection = hello => new(_certificates.ForServerName(hello.ClientHelloInfo.ServerName ?? "")),
+                });
+            });
+        }
+    }
+}

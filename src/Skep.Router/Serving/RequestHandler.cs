@@ -1,0 +1,143 @@
+using System.Text;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Abstractions;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Skep.Router.Forwarding;
+using Skep.Router.Matching;
+using Skep.Router.Middlewares;
+using Skep.Router.Monitoring;
+using Skep.Router.Requests;
+using Skep.Router.Tls;
+
+namespace Skep.Router.Serving;
+
+/// <summary>Takes a request through matching, middlewares and forwarding. Kestrel calls it without ASP.NET Core's hosting layer.</summary>
+internal sealed class RequestHandler(
+    RouterOptions options,
+    HostIndex hosts,
+    AcmeChallenges challenges,
+    CertificateTable certificates,
+    Listeners listeners,
+    RequestForwarder forwarder,
+    RouterMetrics metrics) : IHttpApplication<Relay>
+{
+    public Relay CreateContext(IFeatureCollection contextFeatures)
+    {
+        var container = (IHostContextContainer<Relay>)contextFeatures;
+        if (container.HostContext is { } relay)
+        {
+            ((DefaultHttpContext)relay.Exchange.Http).Initialize(contextFeatures);
+        }
+        else
+        {
+            var exchange = new Exchange(new DefaultHttpContext(contextFeatures), contextFeatures.GetRequiredFeature<ClientConnection>());
+            container.HostContext = relay = new Relay(exchange, options.Time);
+        }
+        relay.Exchange.Client.BeginRequest();
+        return relay;
+    }
+
+    public void DisposeContext(Relay context, Exception? exception)
+    {
+        context.Exchange.Client.EndRequest();
+        context.Reset();
+        ((DefaultHttpContext)context.Exchange.Http).Uninitialize();
+    }
+
+    public Task ProcessRequestAsync(Relay context)
+    {
+        Exchange exchange = context.Exchange;
+        HttpRequest request = exchange.Http.Request;
+        if (!RequestTarget.TryParse(exchange.Http.Features.Get<IHttpRequestFeature>()!.RawTarget, out RequestTarget target)
+            || !RequestHost.TryParse(request.Headers.Host.ToString(), out RequestHost host)
+            || (HttpMethods.IsConnect(request.Method) && exchange.Http.Features.Get<IHttpExtendedConnectFeature>()?.Protocol != "websocket"))
+        {
+            Refuse(exchange, Refusal.BadRequest);
+            return exchange.WriteOwnResponseAsync();
+        }
+        bool isTls = exchange.Client.IsTls;
+        if (!isTls && challenges.Find(host.Name, target.Path) is { } response)
+        {
+            exchange.Http.Response.ContentType = "application/octet-stream";
+            exchange.Http.Response.ContentLength = Encoding.UTF8.GetByteCount(response);
+            return exchange.Http.Response.WriteAsync(response);
+        }
+
+        HostRoutes routes = hosts.Find(host.Name);
+        Route? route = routes.Match(target.Path, isTls);
+        if (route is null || routes.IsAmbiguous(target.Path, isTls, route))
+        {
+            Refuse(exchange, route is null ? Refusal.NoRoute : Refusal.AmbiguousPath);
+            return exchange.WriteOwnResponseAsync();
+        }
+        exchange.StartedAt = options.Time.GetTimestamp();
+        exchange.Host = host;
+        exchange.Target = target;
+        exchange.IsSecure = ForwardedHeaders.IsSecure(request, exchange.Client);
+
+        // A client that names the HTTP listener's port has no port mapping in between.
+        exchange.HttpsPort = !isTls && host.Port == listeners.HttpAddress?.Port ? listeners.HttpsAddress?.Port ?? 0 : 0;
+        return ServeAsync(context, routes, route);
+    }
+
+    private async Task ServeAsync(Relay relay, HostRoutes routes, Route route)
+    {
+        Exchange exchange = relay.Exchange;
+        try
+        {
+            if (metrics.AddActiveRequests(1) > options.Limits.Requests)
+            {
+                Refuse(exchange, Refusal.RequestLimit);
+            }
+            else if (route.Middlewares is null)
+            {
+                exchange.Respond(StatusCodes.Status503ServiceUnavailable, "This route is unavailable.");
+            }
+            else if (!exchange.IsSecure && route.Spec.PrefersHttps && options.Https is not null && certificates.IsTrusted(exchange.Host.Name))
+            {
+                await RedirectScheme.ToHttps.RunAsync(exchange);
+            }
+            for (int i = 0; exchange.OwnResponse is null && i < route.Middlewares!.Length; i++)
+            {
+                await route.Middlewares[i].RunAsync(exchange);
+            }
+
+            // Without the prefix /api, a task cannot tell /apiadmin from /api/admin, which may be protected.
+            if (exchange is { OwnResponse: null, StrippedPrefix: { } prefix }
+                && routes.IsAmbiguous(prefix + exchange.Target.Path, exchange.Client.IsTls, route))
+            {
+                Refuse(exchange, Refusal.AmbiguousPath);
+            }
+            if (exchange.OwnResponse is null)
+            {
+                await forwarder.ForwardAsync(relay, route);
+            }
+        }
+        finally
+        {
+            metrics.AddActiveRequests(-1);
+        }
+        if (relay.TaskStatus == 0)
+        {
+            route.Counters.AddResponse(exchange.Http.Response.StatusCode, options.Time.GetElapsedTime(exchange.StartedAt));
+        }
+        if (exchange.OwnResponse is not null)
+        {
+            await exchange.WriteOwnResponseAsync();
+        }
+    }
+
+    private void Refuse(Exchange exchange, Refusal refusal)
+    {
+        metrics.Refused(refusal);
+        (int status, string text) = refusal switch
+        {
+            Refusal.NoRoute => (StatusCodes.Status404NotFound, "No route matches this host and path."),
+            Refusal.AmbiguousPath => (StatusCodes.Status400BadRequest, "The path is ambiguous. Check its capitalization and encoding."),
+            Refusal.RequestLimit => (StatusCodes.Status503ServiceUnavailable, "The router has too many requests in flight."),
+            _ => (StatusCodes.Status400BadRequest, "The request's method, host or target is invalid."),
+        };
+        exchange.Respond(status, text);
+    }
+}

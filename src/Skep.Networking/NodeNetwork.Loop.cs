@@ -113,14 +113,17 @@ public sealed partial class NodeNetwork
         [
             .. from id in view.Nodes.Keys
                where view.PortsOfNode.ContainsKey(id) || view.TasksOfNode.Of(id).Any(static task => task.Serving)
+                   || view.RouteTasksOfNode.Of(id).Any(static task => task.Serving)
                let peer = view.PeerOf(id)
                where peer is not null
                select new CheckedPeer(peer.Entry.Hostname, peer.Endpoint, peer.TransitAddress(ipv6: false)),
         ];
     }
 
+    private bool NeedsListeners() => _ports.HasHostTask || (_state.View.Path is not null && _state.View.HasRoutedHostTask);
+
     private TimeSpan Pause(TimeSpan untilVerify) =>
-        (_problems.Count > 0 || _ports.HasHostTask) && _options.Time.GetElapsedTime(_changedAt) < SettleTime ? SettlePeriod
+        (_problems.Count > 0 || NeedsListeners()) && _options.Time.GetElapsedTime(_changedAt) < SettleTime ? SettlePeriod
         : _kernel.IsClean && _problems.Count == 0 && _state.View.LocalTasks.Count == 0 ? Timeout.InfiniteTimeSpan
         : TimeSpan.FromTicks(Math.Max(untilVerify.Ticks, SettlePeriod.Ticks));
 
@@ -157,7 +160,8 @@ public sealed partial class NodeNetwork
     private async Task<List<NetworkProblem>> SyncAsync(bool checkLinks, bool verify)
     {
         _addresses.Save(Locked(() => _state.View.LocalTasks.Values
-            .Where(static t => t is { KnownAddress: null, IsServing: true, Ingress.Count: > 0 })
+            .Where(static t => t is { KnownAddress: null, Address: not null })
+            .Where(t => t is { IsServing: true, Ingress.Count: > 0 } || _state.View.LocalRouteTasks.ContainsKey(t.Id))
             .ToDictionary(static t => t.Id, static t => t.Address!)));
         Changes changes;
         HostFacts host;
@@ -174,9 +178,9 @@ public sealed partial class NodeNetwork
             {
                 return [];
             }
-            if (_state.View.Path is not null && (verify || checkLinks || _ports.HasHostTask || _state.View.Host == HostFacts.None))
+            if (_state.View.Path is not null && (verify || checkLinks || NeedsListeners() || _state.View.Host == HostFacts.None))
             {
-                _state.SetHost(Host.Facts(withListeners: _ports.HasHostTask));
+                _state.SetHost(Host.Facts(withListeners: NeedsListeners()));
                 _ports.Update(_state.TakeChangedPorts());
             }
             (changes, host) = (_state.Commit(), _state.View.Host);

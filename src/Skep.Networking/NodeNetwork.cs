@@ -32,6 +32,9 @@ public sealed partial class NodeNetwork : IAsyncDisposable
     private readonly PortRelays _relays;
     private readonly PublishedPorts _ports;
     private readonly DnsService _dns;
+
+    // Tasks that cost the loop nothing. They move to the state when they become the target of a route.
+    private readonly Dictionary<string, LocalTask> _plainTasks = [];
     private string? _notSaved, _outdated;
     private bool _isLoaded;
 
@@ -132,22 +135,28 @@ public sealed partial class NodeNetwork : IAsyncDisposable
     public void Put(SwarmTask task)
     {
         var local = LocalTask.Of(task);
-        if (local is { Attachments.Count: 0, Ingress.Count: 0, Bound.Count: 0, UsesBuiltIns: false, Error: null })
-        {
-            return;
-        }
 
         // After a restart, a running task keeps its traffic even if the engine is slow to report its address.
         bool isRunning = task is { Status.State: TaskState.Running, DesiredState: <= TaskState.Complete };
-        _ = Change(() =>
+        local = isRunning ? local with { Address = local.KnownAddress ?? _addresses.Of(task.Id) } : local;
+        lock (_gate)
         {
-            if (!_state.View.LocalTasks.ContainsKey(task.Id))
+            if (_state.View.LocalTasks.ContainsKey(task.Id))
+            {
+                return;
+            }
+            if (local.IsPlain && !_state.View.LocalRouteTasks.ContainsKey(task.Id))
+            {
+                _plainTasks.TryAdd(task.Id, local);
+                return;
+            }
+            _ = Change(() =>
             {
                 _ports.Release(local, mayListen: task.Status?.State >= TaskState.Starting);
-                SetTask(task.Id, isRunning ? local with { Address = local.KnownAddress ?? _addresses.Of(task.Id) } : local);
+                SetTask(task.Id, local);
                 _dns.PutClient(task);
-            }
-        });
+            });
+        }
     }
 
     /// <summary>Waits until a task's networks work. The engine must have created their bridges.</summary>
@@ -199,6 +208,10 @@ public sealed partial class NodeNetwork : IAsyncDisposable
     {
         lock (_gate)
         {
+            if (_plainTasks.Remove(taskId, out LocalTask? plain) && change(plain) is { } changed)
+            {
+                _plainTasks[taskId] = changed;
+            }
             if (!_state.View.LocalTasks.TryGetValue(taskId, out LocalTask? local))
             {
                 return Task.CompletedTask;
@@ -227,9 +240,14 @@ public sealed partial class NodeNetwork : IAsyncDisposable
     private void Apply(EndpointUpdate update)
     {
         _havePortsChanged |= update.Complete;
-        foreach ((EndpointEntry? before, EndpointEntry? after) in _table.Apply(update))
+        List<(EndpointEntry?, EndpointEntry?)> changes = _table.Apply(update);
+        foreach ((EndpointEntry? before, EndpointEntry? after) in changes)
         {
             _state.Change(before, after);
+            if (after?.RouteTask is { TaskId: var id } && _plainTasks.Remove(id, out LocalTask? routed))
+            {
+                SetTask(id, routed);
+            }
             _havePortsChanged |= (before ?? after) is { Port: not null } or { PortNode: not null } or { Node: not null };
             if (after is null)
             {
@@ -240,6 +258,7 @@ public sealed partial class NodeNetwork : IAsyncDisposable
                 PutName(after);
             }
         }
+        NotifyRouteWatches(changes);
     }
 
     private void PutName(EndpointEntry entry) => _dns.Put(

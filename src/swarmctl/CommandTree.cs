@@ -14,6 +14,7 @@ using Swarmctl.Nodes;
 using Swarmctl.Nodes.Adding;
 using Swarmctl.Pipelines;
 using Swarmctl.Registries;
+using Swarmctl.Routes;
 using Swarmctl.Secrets;
 using Swarmctl.Services;
 using Swarmctl.Shares;
@@ -53,6 +54,7 @@ internal static class CommandTree
         ("pipeline", PipelineCommands.All),
         ("port-forward", PortForwardCommand.Make),
         ("registry", RegistryCommands.All),
+        ("route", RouteCommands.All),
         ("secret", () => new SecretCommands().All("Secrets management")),
         ("service", ServiceCommands.All),
         ("share", ShareCommands.All),

@@ -15,7 +15,11 @@ internal static class HelpExamples
         ["audit"] = ["swarmctl audit --limit 20"],
         ["cluster"] = ["swarmctl cluster status", "swarmctl cluster inspect default"],
         ["cluster backup"] = ["swarmctl cluster backup cluster.skep --passphrase-file passphrase.txt"],
-        ["cluster update"] = ["swarmctl cluster update default --rotate-join-token worker"],
+        ["cluster update"] =
+        [
+            "swarmctl cluster update default --rotate-join-token worker",
+            "swarmctl cluster update default --acme-directory letsencrypt --acme-email admin@example.com",
+        ],
         ["cluster upgrade"] = ["swarmctl cluster upgrade skep_amd64.deb --parallel 10"],
         ["completion"] = ["source <(swarmctl completion bash)"],
         ["config"] = ["swarmctl config create nginx.conf --file nginx.conf", "swarmctl config ls"],
@@ -37,11 +41,13 @@ internal static class HelpExamples
         ["node"] = ["swarmctl node ls", "swarmctl node promote node-2"],
         ["node add"] = ["swarmctl node add ssh://admin@10.0.0.5 ssh://admin@10.0.0.6", "swarmctl node add --cloud-init > user-data"],
         ["node drain"] = ["swarmctl node drain node-2 --deadline 5m"],
-        ["node update"] = ["swarmctl node update node-2 --label-add zone=eu-1"],
+        ["node update"] = ["swarmctl node update node-2 --label-add zone=eu-1", "swarmctl node update node-2 --allow-router"],
         ["node why"] = ["swarmctl node why node-2"],
         ["pipeline"] = ["swarmctl pipeline create visitors.pipeline", "swarmctl pipeline inspect visitors"],
         ["registry"] = ["swarmctl registry login registry.example --username ci --password-stdin < token.txt"],
         ["port-forward"] = ["swarmctl port-forward web.1 8080:80"],
+        ["route"] = ["swarmctl route ls", "swarmctl route renew shop.example.com", "swarmctl route ca > skep-ca.crt"],
+        ["route why"] = ["swarmctl route why shop.example.com", "swarmctl route why https://shop.example.com/cart"],
         ["secret"] = ["swarmctl secret ls", "swarmctl secret rm db-password"],
         ["secret create"] =
         [

@@ -40,6 +40,9 @@ internal static class Host
         }
     }
 
+    public static void Set(TransitSetting setting, bool isOn) =>
+        Write($"{Four}/conf/{Reserved.TransitLink}/{setting.Name}", isOn ? "1" : "0");
+
     /// <summary>
     /// Loads the module that passes bridged frames through the firewall, without enabling that for the host's other bridges.
     /// </summary>

@@ -23,7 +23,8 @@ internal sealed class LinkSync
     public void Apply(Claims wanted, Changes changes, bool checkLinks, bool verify, SyncReport report)
     {
         int errors = report.Errors.Count;
-        if (checkLinks || verify || !_areEntriesApplied || changes.All.Any(static o => o is Tunnel or Demand or RoutingRule { Mark: 0 }))
+        if (checkLinks || verify || !_areEntriesApplied
+            || changes.All.Any(static o => o is Tunnel or Demand or TransitSetting or RoutingRule { Mark: 0 }))
         {
             report.Try("read the links", () => SyncLinks(wanted, verify, report));
         }
@@ -162,6 +163,7 @@ internal sealed class LinkSync
                     Links.AddAddress(link, Reserved.Self6, Reserved.Transit6.PrefixLength);
                 }
                 Host.Configure(wanted.Contains(new Demand(IPv6: true)));
+                Array.ForEach(TransitSetting.All, setting => Host.Set(setting, wanted.Contains(setting)));
             }
             return (link, wasChanged);
         }

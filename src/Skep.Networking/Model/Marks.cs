@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text;
 
 namespace Skep.Networking.Model;
 
@@ -22,13 +23,16 @@ public static class Marks
     /// </summary>
     internal const uint FirstSlot = 0x5200_0000;
 
-    /// <summary>With a peer's number added: a connection that arrived through that peer, and the routing table for its replies.</summary>
+    /// <summary>
+    /// With a peer's number added: a connection that arrived through that peer or that a router opened to it, and the routing table that
+    /// leads to the peer.
+    /// </summary>
     internal const uint ViaPeer = 0x5300_0000, ViaPeerMask = 0xff00_0000;
 
     /// <summary>Selects the bits that all of these marks share with <see cref="Allowed"/>.</summary>
     internal const uint AnyMask = 0xfc00_0000;
 
-    private const int SocketLevel = 1, MarkOption = 36;
+    private const int SocketLevel = 1, MarkOption = 36, BindToDeviceOption = 25;
 
     /// <summary>
     /// Lets one of the daemon's sockets reach overlay networks, which the host's other processes cannot. Call it before connecting.
@@ -37,6 +41,15 @@ public static class Marks
     public static Socket AllowOverlay(this Socket socket)
     {
         _ = Mark(socket);
+        return socket;
+    }
+
+    /// <summary>Sends a socket's packets to a peer, whatever their destination is, and never through another link.</summary>
+    /// <exception cref="SocketException">The transit link is missing, or the process lacks the capability.</exception>
+    internal static Socket RouteToPeer(this Socket socket, uint peerMark)
+    {
+        socket.SetRawSocketOption(SocketLevel, MarkOption, BitConverter.GetBytes(peerMark));
+        socket.SetRawSocketOption(SocketLevel, BindToDeviceOption, Encoding.ASCII.GetBytes(Reserved.TransitLink));
         return socket;
     }
 

@@ -7,8 +7,8 @@ using Skep.Networking.Model;
 namespace Skep.Networking.Table;
 
 /// <summary>
-/// The addresses that the engine gave the tasks behind published ports, one task per line. They bridge the time after a restart until the
-/// engine responds, so a failure is only logged.
+/// The addresses that the engine gave the tasks behind published ports and routes, one task per line. They bridge the time after a restart
+/// until the engine responds, so a failure is only logged.
 /// </summary>
 internal sealed partial class AddressFile(string path, ILogger logger)
 {

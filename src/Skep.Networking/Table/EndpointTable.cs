@@ -20,6 +20,8 @@ internal sealed class EndpointTable(string nodeId)
 
     public int Count => _entries.Count;
 
+    public IEnumerable<EndpointEntry> Entries => _entries.Values;
+
     /// <summary>The whole table as one update.</summary>
     public EndpointUpdate Snapshot() => new() { Version = Version, Complete = true, Put = { _entries.Values } };
 

@@ -51,7 +51,8 @@ internal sealed class TableFile(string path, string nodeId)
         _appendableBytes = -1;
         try
         {
-            if (update is { Complete: false } && Frame(update) is var record && record.Length <= appendable)
+            // Appending would create a deleted file with the default mode, and routes contain password hashes.
+            if (update is { Complete: false } && Frame(update) is var record && record.Length <= appendable && File.Exists(path))
             {
                 File.AppendAllBytes(path, record);
                 _appendableBytes = appendable - record.Length;

@@ -62,6 +62,18 @@ internal sealed record RoutingRule(bool IPv6, uint Priority, uint Mark = 0) : Ke
 /// <summary>Something on this node needs the kernel's rules. Without it, they are removed.</summary>
 internal sealed record Demand(bool IPv6) : KernelObject;
 
+/// <summary>A sysctl of the transit link that is 1 while it is wanted, and otherwise 0.</summary>
+internal sealed record TransitSetting(string Name) : KernelObject
+{
+    /// <summary>The reverse path filter uses a packet's mark: without it, no route leads to a <see cref="RouteAddress"/>.</summary>
+    public static TransitSetting ChecksSourceByMark { get; } = new("src_valid_mark");
+
+    /// <summary>Connections may be translated to the loopback. The firewall drops a peer's own packets to it.</summary>
+    public static TransitSetting RoutesToLoopback { get; } = new("route_localnet");
+
+    public static TransitSetting[] All => [ChecksSourceByMark, RoutesToLoopback];
+}
+
 /// <summary>What tracked connections may lead to. These objects are not installed; <see cref="StaleFlows"/> reads them.</summary>
 internal abstract record FlowTarget : KernelObject;
 

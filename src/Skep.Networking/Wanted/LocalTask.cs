@@ -32,6 +32,12 @@ internal sealed record LocalTask(
     /// <summary>Its <see cref="Address"/> if the task itself says it; null on the engine's default bridge.</summary>
     public IPAddress? KnownAddress => IsOnHost ? IPAddress.Loopback : Attachments is [var first, ..] ? first.IPv4 : null;
 
+    /// <summary>Where routers reach it, also before it serves and after its withdrawal.</summary>
+    public IPAddress? RoutedAddress => Address ?? KnownAddress;
+
+    /// <summary>Whether it needs nothing of the node's networking, unless it is the target of a route.</summary>
+    public bool IsPlain => this is { Attachments.Count: 0, Ingress.Count: 0, Bound.Count: 0, UsesBuiltIns: false, Error: null };
+
     public bool IsWithdrawn { get; init; }
 
     public bool IsServing => Address is not null && !IsWithdrawn;

@@ -7,6 +7,8 @@ namespace Skep.Networking.Wanted;
 /// <summary>Another node that this one can reach through a tunnel.</summary>
 internal sealed record Peer(NodeEntry Entry, IPEndPoint Endpoint)
 {
+    public uint Mark => Marks.ViaPeer | Entry.Number;
+
     public IPAddress TransitAddress(bool ipv6) => Reserved.TransitAddress(Entry.Number, ipv6);
 }
 
@@ -43,6 +45,15 @@ internal sealed class NodeView(string nodeId)
     public Dictionary<string, LocalTask> LocalTasks { get; } = [];
 
     public Dictionary<PortKey, HashSet<string>> LocalTasksOfPort { get; } = [];
+
+    /// <summary>The entries of this node's tasks that are targets of routes, by task.</summary>
+    public Dictionary<string, RouteTaskEntry> LocalRouteTasks { get; } = [];
+
+    /// <summary>Those of the other nodes. Only a router gets them.</summary>
+    public Dictionary<string, HashSet<RouteTaskEntry>> RouteTasksOfNode { get; } = [];
+
+    /// <summary>Whether a route leads to a process, whose listening sockets then matter.</summary>
+    public bool HasRoutedHostTask => LocalRouteTasks.Keys.Any(id => LocalTasks.GetValueOrDefault(id)?.IsOnHost == true);
 
     /// <summary>The networks of the local tasks, with their number.</summary>
     public Dictionary<string, (OverlayNetwork Network, int Tasks)> LocalNetworks { get; } = [];
@@ -104,6 +115,12 @@ internal sealed class NodeView(string nodeId)
             case { PortNode: { } node }:
                 NodesOfPort.Set(KeyOf(node), node, isPresent);
                 PortsOfNode.Set(node.NodeId, KeyOf(node), isPresent);
+                break;
+            case { RouteTask: { } task } when task.NodeId == nodeId:
+                Index(LocalRouteTasks, task.TaskId, task);
+                break;
+            case { RouteTask: { } task }:
+                RouteTasksOfNode.Set(task.NodeId, task, isPresent);
                 break;
         }
     }

@@ -19,8 +19,9 @@ internal static class Ruleset
     private const string OwnLinks = $"\"{Reserved.LinkPrefix}*\"";
 
     private static readonly string IsOurs = $"ct mark & {Marks.AnyMask} == {Marks.Allowed}";
-    private static readonly string MarkReply =
-        $"ct direction reply ct mark & {Marks.ViaPeerMask} == {Marks.ViaPeer} meta mark set ct mark";
+    private static readonly string IsViaPeer = $"ct mark & {Marks.ViaPeerMask} == {Marks.ViaPeer}";
+    private static readonly string MarkReply = $"ct direction reply {IsViaPeer} meta mark set ct mark";
+    private static readonly string ToRouted = $"ip daddr {RouteAddress.Range}";
 
     /// <summary>Each set's and map's name, and its declaration.</summary>
     public static IReadOnlyList<(string Name, string Declaration)> Sets { get; } =
@@ -37,6 +38,7 @@ internal static class Ruleset
         Set("bound_loopback", "ipv4_addr"),
         Set("bound_targets", "inet_proto . inet_service"),
         Map("peer_marks", "type ether_addr : mark"),
+        Map("routed", "type ipv4_addr . inet_service : ipv4_addr . inet_service"),
         .. IPFamily.Both.SelectMany<IPFamily, (string, string)>(static f =>
         [
             Set($"peers{f}", f.Type),
@@ -141,16 +143,19 @@ internal static class Ruleset
         [
             "ct mark set ether saddr map @peer_marks",
             $"ct mark & {Marks.ViaPeerMask} != {Marks.ViaPeer} drop",
+            $"{ToRouted} goto from_router",
             $"icmp type echo-request dnat ip to {Reserved.Self4}",
             $"jump {ReplySourceChain}",
             "jump local_tasks",
             $"tcp dport {Reserved.CheckPort} dnat ip to {Reserved.Self4}",
             "drop", // The client retransmits, and by then the peer's table is newer.
         ]),
+        ("from_router", null, ["meta l4proto tcp dnat ip addr . port to ip daddr . tcp dport map @routed", "goto no_backend"]),
         ("no_backend", null, ["meta l4proto tcp reject with tcp reset", "reject"]),
         ("nat_postrouting", "type nat hook postrouting priority 90",
         [
             $"oifname {Transit} goto to_peer",
+            $"{IsViaPeer} ct original {ToRouted} masquerade", // A container sees its gateway, as for a router on its own node.
             $"ct mark {Marks.Egress} masquerade",
             $"ct mark {Marks.PublishedInside} masquerade",
             $"oifname @internal {IsOurs} ct mark & {Marks.Published} == {Marks.Published} masquerade", // It has no default route.
@@ -160,6 +165,8 @@ internal static class Ruleset
         // The peer cannot reply to a source address that it has itself, or that one of its containers may have.
         ("to_peer", null,
         [
+            // Each node has another address for the peer, so connections from the same port of two routers are distinct there.
+            $"{ToRouted} snat ip to rt ip nexthop",
             .. from f in IPFamily.Both
                from source in (string[])
                [
@@ -182,7 +189,11 @@ internal static class Ruleset
                 static f => $"udp dport @tunnel_ports iifname != @uplink {f.Ip} saddr @peers{f} fib saddr . iif oif missing drop"),
             MarkReply,
         ]),
-        ("route_output", "type route hook output priority -150", [MarkReply]),
+        ("route_output", "type route hook output priority -150",
+        [
+            MarkReply,
+            $"{ToRouted} {IsViaPeer} tcp flags & rst == rst meta mark set ct mark", // A reset for a closed socket lacks its mark.
+        ]),
         ("input", "type filter hook input priority -10",
         [
             "udp dport @own_tunnel_port goto tunnel_input",
@@ -221,9 +232,11 @@ internal static class Ruleset
         [
             // Only a packet from a process has an owner. The packets of tunnels inherit it from the packet inside, along with the mark.
             $"udp dport @tunnel_ports meta mark != {Marks.Allowed} meta skuid >= 0 drop",
+            $"oifname {Transit} {ToRouted} goto router_to_peer",
             $"oifname {Bridges} goto host_to_network",
             $"oifname \"{Reserved.TunnelPrefix}*\" drop", // Any process may bind a socket to a link.
         ]),
+        ("router_to_peer", null, [$"meta mark & {Marks.ViaPeerMask} == {Marks.ViaPeer} ct mark set meta mark accept", "goto no_backend"]),
         ("host_to_network", null,
         [
             // While the agent restarts, resolvers retry after a timeout; after a refusal they would fail.

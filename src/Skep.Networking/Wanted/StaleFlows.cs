@@ -43,6 +43,11 @@ internal sealed class StaleFlows(Claims wanted, HostFacts host)
         {
             return true;
         }
+        if ((flow.Mark & Marks.ViaPeerMask) == Marks.ViaPeer && RouteAddress.Range.Contains(flow.Destination.Address))
+        {
+            // A router's connection. Only the task's node translates its destination.
+            return isTranslated && !_own.Contains(target) && !IPAddress.IsLoopback(target) && !IsLive(target);
+        }
         if (flow.Mark >= Marks.Published)
         {
             bool isOnHost = _own.Contains(target);

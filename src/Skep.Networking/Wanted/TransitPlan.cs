@@ -40,7 +40,12 @@ internal static class TransitPlan
             yield break;
         }
         PhysicalAddress mac = Addresses.TransitMacOf(nodeId);
-        uint mark = Marks.ViaPeer | peer.Entry.Number;
+        uint mark = peer.Mark;
+        if (view.RouteTasksOfNode.ContainsKey(nodeId))
+        {
+            yield return new Demand(IPv6: false);
+            yield return TransitSetting.ChecksSourceByMark;
+        }
         yield return new Element($"peers{IPFamily.Of(endpoint.Address)}", $"{endpoint.Address}");
         yield return new Element("tunnel_ports", $"{endpoint.Port}");
         yield return new Element("peer_marks", mac.Text(), $"{mark}");

@@ -21,6 +21,7 @@ internal sealed class WantedState(string nodeId)
         Task,
         Service,
         Port,
+        Routes,
     }
 
     /// <summary>The inputs. Change them only through this class.</summary>
@@ -50,6 +51,7 @@ internal sealed class WantedState(string nodeId)
         if (!old.Listeners.SetEquals(host.Listeners) || !old.Addresses.SequenceEqual(host.Addresses))
         {
             _dirty.UnionWith(View.LocalTasksOfPort.Keys.Select(static port => new Part(Kind.Port, Port: port)));
+            _dirty.Add(new(Kind.Routes));
         }
     }
 
@@ -93,6 +95,10 @@ internal sealed class WantedState(string nodeId)
             }
         }
         _dirty.Add(new(Kind.LocalTask, id));
+        if (View.LocalRouteTasks.ContainsKey(id))
+        {
+            _dirty.Add(new(Kind.Routes));
+        }
         foreach (EndpointEntry entry in View.EntriesOfTask.Of(id))
         {
             Invalidate(entry.Task);
@@ -135,6 +141,7 @@ internal sealed class WantedState(string nodeId)
         Kind.LocalTask => OverlayPlan.OfLocalTask(View, path, part.Id),
         Kind.Task => OverlayPlan.OfTask(View, part.Id),
         Kind.Service => OverlayPlan.OfService(View, (part.Network, part.Id), slots),
+        Kind.Routes => RoutePlan.OfLocalTasks(View),
         _ => new PortPlan(View, part.Port).Objects(slots),
     };
 
@@ -161,6 +168,9 @@ internal sealed class WantedState(string nodeId)
                 break;
             case { PortNode: { } node }:
                 InvalidatePorts([NodeView.KeyOf(node)]);
+                break;
+            case { RouteTask.NodeId: var id }:
+                _dirty.Add(id == View.NodeId ? new(Kind.Routes) : new(Kind.Node, id));
                 break;
         }
     }
@@ -189,6 +199,7 @@ internal sealed class WantedState(string nodeId)
     private void InvalidateAll()
     {
         _dirty.Add(new(Kind.Host));
+        _dirty.Add(new(Kind.Routes));
         _dirty.UnionWith(View.Nodes.Keys.Select(static id => new Part(Kind.Node, id)));
         _dirty.UnionWith(View.LocalTasks.Keys.Select(static id => new Part(Kind.LocalTask, id)));
         InvalidateOverlays();

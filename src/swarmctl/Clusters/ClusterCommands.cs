@@ -7,6 +7,7 @@ using Skep.Specs.Flags;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Output;
+using Swarmctl.Routes;
 
 namespace Swarmctl.Clusters;
 
@@ -62,6 +63,7 @@ internal static class ClusterCommands
                 RotateUnlockKey,
                 Silence,
                 TaskHistory,
+                .. RoutingFlags.All,
             ]));
 
     private static async Task InspectAsync(Session s, CancellationToken ct)
@@ -72,7 +74,7 @@ internal static class ClusterCommands
             s.WriteJson(cluster);
             return;
         }
-        s.Output.Write(ClusterSummary.Of(cluster));
+        s.Output.Write(ClusterSummary.Of(cluster) + RouteText.Settings(await RouteCalls.SettingsOrDefaultAsync(s, ct)));
     }
 
     private static async Task ListAsync(Session s, CancellationToken ct)
@@ -111,6 +113,12 @@ internal static class ClusterCommands
     {
         string name = s.One(Words, "cluster name missing");
         KeyRotation rotation = Rotation(s);
+        if (RoutingFlags.All.Any(s.Has))
+        {
+            // These settings are stored apart, so a mistake in the name or in another flag must be found before they change.
+            Merge(s, (await s.ClusterAsync(name, ct)).Spec);
+            await RoutingFlags.ApplyAsync(s, ct);
+        }
         ClusterSpec? wanted = null;
         Cluster updated = await VersionedChange.MakeAsync(
             () => s.ClusterAsync(name, ct),

@@ -9,6 +9,7 @@ using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Nodes.Adding;
 using Swarmctl.Output;
+using Swarmctl.Routes;
 using Swarmctl.Tasks;
 
 namespace Swarmctl.Nodes;
@@ -26,6 +27,10 @@ internal static class NodeCommands
     private static readonly FilterFlag TaskFilter = new("desired-state", "id", "label", "name", "service");
     private static readonly Option<bool> Force = new("--force", "-f") { Description = "Force the removal of a node" };
     private static readonly ListFlags Label = new(Flag.List("--label", "node label (key=value)"), "--label", "a node label", "key");
+    private static readonly Option<bool> AllowRouter = new("--allow-router")
+    {
+        Description = "Let a worker be an HTTP router, which gets the private keys of all routed hosts (=false revokes it)",
+    };
 
     public static Command All() => CommandFactory.Group(
         "node", "Node management",
@@ -48,8 +53,7 @@ internal static class NodeCommands
             "ps", "List the tasks of nodes (without arguments: of this node)", ListTasksAsync, Words, TaskFilter, TaskHistory.Quiet),
         RemoveCommand.Make("Remove a node", Words, "node ID missing", RemoveAsync, Force),
         CommandFactory.Make(
-            "update", "Update a node", (s, ct) => ChangeAsync(s, n => Relabel(s, n), ct),
-            [Words, .. SpecOptions.Of([Label.All, .. Label.PerEntry])]),
+            "update", "Update a node", UpdateAsync, [Words, AllowRouter, .. SpecOptions.Of([Label.All, .. Label.PerEntry])]),
         CommandFactory.Make("why", "Show a node's data path and problems, and how to fix them", WhyAsync, Words));
 
     private static async Task ListAsync(Session s, CancellationToken ct)
@@ -137,7 +141,7 @@ internal static class NodeCommands
         }
         RepeatedField<SwarmTask> tasks = (await s.Control
             .ListTasksAsync(new() { Filters = new() { NodeIds = { node.Id } } }, cancellationToken: ct)).Tasks;
-        s.Output.Write(NodeSummary.Of(node, await HealthAsync(s, node.Id, ct)));
+        s.Output.Write(NodeSummary.Of(node, await HealthAsync(s, node.Id, ct), await RouteCalls.SettingsOrDefaultAsync(s, ct)));
         if (tasks.Count > 0)
         {
             s.Output.WriteLine();
@@ -168,6 +172,41 @@ internal static class NodeCommands
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
             return new();
+        }
+    }
+
+    private static async Task UpdateAsync(Session s, CancellationToken ct)
+    {
+        bool changesLabels = true;
+        if (s.Has(AllowRouter))
+        {
+            Node node = await s.NodeAsync(s.One(Words, "node ID missing"), ct);
+            NodeSpec relabeled = node.Spec.Clone();
+            Relabel(s, relabeled);
+            changesLabels = !relabeled.Annotations.Labels.Equals(node.Spec.Annotations?.Labels ?? []);
+            await SetRouterAsync(s, node, s.Flags.GetValue(AllowRouter), ct);
+        }
+        await (changesLabels ? ChangeAsync(s, n => Relabel(s, n), ct) : Task.CompletedTask);
+    }
+
+    private static async Task SetRouterAsync(Session s, Node node, bool isAllowed, CancellationToken ct)
+    {
+        await RouteCalls.ChangeSettingsAsync(s, Set, ct);
+        if (!isAllowed && node.Role == NodeRole.Manager)
+        {
+            s.Errors.WriteLine("Warning: a manager may always route; demote the node, or start its swarmd without the router's flags");
+        }
+
+        void Set(RoutingSettings settings)
+        {
+            if (!isAllowed)
+            {
+                settings.RouterNodeIds.Remove(node.Id);
+            }
+            else if (!settings.RouterNodeIds.Contains(node.Id))
+            {
+                settings.RouterNodeIds.Add(node.Id);
+            }
         }
     }
 

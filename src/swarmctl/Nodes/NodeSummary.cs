@@ -2,14 +2,14 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.V1;
 using Swarmctl.Output;
+using Swarmctl.Routes;
 
 namespace Swarmctl.Nodes;
 
 /// <summary>A node as <c>node inspect</c> shows it.</summary>
 internal static class NodeSummary
 {
-    /// <param name="health">The node's reported health findings.</param>
-    public static TabText Of(Node node, ShowNodeHealthResponse health)
+    public static TabText Of(Node node, ShowNodeHealthResponse health, RoutingSettings routing)
     {
         NodeDescription description = node.Description ?? new();
         TabText text = TabText.ForObject().LineIf("ID", node.Id).LineIf("Hostname", description.Hostname);
@@ -17,7 +17,7 @@ internal static class NodeSummary
         {
             text.Line("Node Labels\t: " + Pairs(labels));
         }
-        AddStatus(text, node, health);
+        AddStatus(text, node, health).LineIf("  Router", RouteText.Router(node, routing));
         if (node.ManagerStatus is { } manager)
         {
             text.Line("Manager status:\t")

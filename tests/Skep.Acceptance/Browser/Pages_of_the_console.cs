@@ -29,6 +29,9 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         ("new-config", Markup),
         ("Networks", "new-network"),
         ("new-network", "attached.1"),
+        ("Routes", "shop.test"),
+        ("shop.test", "There are no routers"),
+        ("site", "Requests/s"),
         ("Streams", "healthy"),
         ("orders", "In sync"),
         ("Coordination", "zookeeper"),
@@ -52,6 +55,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         await CreateAsync(tab, "Networks", "network", "Subnet", "10.20.0.0/24");
         await c.OkAsync("service", "create", "--name", "attached", "--image", "absent:1", "--network", "new-network");
         await c.CreateAsync("tour_idle", "exec sleep 1000", "--replicas", "0", "--label", "com.docker.stack.namespace=tour");
+        await c.CreateAsync("site", "exec sleep 1000", "--replicas", "0", "--label", "skep.route=shop.test:80");
 
         foreach ((string link, string text) in Tour)
         {
@@ -62,6 +66,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         }
         await c.RemoveAsync("attached");
         await c.RemoveAsync("tour_idle");
+        await c.RemoveAsync("site");
     }
 
     [Fact]
@@ -195,7 +200,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         await tab.LogInAsync("bob");
 
         await Expect(tab.Field("Pages").Locator("a")).ToHaveTextAsync(
-            ["Cluster", "Services", "Stacks", "Secrets", "Configs", "Networks", "Account"]);
+            ["Cluster", "Services", "Stacks", "Secrets", "Configs", "Networks", "Routes", "Account"]);
         await Expect(tab.Card("Your services").Locator("a")).ToHaveTextAsync(["cart"]);
         await tab.FollowAsync("cart");
         await Expect(tab.Field("Service").Locator("a")).ToHaveTextAsync(["Overview", "Logs", "Spec"]);

@@ -38,7 +38,7 @@ internal sealed class RandomHistory(int seed)
     {
         var port = new PortKey(8080 + Next(2), IsUdp: Next(2) == 0);
         int task = 2 + Next(10);
-        switch (Next(12))
+        switch (Next(14))
         {
             case 0:
                 Set(Sample.Node(Next(4), 4789 + Next(2)));
@@ -65,6 +65,9 @@ internal sealed class RandomHistory(int seed)
             case 10:
                 IPAddress[] listeners = [IPAddress.Any, IPAddress.IPv6Any, IPAddress.Loopback, Sample.Path.Address];
                 State.SetHost(Sample.Host((port with { Port = 80 }, listeners[Next(4)])) with { HasIPv6 = Next(6) > 0 });
+                break;
+            case 11 or 12:
+                Set(Sample.RouteTask(task, Next(2), 80, 80 + (uint)Next(2)));
                 break;
             default:
                 State.SetDataPath(Sample.Path with { UplinkMtu = 1400 + (100 * Next(2)) });

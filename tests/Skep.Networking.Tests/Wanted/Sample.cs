@@ -71,6 +71,12 @@ internal static class Sample
         PortNode = new() { Port = (uint)port.Port, Udp = port.IsUdp, NodeId = $"node{node}", Tasks = (uint)tasks },
     };
 
+    public static EndpointEntry RouteTask(int t, int node, params uint[] ports) => new()
+    {
+        Key = $"route/task{t}",
+        RouteTask = new() { TaskId = $"task{t}", ServiceId = "service0", NodeId = $"node{node}", Ports = { ports } },
+    };
+
     /// <summary>A running container of service 0, whose published ports lead to its port 80.</summary>
     public static LocalTask Container(int network, int t, params PortKey[] ports) => new(
         $"task{t}", "service0", [new(Network(network), IPAddress.Parse($"10.0.{network}.{t}"), IPAddress.Parse($"fd00:{network}::{t}"))],

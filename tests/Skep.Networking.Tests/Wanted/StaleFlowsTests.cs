@@ -8,7 +8,7 @@ namespace Skep.Networking.Tests.Wanted;
 /// <summary>Task 5 on node 1 is serving, 6 is stopping, and 7 has ended. The local task 2 is serving, and 3 is stopping.</summary>
 public sealed class StaleFlowsTests
 {
-    private const string Vip = "10.0.1.200:80", Published = "192.0.2.10:8080", Outside = "198.51.100.1";
+    private const string Vip = "10.0.1.200:80", Published = "192.0.2.10:8080", Outside = "198.51.100.1", Routed = "250.1.2.3:65000";
 
     [Theory]
     [InlineData("udp", Marks.Allowed, "10.0.1.2", Vip, "10.0.1.5:80", false)]
@@ -27,6 +27,10 @@ public sealed class StaleFlowsTests
     [InlineData("udp", Marks.Published, Outside, Published, "169.254.64.101:8080", false)]
     [InlineData("udp", Marks.Published, Outside, Published, "169.254.64.102:8080", true)]
     [InlineData("tcp", Marks.Published, Outside, Published, "169.254.64.102:8080", false)]
+    [InlineData("tcp", Marks.ViaPeer + 101, "169.254.64.1", Routed, Routed, false)]
+    [InlineData("syn", Marks.ViaPeer + 101, "169.254.64.200", Routed, "10.0.1.3:80", false)]
+    [InlineData("tcp", Marks.ViaPeer + 101, "169.254.64.200", Routed, "127.0.0.1:80", false)]
+    [InlineData("tcp", Marks.ViaPeer + 101, "169.254.64.200", Routed, "172.17.0.9:80", true)]
     [InlineData("one-way", 0u, "10.0.1.2", Vip, Vip, true)]
     [InlineData("one-way", Marks.Egress, "10.0.1.2", "198.51.100.1:514", "198.51.100.1:514", false)]
     [InlineData("udp", 0u, Outside, Published, Published, true)]

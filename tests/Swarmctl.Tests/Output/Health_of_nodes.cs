@@ -34,11 +34,11 @@ public sealed class Health_of_nodes
     {
         var node = new Node(Ready) { Description = new() { Engine = new() { Labels = { [label] = value } } } };
 
-        Assert.Matches($"  Data path +{shown}", NodeSummary.Of(node, new()).ToString());
+        Assert.Matches($"  Data path +{shown}", NodeSummary.Of(node, new(), new()).ToString());
         Assert.DoesNotContain("Data path", Text(new()), StringComparison.Ordinal);
     }
 
-    private static string Text(ShowNodeHealthResponse health) => NodeSummary.Of(Ready, health).ToString();
+    private static string Text(ShowNodeHealthResponse health) => NodeSummary.Of(Ready, health, new()).ToString();
 
     private static CheckFinding Finding(string name, string text, int level) =>
         new() { Name = name, Text = text, Level = (CheckFinding.Types.Level)level };

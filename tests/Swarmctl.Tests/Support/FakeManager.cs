@@ -46,6 +46,10 @@ public sealed class FakeManager : IAsyncDisposable
 
     public FakeVolumes Volumes { get; } = new();
 
+    public FakeRoutes Routes { get; } = new();
+
+    public FakeSiteCertificates SiteCertificates { get; } = new();
+
     /// <summary>The working directory of commands.</summary>
     public string WorkingDirectory => Directory.CreateDirectory(Path.Combine(_directory, "shop")).FullName;
 
@@ -82,6 +86,7 @@ public sealed class FakeManager : IAsyncDisposable
             .AddSingleton(Logs).AddSingleton(Why).AddSingleton(Ca).AddSingleton(Managers).AddSingleton(Unlocking).AddSingleton(Packages);
         builder.Services.AddSingleton(Usage).AddSingleton(Streams).AddSingleton(Plans).AddSingleton(Lists).AddSingleton(Stacks)
             .AddSingleton(Volumes).AddSingleton(Images);
+            .AddSingleton(Volumes).AddSingleton(Routes).AddSingleton(SiteCertificates);
         _server = builder.Build();
         _server.Use((call, next) =>
         {
@@ -106,6 +111,8 @@ public sealed class FakeManager : IAsyncDisposable
         _server.MapGrpcService<FakeVolumes>();
         _server.MapGrpcService<FakeImages>();
         _server.MapGrpcService<FakePeople>();
+        _server.MapGrpcService<FakeRoutes>();
+        _server.MapGrpcService<FakeSiteCertificates>();
         await _server.StartAsync();
         return this;
     }

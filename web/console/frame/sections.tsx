@@ -12,6 +12,8 @@ import { AccountPage } from "../users/AccountPage";
 import { AuditPage } from "../users/AuditPage";
 import { UsersPage } from "../users/UsersPage";
 import type { Rights } from "../users/permissions";
+import { HostPage } from "../routes/HostPage";
+import { RoutesPage } from "../routes/RoutesPage";
 import { ConfigPage } from "../secrets/ConfigPage";
 import { StoredFilesPage } from "../secrets/StoredFilesPage";
 import { ServicePage } from "../services/ServicePage";
@@ -63,6 +65,7 @@ export const SECTIONS: Section[][] = [
       page: (id) => (id ? <ConfigPage id={id} /> : <StoredFilesPage noun="config" />),
     },
     { path: "networks", title: "Networks", isFor: viewers, page: (id) => (id ? <NetworkPage id={id} /> : <NetworksPage />) },
+    { path: "routes", title: "Routes", isFor: viewers, page: (host) => (host ? <HostPage key={host} host={host} /> : <RoutesPage />) },
   ],
   [
     {

@@ -11,6 +11,7 @@ import { CopyButton } from "../parts/Command";
 import { Card, Chips, Facts, Page, TextBlock } from "../parts/Layout";
 import { Pending } from "../parts/State";
 import { Ago } from "../parts/Time";
+import { ServiceRoutes } from "../routes/RouteTable";
 import { type Right, useRights } from "../users/permissions";
 import { STACK_LABEL } from "../stacks/names";
 import { Screen } from "../tasks/Screen";
@@ -87,6 +88,7 @@ function Overview({ service, spec }: Shown) {
           Created: <Ago time={service.created_at} />,
         }}
       />
+      <ServiceRoutes serviceId={service.id} />
       <TaskList service={service} />
       <ChangesAndUse serviceId={service.id} />
     </>

@@ -44,7 +44,10 @@ public sealed class AgentOptions
     /// <summary>The socket of this machine's data plane; null to skip probing.</summary>
     public string? DataPlaneSocket { get; init; }
 
-    /// <summary>Returns the node's id; needed only with a data path.</summary>
+    /// <summary>Whether the node runs an HTTP router, which needs the endpoint table even without a data path.</summary>
+    public bool IsRouter { get; init; }
+
+    /// <summary>Returns the node's id; needed only with an endpoint table.</summary>
     public Func<string> NodeId { get; init; } = static () => "";
 
     /// <summary>Skep's own ports, which a published port never captures, and the flag or purpose of each.</summary>

@@ -56,6 +56,9 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     /// <summary>The node's networking. It has no data path until the caller sets one, and is disposed when the agent ends.</summary>
     public NodeNetwork Network => Endpoints.Network;
 
+    /// <summary>The agent's sessions, for services that call the leader.</summary>
+    public AgentSessions Sessions { get; } = new();
+
     /// <summary>The number of statuses that no manager has acknowledged yet.</summary>
     public int UnreportedCount => _reports.Count;
 
@@ -75,7 +78,8 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                         OnPorts = options.OnPorts,
                         Time = options.Time,
                     },
-                    options.DataPlaneSocket,
+                    () => options.IsRouter || File.Exists(options.DataPlaneSocket),
+                    Sessions,
                     () => _description,
                     options.Random,
                     logger);
@@ -180,6 +184,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                             connections.RunAsync(channel, () => options.OpenChannel(manager), token),
                             _health.RunAsync(new(channel), token),
                             Endpoints.Session.RunAsync(new(channel), token),
+                            Sessions.RunAsync(channel.CreateCallInvoker(), token),
                         ],
                         ct);
                 }
@@ -206,6 +211,11 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
             {
                 // Cancelled calls end with different exceptions; this replaces them by the one that the caller expects.
                 ct.ThrowIfCancellationRequested();
+                if (e is RpcException refusal && RemovedNode.IsRefusal(refusal.Status.Detail))
+                {
+                    Sessions.NoteRemoved();
+                }
+
                 backoff.Failed(haveAllFailed: options.Remotes.Observe(manager, succeeded: false));
                 next.Delay = backoff.NextDelay();
                 SessionLog.Failed(logger, manager.Address, Reason(e), backoff.Bound.TotalMilliseconds);

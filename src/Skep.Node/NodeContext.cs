@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Skep.Agent;
 using Skep.Identity;
 using Skep.Identity.Files;
 using Skep.Identity.Keys;
@@ -12,6 +13,9 @@ internal sealed record NodeContext(
 {
     /// <summary>The Engine API of this node's containers; null if it serves none.</summary>
     public TaskSockets? TaskSockets { get; init; }
+
+    /// <summary>The running agent; set only for the services that start after it.</summary>
+    public NodeAgent? Agent { get; init; }
 
     public ILogger<T> Logger<T>() => Logs.CreateLogger<T>();
 }

@@ -129,7 +129,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         await using var agent = new AgentHost(node, () => manager.AddressFromHere, manager.RenewExpiredCertificate);
         agent.Start();
         await using var services = new NodeServiceHost();
-        await services.StartAsync(NodeServices.CreateOnNode(node), agent.NewManagerConnector, ct);
+        await services.StartAsync(NodeServices.CreateOnNode(node with { Agent = agent.Agent }), agent.NewManagerConnector, ct);
         ReadyNotice.Send($"node {source.Current.NodeId} of cluster {source.Current.ClusterId}");
         await using var health = HealthWatch.Start(
             options,

@@ -35,21 +35,25 @@ internal sealed class EndpointSession(
     private readonly ConcurrentDictionary<string, byte> _withdrawn = new(StringComparer.Ordinal);
     private volatile Connection? _connection;
     private volatile TableSupport _support;
+    private volatile bool _hasTable;
 
     /// <summary>What the last manager's response showed.</summary>
     public TableSupport Support => _support;
 
+    /// <summary>Whether a manager has sent the table since the agent started.</summary>
+    public bool HasTable => _hasTable;
+
     /// <summary>Runs for as long as a session does; no failure ends it.</summary>
     public async Task RunAsync(EndpointsClient client, CancellationToken ct)
     {
-        while (!isNeeded())
-        {
-            await Task.Delay(NeedCheckPeriod, time, ct);
-        }
-
         Connection connection = _connection = new(client, ct);
         try
         {
+            while (!isNeeded())
+            {
+                await Task.Delay(NeedCheckPeriod, time, ct);
+            }
+
             await KeepWatchingAsync(connection);
         }
         finally
@@ -62,7 +66,7 @@ internal sealed class EndpointSession(
     public Task WithdrawAsync(string taskId)
     {
         _withdrawn[taskId] = 0;
-        return _connection is { } connection ? SendWithdrawalAsync(connection, taskId) : Task.CompletedTask;
+        return _connection is { } connection && isNeeded() ? SendWithdrawalAsync(connection, taskId) : Task.CompletedTask;
     }
 
     /// <summary>Stops repeating the withdrawal of a task that has ended.</summary>
@@ -141,6 +145,7 @@ internal sealed class EndpointSession(
         {
             _support = TableSupport.Assumed;
             await apply(call.ResponseStream.Current, ct);
+            _hasTable |= !call.ResponseStream.Current.More;
             await AcknowledgeAsync(call, call.ResponseStream.Current.Sequence, ct);
         }
     }

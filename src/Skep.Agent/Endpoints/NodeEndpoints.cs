@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
+using Skep.Agent.Session;
 using Skep.Api;
 using Skep.Networking;
 using Skep.V1;
@@ -14,15 +15,23 @@ internal sealed class NodeEndpoints : IAsyncDisposable
     private readonly Func<NodeDescription?> _node;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _hasSeenRouters;
 
-    /// <param name="dataPlaneSocket">While it exists, the node needs the table even without a data path.</param>
+    /// <param name="needsTable">Whether the node needs the table even without a data path.</param>
     /// <param name="node">Returns the node's description.</param>
-    public NodeEndpoints(NodeNetworkOptions options, string? dataPlaneSocket, Func<NodeDescription?> node, Random random, ILogger logger)
+    public NodeEndpoints(
+        NodeNetworkOptions options,
+        Func<bool> needsTable,
+        AgentSessions sessions,
+        Func<NodeDescription?> node,
+        Random random,
+        ILogger logger)
     {
         (_node, Time, Stopping) = (node, options.Time, _stopping.Token);
         Network = new NodeNetwork(options with { OnPortProblem = Note }, logger);
         Session = new EndpointSession(
-            () => Network.DataPath is not null || File.Exists(dataPlaneSocket), ApplyAsync, Network.ReportStalled, Time, random, logger);
+            () => Network.DataPath is not null || _hasSeenRouters || needsTable(), ApplyAsync, Network.ReportStalled, Time, random, logger);
+        Drains = new RouterDrains(sessions, Time, logger);
     }
 
     /// <summary>Called with a task's id and a problem of its published ports; with an empty text when the problem is gone.</summary>
@@ -31,6 +40,8 @@ internal sealed class NodeEndpoints : IAsyncDisposable
     public NodeNetwork Network { get; }
 
     public EndpointSession Session { get; }
+
+    public RouterDrains Drains { get; }
 
     public TimeProvider Time { get; }
 
@@ -49,6 +60,26 @@ internal sealed class NodeEndpoints : IAsyncDisposable
         ct.ThrowIfCancellationRequested();
         Network.Start();
         _started.SetResult();
+    }
+
+    /// <summary>
+    /// Whether routers may send requests to a task. A node without a data path has no table until it learns here that there are routers.
+    /// The task's own labels would not do, because a route is added without replacing tasks.
+    /// </summary>
+    public async Task<bool> IsRoutedAsync(string taskId)
+    {
+        if (Network.IsRouted(taskId))
+        {
+            return true;
+        }
+
+        if (Session.HasTable || !await Drains.HasRoutersAsync(taskId, Stopping))
+        {
+            return false;
+        }
+
+        _hasSeenRouters = true;
+        return true;
     }
 
     public void Note(string taskId, string problem) => Noted?.Invoke(taskId, problem);

@@ -27,6 +27,9 @@ internal sealed class TaskEndpoint(SwarmTask task, NodeEndpoints node) : ITaskNe
 
     private bool HasIngressPorts => task.Endpoint?.Ports.Any(static p => p.PublishMode == PortConfig.Types.PublishMode.Ingress) == true;
 
+    private TimeSpan StopGracePeriod => ServiceDefaults.TimeOf(
+        task.Spec?.Container?.StopGracePeriod ?? ProcessRuntime.Of(task.Spec)?.StopGracePeriod, ServiceDefaults.StopGracePeriod);
+
     // Whether other nodes send to it. Its service may have got the label after the task was created.
     private bool IsInTable =>
         task.Networks.Any(static a => OverlayNetworks.Is(a.Network))
@@ -117,15 +120,23 @@ internal sealed class TaskEndpoint(SwarmTask task, NodeEndpoints node) : ITaskNe
 
     private async Task RunWithdrawalAsync()
     {
-        if (IsInTable)
+        // A task that ends without managers does not wait for them, but a drain outlasts a change of leader.
+        bool hadManager = node.Drains.HasManager;
+        bool isRouted = await node.IsRoutedAsync(task.Id);
+        if (isRouted || IsInTable)
         {
             await node.Session.WithdrawAsync(task.Id);
         }
 
         await node.Network.WithdrawAsync(task.Id, node.Stopping);
-        if (IsInTable)
+        if (isRouted || IsInTable)
         {
             await Task.Delay(InFlightDelay, node.Time, node.Stopping);
+        }
+
+        if (isRouted && (hadManager || node.Drains.HasManager))
+        {
+            await node.Drains.DrainAsync(task.Id, StopGracePeriod, node.Stopping);
         }
     }
 

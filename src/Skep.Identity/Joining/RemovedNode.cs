@@ -8,10 +8,13 @@ public static class RemovedNode
     /// <summary>The error text, which is the same as that of Docker's managers.</summary>
     public static string Refusal(string nodeId) => $"node {nodeId} {Words}";
 
+    /// <summary>Whether an error text says that a node was removed.</summary>
+    public static bool IsRefusal(string message) => message.Contains(Words, StringComparison.Ordinal);
+
     /// <summary>Adds the remedy to a manager's refusal of a removed node; other messages stay unchanged.</summary>
     public static string WithRemedy(string message)
     {
-        return message.Contains(Words, StringComparison.Ordinal)
+        return IsRefusal(message)
             ? $"{message}; to join again, stop swarmd, delete its state directory, and start it with --join-addr and --join-token"
             : message;
     }

@@ -22,6 +22,7 @@ using Skep.Node.Metrics;
 using Skep.Node.Packages;
 using Skep.Node.Relay;
 using Skep.Node.Services;
+using Skep.Node.Services.Router;
 using Skep.Node.StateFiles;
 using Skep.Node.Upgrades;
 using Skep.V1;
@@ -119,6 +120,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
                 ],
                 GenericResources = [.. GenericResourceFlag.Parse(options.GenericResources)],
                 DataPlaneSocket = options.DataPlaneSocket,
+                IsRouter = RouterFlags.IsEnabled(options.ServiceFlags),
                 NodeId = () => source.Current.NodeId,
                 OwnPorts = OwnPorts.Of(options),
                 OnPorts = _feed is null ? null : _feed.SetPorts,
@@ -138,6 +140,8 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _relay = new RelayListener(node, containers.BuiltInClients, () => [.. remotes.All.Select(AddressOf)], _meter);
         node.TaskSockets?.ConnectManager = _relay.Servers.ConnectEngineApiAsync;
     }
+
+    public NodeAgent Agent => _agent;
 
     /// <summary>Completes when the daemon must restart with new binaries.</summary>
     public Task Restart => _upgrade.Restart;

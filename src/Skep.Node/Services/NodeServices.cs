@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Skep.Node.Services.Coordination;
 using Skep.Node.Services.Offers;
+using Skep.Node.Services.Router;
 using Skep.Node.Services.Streams;
 using Skep.Node.Services.WebConsole;
 
@@ -10,7 +11,7 @@ namespace Skep.Node.Services;
 public static class NodeServices
 {
     private static readonly ServiceDefinition[] All =
-        [ConsoleFlags.Service, CoordinationFlags.Service, StreamsFlags.Service, OffersFlags.Service];
+        [ConsoleFlags.Service, CoordinationFlags.Service, StreamsFlags.Service, OffersFlags.Service, RouterFlags.Service];
 
     /// <summary>The flags of each service, in the order of the help text.</summary>
     public static IEnumerable<(string Title, IReadOnlyList<Option> Flags)> FlagGroups => All.Select(static s => (s.Title, s.Flags));

@@ -73,6 +73,8 @@ internal sealed class FakeManager : IAsyncDisposable
 
     public FakeEndpoints Endpoints { get; } = new();
 
+    public FakeRouters Routers { get; } = new();
+
     public string Address { get; private set; } = "";
 
     public KnownManager Known => new("m1", Address);
@@ -85,12 +87,14 @@ internal sealed class FakeManager : IAsyncDisposable
         builder.Services.AddGrpc();
         builder.Services.AddSingleton(manager);
         builder.Services.AddSingleton(manager.Endpoints);
+        builder.Services.AddSingleton(manager.Routers);
         builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0, l => l.Protocols = HttpProtocols.Http2));
         manager._server = builder.Build();
         manager._server.MapGrpcService<DispatcherService>();
         manager._server.MapGrpcService<BrokerService>();
         manager._server.MapGrpcService<HealthService>();
         manager._server.MapGrpcService<FakeEndpoints>();
+        manager._server.MapGrpcService<FakeRouters>();
         await manager._server.StartAsync();
         manager.Address = new Uri(manager._server.Urls.First()).Authority;
         return manager;

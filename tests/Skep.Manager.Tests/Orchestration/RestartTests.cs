@@ -289,6 +289,24 @@ public sealed class RestartTests
     }
 
     [Fact]
+    public void A_predecessor_with_a_route_has_its_grace_period_twice()
+    {
+        _manager.StopsFor = TimeSpan.FromHours(1);
+        _manager.Create(s =>
+        {
+            s.Replicated.Replicas = 1;
+            s.Annotations.Labels["skep.route"] = "shop.example.com:80";
+            s.Task.Container.StopGracePeriod = LittleManager.Seconds(120);
+        });
+        _manager.RunUntilRunning(1);
+        _manager.Set(_manager.Running()[0].NodeId, NodeSpec.Types.Availability.Drain);
+        _manager.Run(245);
+        Assert.Equal(TaskState.Ready, _manager.Wanted()[0].DesiredState);
+        _manager.Run(10);
+        Assert.Equal(TaskState.Running, _manager.Wanted()[0].DesiredState);
+    }
+
+    [Fact]
     public void A_waiting_task_starts_under_the_next_leader_when_its_delay_is_over()
     {
         _manager.FateOf = _ => Fate.FailsAfter(15);

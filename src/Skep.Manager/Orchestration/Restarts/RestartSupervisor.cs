@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Routes;
 
 namespace Skep.Manager.Orchestration;
 
@@ -160,7 +161,9 @@ internal static class RestartSupervisor
         .Where(t => !t.IsWanted && !TaskFacts.NoLongerBlocks(t.Task, plan.NodeOf(t)))
         .Max(old =>
         {
-            TimeSpan grace = ServiceDefaults.StopGracePeriodOf(old.Task.Spec) + StopMargin;
+            // A routed task has its grace period twice: for the routers' requests, and after its stop signal.
+            int periods = ServiceRoutes.MayHave(plan.Snapshot.Service?.Spec) ? 2 : 1;
+            TimeSpan grace = (periods * ServiceDefaults.StopGracePeriodOf(old.Task.Spec)) + StopMargin;
             return (old.Task.IsWanted() ? plan.Now : old.Task.UpdatedAt()) + (grace > StopTimeout ? grace : StopTimeout);
         });
 }

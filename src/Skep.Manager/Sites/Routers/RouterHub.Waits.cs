@@ -32,9 +32,13 @@ public sealed partial class RouterHub
         Run run = Volatile.Read(ref _run) ?? throw new RpcException(Stopped);
         using var timer = new CancellationTokenSource(timeout, Time);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
-        if (run.StartedAt + ReconnectTime - Now is { Ticks: > 0 } left)
+        int absent = run.StartedAt + ReconnectTime - Now is { Ticks: > 0 } left
+            ? (await UntilAllAsync(static _ => true, left < timeout ? left : timeout, ct))?.Count ?? 0
+            : 0;
+        if (timeout == TimeSpan.Zero)
         {
-            await UntilAllAsync(static _ => true, left < timeout ? left : timeout, ct);
+            // No router can confirm in that time. A node without an endpoint table finds out like this whether there are routers.
+            return absent + Measure(static streams => streams.All.Count);
         }
         TaskDrain drain;
         lock (_gate)
@@ -48,7 +52,7 @@ public sealed partial class RouterHub
             ct.ThrowIfCancellationRequested();
 
             // The node repeats the call at the next leader.
-            return _run == run ? drain.PendingRouters : throw new RpcException(Stopped);
+            return _run == run ? absent + drain.PendingRouters : throw new RpcException(Stopped);
         }
     }
 

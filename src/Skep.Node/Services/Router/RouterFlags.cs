@@ -1,0 +1,79 @@
+using System.CommandLine;
+using System.Net;
+using Skep.Api;
+using Skep.Node.Addresses;
+
+namespace Skep.Node.Services.Router;
+
+/// <summary>The flags of the HTTP router. Its ports are public, so they need no flag for an address other than the loopback.</summary>
+internal static class RouterFlags
+{
+    private static readonly Option<string> Http = Flag.Text(
+        "--router-http", "Route HTTP requests to services, at :PORT (all addresses, such as :80), HOST:PORT or PORT (on 127.0.0.1)");
+    private static readonly Option<string> Https = Flag.Text(
+        "--router-https", "Route HTTPS requests to services, at :PORT (all addresses, such as :443), HOST:PORT or PORT (on 127.0.0.1)");
+    private static readonly Option<string[]> TrustedProxy = new("--router-trusted-proxy")
+    {
+        Description = "Keep the X-Forwarded-* headers of clients in this network, such as a load balancer (comma-separated, or repeated)",
+        HelpName = "ipNet",
+    };
+
+    public static readonly ServiceDefinition Service = new("HTTP router", [Http, Https, TrustedProxy], Check, Ports)
+    {
+        Labels = static node => Ports(node.ServiceFlags) is [_, ..] ports
+            ? [new(RouterLabel.OfNode, string.Join(',', ports.Select(static port => port.Address)))]
+            : [],
+        CreateOnNode = static node => IsEnabled(node.Options.ServiceFlags) ? new RouterOnNode(node) : null,
+    };
+
+    public static bool IsEnabled(ParseResult flags) => flags.GetValue(Http) is not null || flags.GetValue(Https) is not null;
+
+    /// <summary>The listen addresses; each is null if it is not set.</summary>
+    /// <exception cref="NodeStartException">One is invalid.</exception>
+    public static (IPEndPoint? Http, IPEndPoint? Https) Listen(ParseResult flags) => (Parse(flags, Http, 80), Parse(flags, Https, 443));
+
+    /// <exception cref="NodeStartException">One is invalid.</exception>
+    public static IPNetwork[] TrustedProxies(ParseResult flags) =>
+    [
+        .. (flags.GetValue(TrustedProxy) ?? []).SelectMany(static list => list.Split(',', StringSplitOptions.TrimEntries)).Select(Network),
+    ];
+
+    private static IPEndPoint? Parse(ParseResult flags, Option<string> flag, int examplePort) =>
+        flags.GetValue(flag) is { } text ? ListenAddress.ParseOrLoopback(text, flag.Name, examplePort) : null;
+
+    private static IPNetwork Network(string text)
+    {
+        // The parser also reads 10.1 as 10.0.0.1, and 010.0.0.1 as octal. A typing error must not grant trust.
+        string host = text.Split('/')[0];
+        if (IPAddress.TryParse(host, out IPAddress? address) && (host.Contains(':', StringComparison.Ordinal) || $"{address}" == host)
+            && IPNetwork.TryParse(host == text ? $"{address}/{8 * address.GetAddressBytes().Length}" : text, out IPNetwork network)
+            && network.BaseAddress.Equals(address))
+        {
+            return network;
+        }
+        throw new NodeStartException(
+            $"{TrustedProxy.Name} {text}: expected an IP address, or a network's first address and prefix length, such as 192.0.2.0/24");
+    }
+
+    private static void Check(ParseResult flags)
+    {
+        if (TrustedProxies(flags).Length > 0 && !IsEnabled(flags))
+        {
+            throw new NodeStartException($"{TrustedProxy.Name} needs {Http.Name} or {Https.Name}: add one, for example {Http.Name} :80");
+        }
+        if (Listen(flags) is ({ } http, { } https) && http.Port == https.Port
+            && (http.Address.Equals(https.Address) || ListenAddress.IsWildcard(http.Address) || ListenAddress.IsWildcard(https.Address)))
+        {
+            throw new NodeStartException($"{Http.Name} and {Https.Name} both use port {http.Port}: choose two ports, such as :80 and :443");
+        }
+    }
+
+    private static ServicePort[] Ports(ParseResult flags)
+    {
+        (IPEndPoint? http, IPEndPoint? https) = Listen(flags);
+        return [.. Port(Http, http), .. Port(Https, https)];
+    }
+
+    private static ServicePort[] Port(Option flag, IPEndPoint? address) =>
+        address is null ? [] : [new(flag.Name, address, IsForManagersOnly: false)];
+}

@@ -1,0 +1,223 @@
+using System.Threading.Channels;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Skep.Agent.Session;
+using Skep.Linux;
+using Skep.Manager.Sites.Routers;
+using Skep.Router;
+using Skep.V1;
+
+namespace Skep.Node.Services.Router;
+
+/// <summary>Keeps a router's stream to the leader open, on the agent's sessions. No failure ends it, or changes what is served.</summary>
+/// <param name="problems">Returns the problems of the node that affect the router.</param>
+internal sealed class RouterSession(
+    HttpRouter router,
+    RouterFeed feed,
+    AgentSessions sessions,
+    Func<IEnumerable<string>> problems,
+    TimeProvider time,
+    Random random,
+    ILogger logger)
+{
+    /// <summary>The interval at which a worker that may not route asks again.</summary>
+    public static readonly TimeSpan DeniedDelay = TimeSpan.FromSeconds(2);
+
+    private const int MaxQueuedMessages = 64;
+
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(30);
+
+    private volatile bool _isConnected;
+    private bool _needsNotice = true;
+    private string _logged = "";
+
+    /// <summary>Whether it has a stream on which the leader has sent all certificates.</summary>
+    public bool IsConnected => _isConnected;
+
+    /// <summary>Runs until it is canceled, or the node is removed from the cluster.</summary>
+    public async Task RunAsync(CancellationToken ct)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task watching = KeepWatchingAsync(ending.Token);
+        Task first = await Task.WhenAny(watching, sessions.Removed);
+        await ending.CancelAsync();
+        await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (sessions.Removed.IsCompleted)
+        {
+            Revoke("this node was removed from the cluster");
+        }
+        else if (!ct.IsCancellationRequested)
+        {
+            await first;
+        }
+    }
+
+    private async Task KeepWatchingAsync(CancellationToken ct)
+    {
+        SessionChannel? previous = null;
+        for (int failures = 1; ; failures++)
+        {
+            SessionChannel session = await sessions.CurrentAsync(ct);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, session.Ended);
+            long began = time.GetTimestamp();
+            Exception error = await WatchAsync(session.Calls, either.Token);
+            ct.ThrowIfCancellationRequested();
+            failures = session != previous || time.GetElapsedTime(began) >= StableAfter ? 1 : failures;
+            previous = session;
+
+            // A new session may have another leader, so it ends the delay. A session that has ended is offered for a moment longer.
+            TimeSpan delay = Handle(error, session.Ended.IsCancellationRequested ? 1 : failures);
+            await (session.Ended.IsCancellationRequested ? Task.Delay(FirstDelay, time, ct) : Task.Delay(delay, time, either.Token))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
+        }
+    }
+
+    // Returns the delay before the next call.
+    private TimeSpan Handle(Exception error, int failures)
+    {
+        switch (error)
+        {
+            case RpcException e when RouterPermission.IsDenial(e):
+                Revoke(e.Status.Detail);
+                return DeniedDelay;
+
+            // Only gRPC for Go words it like this.
+            case RpcException { StatusCode: StatusCode.Unimplemented } e
+                when e.Status.Detail.StartsWith("unknown service ", StringComparison.Ordinal):
+                LogFailure("this cluster's managers are Docker Engines, and HTTP routing needs Skep managers");
+                return Timeout.InfiniteTimeSpan;
+            case RpcException { StatusCode: StatusCode.Unimplemented or StatusCode.PermissionDenied } e:
+                LogFailure($"a manager does not serve routers ({e.Status.Detail}); upgrade all managers");
+                return MaxDelay;
+            default:
+                // A single failure usually means that the session is ending, which has its own message.
+                if (failures > 1)
+                {
+                    LogFailure(error is RpcException rpc ? $"{rpc.StatusCode}: {rpc.Status.Detail}" : error.Message);
+                }
+                return Backoff.After(failures, FirstDelay, MaxDelay) * ((1 + random.NextDouble()) / 2);
+        }
+    }
+
+    private void Revoke(string reason)
+    {
+        feed.Revoke();
+        if (IsNews(reason))
+        {
+            RouterLog.Denied(logger, reason);
+        }
+    }
+
+    private void LogFailure(string reason)
+    {
+        if (IsNews(reason))
+        {
+            RouterLog.WatchFailed(logger, reason);
+        }
+    }
+
+    private bool IsNews(string reason)
+    {
+        bool isNews = reason != _logged;
+        (_logged, _needsNotice) = (reason, true);
+        return isNews;
+    }
+
+    // Returns the error that ended the call.
+    private async Task<Exception> WatchAsync(CallInvoker calls, CancellationToken ct)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var outbox = Channel.CreateBounded<RouterMessage>(MaxQueuedMessages);
+        List<Task> parts = [];
+        try
+        {
+            using AsyncDuplexStreamingCall<RouterMessage, RouterUpdate> call =
+                new Routers.RoutersClient(calls).Watch(cancellationToken: ending.Token);
+            parts.Add(ReportAsync(outbox.Writer, ending.Token));
+            parts.Add(SendAsync(outbox.Reader, call.RequestStream, ending.Token));
+            parts.Add(ReceiveAsync(call.ResponseStream, outbox.Writer, ending.Token));
+            await await Task.WhenAny(parts);
+            return new IOException("the manager ended the call");
+        }
+        catch (Exception e)
+        {
+            return e;
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _isConnected = false;
+        }
+    }
+
+    private async Task ReceiveAsync(IAsyncStreamReader<RouterUpdate> updates, ChannelWriter<RouterMessage> outbox, CancellationToken ct)
+    {
+        var assembly = new UpdateAssembly();
+        while (await updates.MoveNext(ct))
+        {
+            if (assembly.Add(updates.Current) is not { } update)
+            {
+                continue;
+            }
+            feed.Apply(update);
+            if (_needsNotice)
+            {
+                RouterLog.Connected(logger, feed.CertificateCount);
+            }
+            (_isConnected, _needsNotice, _logged) = (true, false, "");
+            await outbox.WriteAsync(new() { AppliedSequence = update.Sequence }, ct);
+            foreach (string taskId in update.DrainTaskIds)
+            {
+                // Not awaited: it ends with the task's requests, or is canceled with the call.
+                _ = ConfirmDrainAsync(taskId, outbox, ct);
+            }
+        }
+    }
+
+    private async Task ConfirmDrainAsync(string taskId, ChannelWriter<RouterMessage> outbox, CancellationToken ct)
+    {
+        await router.UntilDrainedAsync(taskId, ct);
+        await outbox.WriteAsync(new() { DrainedTaskIds = { taskId } }, ct);
+    }
+
+    private async Task ReportAsync(ChannelWriter<RouterMessage> outbox, CancellationToken ct)
+    {
+        var batch = new ReportBatch();
+        using var samples = new PeriodicTimer(SampleInterval, time);
+        do
+        {
+            RouterReport sample = router.TakeReport();
+            sample.Problems.Add(problems());
+            if (batch.Add(sample) is { } report)
+            {
+                await outbox.WriteAsync(new() { Report = report }, ct);
+            }
+        }
+        while (await samples.WaitForNextTickAsync(ct));
+    }
+
+    private static async Task SendAsync(
+        ChannelReader<RouterMessage> outbox, IClientStreamWriter<RouterMessage> messages, CancellationToken ct)
+    {
+        try
+        {
+            await foreach (RouterMessage message in outbox.ReadAllAsync(ct))
+            {
+                await messages.WriteAsync(message, ct);
+            }
+        }
+        catch (Exception e) when (e is RpcException or InvalidOperationException or IOException)
+        {
+            // The call has ended, and only a read gets its status with the trailers.
+            await foreach (RouterMessage _ in outbox.ReadAllAsync(ct))
+            {
+                // Discarded, so that the reader is never blocked.
+            }
+        }
+    }
+}

@@ -1,0 +1,124 @@
+using System.Collections.Concurrent;
+using Docker.Swarmkit.V1;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+using Skep.Api;
+using Skep.Manager.Sites;
+using Skep.Manager.Sites.Routers;
+using Skep.Manager.Tests.Endpoints;
+using Skep.Manager.Tests.Support;
+using Skep.Store;
+using Skep.TestObjects;
+using Skep.V1;
+
+namespace Skep.Manager.Tests.Sites.Routers;
+
+/// <summary>A leader with the routers m1 (a manager) and w1 (an allowed worker), and the worker w2, which is not allowed.</summary>
+internal sealed class RouterCluster : IAsyncDisposable, ILogger<RouterHub>
+{
+    private static readonly StoredKind<SiteCertificate> Certificates = new("test.certificate", SiteCertificate.Parser);
+    private static readonly StoredKind<AcmeChallenge> Challenges = new("test.challenge", AcmeChallenge.Parser);
+
+    public RouterCluster()
+    {
+        Store = new(Time);
+        Store.Put(Router("m1", NodeRole.Manager), Router("w1", NodeRole.Worker), Router("w2", NodeRole.Worker));
+        Store.Put(Objects.Running("t1", "w2"), Objects.Running("t2", "w2"));
+        Allow("w1");
+        var source = new SiteSource(
+            static view => [.. Certificates.All(view).Select(static stored => stored.Value)],
+            static view => [.. Challenges.All(view).Select(static stored => stored.Value)],
+            static change => change.Object is Resource { Kind: "test.certificate" or "test.challenge" });
+        Hub = new(Store, _ => CatchUp(), source, Time, this);
+    }
+
+    public FakeTimeProvider Time { get; } = new();
+
+    public ClusterStore Store { get; }
+
+    public RouterHub Hub { get; }
+
+    public ConcurrentQueue<string> Log { get; } = new();
+
+    public Func<Task<bool>> CatchUp { get; set; } = static () => Task.FromResult(true);
+
+    public static async Task UntilAsync(Func<bool> condition, string phase)
+    {
+        long deadline = Environment.TickCount64 + 20_000;
+        while (!condition())
+        {
+            Assert.True(Environment.TickCount64 < deadline, $"timed out: {phase}");
+            await Task.Yield();
+        }
+    }
+
+    public static async Task<RpcException> ErrorOfAsync(Task call) => await Assert.ThrowsAsync<RpcException>(() => call.Within("the error"));
+
+    public Task LeadAsync()
+    {
+        Hub.Start();
+        return UntilAsync(() => Hub.IsRunning, "the loop starts");
+    }
+
+    public void Allow(params string[] workers) => Store.Commit(tx => StoredSettings.Put(tx, new() { RouterNodeIds = { workers } }));
+
+    public void PutCertificates(string key, params IEnumerable<string> hosts) => Store.BatchAsync(
+        hosts, (tx, host) => Certificates.Put(tx, host, new() { Host = host, Key = key })).GetAwaiter().GetResult();
+
+    public void RemoveCertificate(string host) => Store.Commit(tx => Certificates.Remove(tx, host));
+
+    public void PutChallenge(AcmeChallenge challenge) => Store.Commit(tx => Challenges.Put(tx, challenge.Token, challenge));
+
+    public Task<RouterStream> OpenAsync(string node) => Hub.OpenAsync(node, TestContext.Current.CancellationToken);
+
+    /// <summary>Opens a stream, reports, and applies the first update.</summary>
+    public async Task<RouterStream> ConnectAsync(string node)
+    {
+        RouterStream stream = await OpenAsync(node);
+        Hub.Receive(stream, new() { Report = new() });
+        await ApplyAsync(stream);
+        return stream;
+    }
+
+    public async Task<List<RouterUpdate>> ReceiveAsync(RouterStream stream)
+    {
+        List<RouterUpdate> parts;
+        do
+        {
+            await stream.Ready.WaitAsync(TestContext.Current.CancellationToken).AsTask().Within("an update");
+        }
+        while ((parts = Hub.Take(stream)).Count == 0);
+        return parts;
+    }
+
+    public async Task<List<RouterUpdate>> ApplyAsync(RouterStream stream)
+    {
+        List<RouterUpdate> parts = await ReceiveAsync(stream);
+        Assert.True(Hub.Receive(stream, new() { AppliedSequence = parts[^1].Sequence }));
+        return parts;
+    }
+
+    public Task<int> DrainAsync(string task, int seconds = 600, string node = "w2") =>
+        Hub.DrainAsync(node, task, TimeSpan.FromSeconds(seconds), TestContext.Current.CancellationToken);
+
+    public async ValueTask DisposeAsync()
+    {
+        await Hub.DisposeAsync();
+        Store.Dispose();
+    }
+
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
+
+    bool ILogger.IsEnabled(LogLevel logLevel) => true;
+
+    void ILogger.Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        Log.Enqueue(formatter(state, exception));
+
+    private static Node Router(string id, NodeRole role) => A.Node(id).With(node =>
+    {
+        node.Role = role;
+        node.Description.Engine.Labels[RouterLabel.OfNode] = "[::]:443";
+    });
+}

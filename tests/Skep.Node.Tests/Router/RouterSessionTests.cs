@@ -1,0 +1,219 @@
+using System.Diagnostics.Metrics;
+using System.Net;
+using System.Threading.Channels;
+using Docker.Swarmkit.V1;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Skep.Agent.Session;
+using Skep.Manager.Sites.Routers;
+using Skep.Node.Services.Router;
+using Skep.Router;
+using Skep.V1;
+
+namespace Skep.Node.Tests.Router;
+
+/// <summary>A real router with one saved certificate and one route, and a leader that the test controls.</summary>
+public sealed class RouterSessionTests : IAsyncLifetime
+{
+    private const int DeniedEvent = 8661, FailedEvent = 8663;
+
+    private static readonly SiteCertificate Saved = new() { Host = "saved" };
+
+    // Its requests get a redirect, so it needs no task.
+    private static readonly HttpRoute Route = new()
+    {
+        Name = "r",
+        Host = "shop.test",
+        Path = "/",
+        Port = 80,
+        Http = true,
+        Middlewares = { new HttpMiddleware { RedirectScheme = new() { Scheme = "https" } } },
+    };
+
+    private readonly string _directory = Directory.CreateTempSubdirectory("skep-router-").FullName;
+    private readonly CancellationTokenSource _ending = new(TimeSpan.FromMinutes(1));
+    private readonly LogLines _log = new();
+    private readonly Meter _meter = new("test");
+    private readonly Leader _leader = new();
+    private readonly AgentSessions _sessions = new();
+    private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
+    private CancellationTokenSource _session = new();
+    private Task _offering = Task.CompletedTask, _running = Task.CompletedTask;
+    private WebApplication _app = null!;
+    private GrpcChannel _channel = null!;
+    private HttpRouter _router = null!;
+    private SavedCertificates _certificates = null!;
+    private RouterFeed _feed = null!;
+
+    private CancellationToken Ct => _ending.Token;
+
+    public async ValueTask InitializeAsync()
+    {
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(static k => k.Listen(IPAddress.Loopback, 0, static l => l.Protocols = HttpProtocols.Http2));
+        builder.Services.AddSingleton(_leader).AddGrpc();
+        _app = builder.Build();
+        _app.MapGrpcService<Leader>();
+        await _app.StartAsync(Ct);
+        _channel = GrpcChannel.ForAddress(_app.Urls.First());
+
+        var file = new CertificateFile(Path.Combine(_directory, "certificates"), "node");
+        file.Write([Saved], null);
+        _certificates = new(file, static () => null, TimeProvider.System, _log);
+        _router = new(
+            new()
+            {
+                Http = new(IPAddress.Loopback, 0),
+                Connect = static (_, _, _) => throw new IOException("no tasks"),
+                Time = TimeProvider.System,
+                Meter = _meter,
+            },
+            _log);
+        _feed = new(_router, _certificates, static apply =>
+        {
+            apply([new() { Key = "routes", Routes = new() { ServiceId = "s", ServiceName = "shop", Routes = { Route } } }], []);
+            return Stream.Null;
+        });
+        _feed.Load();
+        await _router.StartAsync(Ct);
+        _offering = _sessions.RunAsync(_channel.CreateCallInvoker(), _session.Token);
+        _running = new RouterSession(_router, _feed, _sessions, static () => ["disk full"], TimeProvider.System, new(1), _log).RunAsync(Ct);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _ending.CancelAsync();
+        await _running;
+        await _session.CancelAsync();
+        await _router.DisposeAsync();
+        await _app.DisposeAsync();
+        Array.ForEach<IDisposable>([_feed, _channel, _http, _meter, _log, _session, _ending], static part => part.Dispose());
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    [Fact]
+    public async Task Reports_first_then_applies_all_parts_of_an_update_and_confirms_its_drains()
+    {
+        Call call = await _leader.NextAsync(Ct);
+        RouterReport report = (await call.Messages.Reader.ReadAsync(Ct)).Report;
+        Assert.Equal(($"{_router.HttpAddress}", "disk full"), (report.HttpAddress, report.Problems[^1]));
+        var challenge = new AcmeChallenge { Host = "shop.test", Token = "token", Response = "response" };
+
+        call.Send(new() { Sequence = 1, Complete = true, More = true, Certificates = { new SiteCertificate { Host = "a" } } });
+        call.Send(new() { Sequence = 2, More = true, Certificates = { new SiteCertificate { Host = "b" } } });
+        call.Send(new() { Sequence = 3, Challenges = { challenge }, DrainTaskIds = { "t" } });
+
+        Assert.Equal(3UL, (await call.ReceiveAsync(Ct)).AppliedSequence);
+        Assert.Equal((2, HttpStatusCode.OK), (_certificates.Count, await GetAsync("/.well-known/acme-challenge/token")));
+        Assert.Equal(["t"], (await call.ReceiveAsync(Ct)).DrainedTaskIds);
+    }
+
+    [Fact]
+    public async Task Moves_from_a_silent_leader_to_the_next_session_and_discards_an_incomplete_update()
+    {
+        (await _leader.NextAsync(Ct)).Send(new() { Sequence = 1, Complete = true, More = true });
+
+        await _session.CancelAsync();
+        await _offering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _session.Dispose();
+        _session = new();
+        _offering = _sessions.RunAsync(_channel.CreateCallInvoker(), _session.Token);
+
+        Call next = await _leader.NextAsync(Ct);
+        next.Send(new() { Sequence = 1 });
+        await next.ReceiveAsync(Ct);
+        Assert.Equal((1, HttpStatusCode.Found), (_certificates.Count, await GetAsync("/")));
+    }
+
+    [Fact]
+    public async Task Serves_nothing_and_has_no_keys_while_the_node_may_not_route()
+    {
+        var worker = new Docker.Swarmkit.V1.Node { Id = "w1", Role = NodeRole.Worker, Description = new() { Hostname = "edge" } };
+        (await _leader.NextAsync(Ct)).Updates.Writer.Complete(RouterPermission.Check(worker, new()));
+
+        await _log.UntilLoggedAsync(DeniedEvent, Ct);
+        Assert.EndsWith("swarmctl node update edge --allow-router", Assert.Single(_log.Of(DeniedEvent)), StringComparison.Ordinal);
+        Assert.Equal((0, HttpStatusCode.NotFound), (_certificates.Count, await GetAsync("/")));
+
+        Call allowed = await _leader.NextAsync(Ct);
+        allowed.Send(new() { Sequence = 1, Complete = true });
+        await allowed.ReceiveAsync(Ct);
+        Assert.Equal(HttpStatusCode.Found, await GetAsync("/"));
+    }
+
+    [Fact]
+    public async Task Serves_nothing_and_has_no_keys_after_the_removal_of_the_node()
+    {
+        _sessions.NoteRemoved();
+
+        await _running;
+
+        Assert.Equal((0, HttpStatusCode.NotFound), (_certificates.Count, await GetAsync("/")));
+    }
+
+    [Theory]
+    [InlineData(StatusCode.PermissionDenied, "Permission denied: no access rule for this method", "upgrade all managers")]
+    [InlineData(StatusCode.Unimplemented, "Service is unimplemented.", "upgrade all managers")]
+    [InlineData(StatusCode.Unimplemented, "unknown service skep.v1.Routers", "Docker Engines")]
+    public async Task Keeps_serving_under_managers_that_have_no_routers(StatusCode code, string detail, string advice)
+    {
+        (await _leader.NextAsync(Ct)).Updates.Writer.Complete(new RpcException(new(code, detail)));
+
+        await _log.UntilLoggedAsync(FailedEvent, Ct);
+
+        Assert.Contains(advice, Assert.Single(_log.Of(FailedEvent)), StringComparison.Ordinal);
+        Assert.Equal((1, HttpStatusCode.Found), (_certificates.Count, await GetAsync("/")));
+    }
+
+    private async Task<HttpStatusCode> GetAsync(string path)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{_router.HttpAddress}{path}");
+        request.Headers.Host = "shop.test";
+        using HttpResponseMessage response = await _http.SendAsync(request, Ct);
+        return response.StatusCode;
+    }
+
+    private sealed class Call
+    {
+        public Channel<RouterUpdate> Updates { get; } = Channel.CreateUnbounded<RouterUpdate>();
+
+        public Channel<RouterMessage> Messages { get; } = Channel.CreateUnbounded<RouterMessage>();
+
+        public void Send(RouterUpdate update) => Updates.Writer.TryWrite(update);
+
+        /// <summary>The next message that is not a report.</summary>
+        public async Task<RouterMessage> ReceiveAsync(CancellationToken ct) =>
+            await Messages.Reader.ReadAllAsync(ct).FirstAsync(static message => message.Report is null, ct);
+    }
+
+    private sealed class Leader : Routers.RoutersBase
+    {
+        private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
+
+        public ValueTask<Call> NextAsync(CancellationToken ct) => _calls.Reader.ReadAsync(ct);
+
+        public override async Task Watch(
+            IAsyncStreamReader<RouterMessage> requestStream, IServerStreamWriter<RouterUpdate> responseStream, ServerCallContext context)
+        {
+            var call = new Call();
+            _calls.Writer.TryWrite(call);
+            _ = Task.Run(async () =>
+            {
+                await foreach (RouterMessage message in requestStream.ReadAllAsync(context.CancellationToken))
+                {
+                    call.Messages.Writer.TryWrite(message);
+                }
+            });
+            await foreach (RouterUpdate update in call.Updates.Reader.ReadAllAsync(context.CancellationToken))
+            {
+                await responseStream.WriteAsync(update, context.CancellationToken);
+            }
+        }
+    }
+}

@@ -8,9 +8,6 @@ namespace Skep.Specs.Routes;
 public static class AddedRoutes
 {
     /// <summary>The routes in <c>skep.route</c> with a host and path that are new to the service; all if its stack changes.</summary>
-    /// <summary>
-    /// The routes in <c>skep.route</c> with a host and path that the service did not have. In another stack, all are new.
-    /// </summary>
     /// <param name="stored">The service to update; null for a new one.</param>
     public static IEnumerable<HttpRoute> Of(ServiceSpec spec, Service? stored)
     {

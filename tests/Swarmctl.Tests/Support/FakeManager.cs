@@ -85,8 +85,7 @@ public sealed class FakeManager : IAsyncDisposable
         builder.Services.AddSingleton(Control)
             .AddSingleton(Logs).AddSingleton(Why).AddSingleton(Ca).AddSingleton(Managers).AddSingleton(Unlocking).AddSingleton(Packages);
         builder.Services.AddSingleton(Usage).AddSingleton(Streams).AddSingleton(Plans).AddSingleton(Lists).AddSingleton(Stacks)
-            .AddSingleton(Volumes).AddSingleton(Images);
-            .AddSingleton(Volumes).AddSingleton(Routes).AddSingleton(SiteCertificates);
+            .AddSingleton(Volumes).AddSingleton(Images).AddSingleton(Routes).AddSingleton(SiteCertificates);
         _server = builder.Build();
         _server.Use((call, next) =>
         {

@@ -9,7 +9,7 @@ namespace Skep.Manager.Registries;
 /// <summary>The cluster's registry logins, by registry. They are never copied into a stored spec, so no API can reveal them.</summary>
 internal static class StoredLogins
 {
-    public static StoredKind<ClusterLogin> Kind { get; } = new("skep.registry-login.v1", ClusterLogin.Parser);
+    public static StoredKind<ClusterLogin> Kind { get; } = new(ConfidentialKinds.Prefix + "registry-login.v1", ClusterLogin.Parser);
 
     /// <summary>The login for an image's registry; null if the cluster has none.</summary>
     public static RegistryLogin? For(IStoreView view, ImageReference image) =>

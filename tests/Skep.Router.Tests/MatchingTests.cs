@@ -105,8 +105,8 @@ public sealed class MatchingTests
     public void After_any_changes_the_table_agrees_with_a_naive_model()
     {
         Gen<HttpRoute> routes = Gen.Select(
-            OneOf("", "a.test", "x.a.test", "*.a.test", "*.test"),
-            OneOf("/", "/a", "/a/", "/ab", "/a/b"),
+            Gen.OneOf("", "a.test", "x.a.test", "*.a.test", "*.test"),
+            Gen.OneOf("/", "/a", "/a/", "/ab", "/a/b"),
             Gen.Enum<PathMatch>(),
             Gen.Int[0, 1],
             Gen.Int[1, 3],
@@ -115,13 +115,11 @@ public sealed class MatchingTests
                 Host = host, Path = path, PathMatch = match, Priority = priority, Port = 80, Http = schemes != 2, Https = schemes != 1,
             });
         Gen<(string, string[], bool)> requests = Gen.Select(
-            OneOf("a.test", "X.A.test.", "y.a.test:80", "z.y.a.test", "b.test", "other"),
-            OneOf("a", "b", "ab", "%61", "", ".", "..", "%2e%2E", "a%2Fb").Array[1, 4],
+            Gen.OneOf("a.test", "X.A.test.", "y.a.test:80", "z.y.a.test", "b.test", "other"),
+            Gen.OneOf("a", "b", "ab", "%61", "", ".", "..", "%2e%2E", "a%2Fb").Array[1, 4],
             Gen.Bool);
         Gen.Select(Gen.Select(Gen.Int[0, 3], routes.Array[0, 4]).Array[1, 8], requests.Array[20]).Sample(Compare, iter: 500, threads: 1);
     }
-
-    private static Gen<string> OneOf(params string[] values) => Gen.Int[0, values.Length - 1].Select(i => values[i]);
 
     private static void Compare((int Service, HttpRoute[] Routes)[] changes, (string Host, string[] Segments, bool IsTls)[] requests)
     {

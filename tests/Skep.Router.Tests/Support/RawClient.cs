@@ -50,7 +50,10 @@ internal sealed class RawClient(Stream stream) : IDisposable
         ILookup<string, string> headers = lines.Skip(1).Select(static line => line.Split(": ", 2))
             .ToLookup(static parts => parts[0], static parts => parts[1], StringComparer.OrdinalIgnoreCase);
         char[] body = new char[int.Parse(headers["Content-Length"].SingleOrDefault("0"), CultureInfo.InvariantCulture)];
-        await _reader.ReadBlockAsync(body);
+        if (body.Length > 0)
+        {
+            await _reader.ReadBlockAsync(body);
+        }
         return new RawResponse(int.Parse(lines[0].Split(' ')[1], CultureInfo.InvariantCulture), headers, new string(body));
     }
 

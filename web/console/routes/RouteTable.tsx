@@ -15,7 +15,7 @@ export function RouteTable({ rows, withService = true }: { rows?: RouteRow[]; wi
   return (
     <Table
       rows={rows}
-      keyOf={(row) => `${row.service_id}/${row.route?.name}`}
+      keyOf={(row) => [row.service_id, row.route?.name].join("/")}
       empty="There are no routes. Add one with: swarmctl service update SERVICE --route HOST:PORT"
       columns={[
         [

@@ -19,7 +19,8 @@ export function certificateText(status: SiteCertificateStatus | undefined, now: 
   if (!status) return NOTHING;
   if (!status.not_after) return status.progress ? "pending" : "none";
   const days = Math.floor((Date.parse(status.not_after) - now) / DAY_MS);
-  return `${SOURCES[status.source ?? "NONE"]}, ${days < 0 ? "expired" : days === 0 ? "less than a day left" : `${counted(days, "day")} left`}`;
+  const left = days < 0 ? "expired" : days === 0 ? "less than a day left" : `${counted(days, "day")} left`;
+  return `${SOURCES[status.source ?? "NONE"]}, ${left}`;
 }
 
 export const latency = (seconds = 0): string =>

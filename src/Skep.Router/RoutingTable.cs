@@ -100,7 +100,9 @@ internal sealed class RoutingTable(TaskTable tasks, TimeProvider time, RouterMet
         {
             throw new FormatException("this router does not know its kind of path or protocol; upgrade swarmd on this node");
         }
-        if (spec.Port is 0 or > ushort.MaxValue)
+
+        // A route that only redirects has no port.
+        if (spec.Port > ushort.MaxValue || spec is { Port: 0, Middlewares.Count: 0 })
         {
             throw new FormatException($"its port is {spec.Port}; expected 1 to 65535");
         }

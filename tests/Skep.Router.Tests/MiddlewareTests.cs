@@ -90,6 +90,16 @@ public sealed class MiddlewareTests
         Assert.Equal((status, location), (response.Status, response["Location"]));
     }
 
+    [Fact]
+    public async Task A_route_without_a_port_only_redirects()
+    {
+        HttpRoute route = RouteOf(Site, "/", new HttpMiddleware { RedirectRegex = new() { Regex = "/old", Replacement = "/new" } });
+        route.Port = 0;
+        await using RouterFixture router = await RouterFixture.WithTaskAsync(route);
+
+        Assert.Equal((302, 404), ((await router.GetAsync("/old")).Status, (await router.GetAsync("/other")).Status));
+    }
+
     [Theory]
     [InlineData(@"^http://shop\.test/old/(.*)", "https://new.test/${1}", "https://new.test/x?y")]
     [InlineData(@"/old/(?P<rest>\w)", "/$rest/$$$9", "http://shop.test/x/$?y")]

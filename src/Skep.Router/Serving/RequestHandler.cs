@@ -109,6 +109,10 @@ internal sealed class RequestHandler(
             {
                 Refuse(exchange, Refusal.AmbiguousPath);
             }
+            if (exchange.OwnResponse is null && route.Spec.Port == 0)
+            {
+                Refuse(exchange, Refusal.NoRoute);
+            }
             if (exchange.OwnResponse is null)
             {
                 await forwarder.ForwardAsync(relay, route);

@@ -40,7 +40,8 @@ public sealed class Permissions_for_images : IDisposable
     [InlineData("Resolve")]
     public void A_viewer_is_denied(string method) => Assert.Equal(
         StatusCode.PermissionDenied,
-        Assert.Throws<RpcException>(() => Check("viewer", method, CallCatalogue.Get($"ClusterImages/{method}").ParseRequest(""))).StatusCode);
+        Assert.Throws<RpcException>(
+            () => Check("viewer", method, CallCatalogue.Get($"ClusterImages/{method}").ParseRequest(""))).StatusCode);
 
     [Fact]
     public void Resolving_needs_the_role_for_the_services_labels()

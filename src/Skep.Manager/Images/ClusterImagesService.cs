@@ -51,7 +51,7 @@ public sealed class ClusterImagesService : ClusterImages.ClusterImagesBase
         {
             Images =
             {
-                census.Names.Where(name => PushAccess.Sees(scope, name)).OrderBy(static name => name.Name, StringComparer.Ordinal).SelectMany(
+                census.Names.Where(name => PushAccess.Sees(scope, name)).OrderBy(static n => n.Name, StringComparer.Ordinal).SelectMany(
                     name => name.Tags.Where(t => t.Tag.Length > 0 || users.Contains((name.Name, t.Digest)))
                         .OrderBy(static t => t.Tag, StringComparer.Ordinal),
                     (name, entry) => RowOf(census, name, entry, users, scope)),

@@ -90,7 +90,7 @@ public sealed class ImageParts : IAsyncDisposable
 
     internal Task<ImageCensus> CensusAsync(CancellationToken ct) => ImageCensus.TakeAsync(Store, Peers, Blobs, ct);
 
-    /// <summary>The problems for <c>cluster status</c>. It also logs the new ones and updates <see cref="Counts"/>, so all three agree.</summary>
+    /// <summary>The problems for <c>cluster status</c>. It also logs the new ones and updates <see cref="Counts"/>.</summary>
     internal async Task<List<string>> ProblemsAsync(CancellationToken ct)
     {
         ImageCensus census = await CensusAsync(ct);

@@ -177,7 +177,7 @@ internal sealed class ImagePusher(ImageParts parts)
         await foreach (BlobChunk chunk in parts.Blobs.ReadAsync(digest, ct))
         {
             config ??= chunk.SizeBytes <= ImageLimits.MaxConfigBytes ? new byte[chunk.SizeBytes] : throw Refusal.Invalid(
-                $"the image's config has {chunk.SizeBytes} bytes: expected at most {ByteSizes.Format(ImageLimits.MaxConfigBytes)}");
+                $"the image's config has {chunk.SizeBytes} bytes: expected at most {ImageLimits.MaxConfigBytes >> 20} MiB");
             chunk.Data.WriteTo(compressed);
         }
         using var zstd = new Decompressor();
@@ -194,7 +194,10 @@ internal sealed class ImagePusher(ImageParts parts)
         List<string> reasons = [];
         using var others = CancellationTokenSource.CreateLinkedTokenSource(ct);
         List<Task<string?>> copies =
-            [.. managers.Where(m => needed > 0 && m.IsStaying && m.NodeId != parts.Peers.SelfId).Select(m => CopyAsync(m, digests, others.Token))];
+        [
+            .. managers.Where(m => needed > 0 && m.IsStaying && m.NodeId != parts.Peers.SelfId)
+                .Select(m => CopyAsync(m, digests, others.Token)),
+        ];
         await foreach (Task<string?> copy in Task.WhenEach(copies))
         {
             if (await copy is { } reason)

@@ -125,8 +125,8 @@ public static class FeasibilityReport
                 to.Add(new(filter, $"label {task.Label!.Name}", "an agent that supports the label", $"{agent}, which would ignore it"));
                 break;
             case FeasibilityFilters.ClusterImage:
-                to.Add(new(
-                    filter, "image", "an agent that loads the cluster's images", SkepMark.IsOn(node) ? "an earlier release of Skep" : "Docker's agent"));
+                string loader = SkepMark.IsOn(node) ? "an earlier release of Skep" : "Docker's agent";
+                to.Add(new(filter, "image", "an agent that loads the cluster's images", loader));
                 break;
             case FeasibilityFilters.HostOptions:
                 to.Add(task.HostOptions!.Describe(node));

@@ -184,7 +184,9 @@ public sealed class A_push : IDisposable
         unlabeled.Labels.Clear();
 
         await RefusedAbout(
-            StatusCode.PermissionDenied, "needs the operator role", () => _cluster.Api.FinishPush(mine.As("web:2", "b"), ImageCluster.Call));
+            StatusCode.PermissionDenied,
+            "needs the operator role",
+            () => _cluster.Api.FinishPush(mine.As("web:2", "b"), ImageCluster.Call));
         await RefusedAbout(StatusCode.PermissionDenied, "one of your labels: team=b", () => _cluster.StartAsync(unlabeled));
         await RefusedAbout(
             StatusCode.PermissionDenied,
@@ -204,7 +206,8 @@ public sealed class A_push : IDisposable
         await _cluster.UploadAsync(image.Config.Upload(request));
 
         Assert.Equal([image.Layers[1].Digest], await _cluster.StartAsync(request));
-        await RefusedAbout(StatusCode.FailedPrecondition, image.Layers[1].Digest, () => _cluster.Api.FinishPush(request, ImageCluster.Call));
+        await RefusedAbout(
+            StatusCode.FailedPrecondition, image.Layers[1].Digest, () => _cluster.Api.FinishPush(request, ImageCluster.Call));
         await _cluster.PushAsync(image, "mine:1", "b");
     }
 

@@ -11,7 +11,7 @@ using Skep.V1;
 
 namespace Skep.Manager.Tests.Images;
 
-/// <summary>Managers m1, m2, … with the real image services and directories. m1 leads; the others' stores lag until they catch up.</summary>
+/// <summary>Managers m1, m2, … with the real image services and directories. m1 leads; other stores lag until they catch up.</summary>
 internal sealed class ImageCluster : IDisposable, ILogger
 {
     private readonly string _root = Directory.CreateTempSubdirectory("skep-images-").FullName;
@@ -157,7 +157,8 @@ internal sealed class ImageCluster : IDisposable, ILogger
         public Task ReplicateAsync(ImageManager manager, IEnumerable<string> digests, CancellationToken ct) =>
             Reach(manager).ReplicasService.Replicate(new() { NodeId = manager.NodeId, Digests = { digests } }, Call);
 
-        public async IAsyncEnumerable<BlobChunk> FetchAsync(ImageManager manager, string digest, [EnumeratorCancellation] CancellationToken ct)
+        public async IAsyncEnumerable<BlobChunk> FetchAsync(
+            ImageManager manager, string digest, [EnumeratorCancellation] CancellationToken ct)
         {
             var chunks = new Stream<BlobChunk>();
             await Reach(manager).BlobsService.Fetch(new() { Digest = digest }, chunks, Call);

@@ -40,7 +40,7 @@ internal sealed record TestImage(TestBlob Config, TestBlob[] Layers)
 
     public static TestImage Of(TestBlob[] layers) => new(
         TestBlob.Of($$$"""
-            {"os":"linux","architecture":"amd64","rootfs":{"diff_ids":[{{{string.Join(',', layers.Select(static l => $"\"{l.Digest}\""))}}}]}}
+            {"os":"linux","architecture":"amd64","rootfs":{"diff_ids":[{{{DiffIds(layers)}}}]}}
             """),
         layers);
 
@@ -55,4 +55,6 @@ internal sealed record TestImage(TestBlob Config, TestBlob[] Layers)
         }
         return request;
     }
+
+    private static string DiffIds(TestBlob[] layers) => string.Join(',', layers.Select(static l => $"\"{l.Digest}\""));
 }

@@ -44,7 +44,8 @@ public sealed class The_image_of_a_service : IDisposable
     {
         await RefusedAbout(StatusCode.FailedPrecondition, "push it", () => _cluster.CreateService(Spec("skep.internal/web:1", "a")));
         Tag(_cluster.Store, First, "a");
-        await RefusedAbout(StatusCode.FailedPrecondition, "lacks one of its labels", () => _cluster.CreateService(Spec(Pinned(First), "b")));
+        await RefusedAbout(
+            StatusCode.FailedPrecondition, "lacks one of its labels", () => _cluster.CreateService(Spec(Pinned(First), "b")));
         await RefusedAbout(StatusCode.FailedPrecondition, "not in the cluster", () => _cluster.CreateService(Spec(Pinned(Second), "a")));
         Service service = await _cluster.CreateService(Spec("web:1", "a"));
 
@@ -119,15 +120,18 @@ public sealed class The_image_of_a_service : IDisposable
         Assert.Equal("nodes cannot fetch image skep.internal/web:1: no manager has all its blobs", reasons[0].Summary);
         Assert.Contains("requires an agent that loads the cluster's images", reasons[1].Summary, StringComparison.Ordinal);
         Assert.Equal(reasons[0], (await why.WhyTask(new() { TaskId = cluster.TaskIds("web")[0] }, ImageCluster.Call)).Task.Reasons[0]);
-        Assert.StartsWith("web:1: no manager", Assert.Single((await why.ClusterStatus(new(), ImageCluster.Call)).ImageProblems), StringComparison.Ordinal);
+        ClusterStatusResponse status = await why.ClusterStatus(new(), ImageCluster.Call);
+        Assert.StartsWith("web:1: no manager", Assert.Single(status.ImageProblems), StringComparison.Ordinal);
     }
 
-    private static Node OnAmd64(Node node) => node.With(static n => n.Description.Platform = new() { Os = "linux", Architecture = "x86_64" });
+    private static Node OnAmd64(Node node) =>
+        node.With(static n => n.Description.Platform = new() { Os = "linux", Architecture = "x86_64" });
 
     private static StackCluster WithCapableNode()
     {
         var cluster = new StackCluster();
-        Node node = OnAmd64(A.Node("capable")).With(static n => n.Description.Engine.Labels[LabelLevel.EngineLabel] = $"{SkepLabels.Level}");
+        Node node = OnAmd64(A.Node("capable"));
+        node.Description.Engine.Labels[LabelLevel.EngineLabel] = $"{SkepLabels.Level}";
         cluster.Manager.Write(tx => tx.Create(node));
         return cluster;
     }

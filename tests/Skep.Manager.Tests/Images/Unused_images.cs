@@ -33,7 +33,8 @@ public sealed class Unused_images : IDisposable
         await _cluster.Store.UpdateAsync(
             tx =>
             {
-                tx.Create(new Service { Id = "s", Spec = user == "spec" ? spec : SpecWith("x"), PreviousSpec = user == "previous spec" ? spec : null });
+                ServiceSpec? previous = user == "previous spec" ? spec : null;
+                tx.Create(new Service { Id = "s", Spec = user == "spec" ? spec : SpecWith("x"), PreviousSpec = previous });
                 StoredDeployments.Specs.Put(tx, "d.0", user == "pending spec" ? spec : new());
                 tx.Create(A.Task("t", state: user == "running task" ? TaskState.Running : TaskState.Failed)
                     .With(t => t.Spec = user.EndsWith("task", StringComparison.Ordinal) ? spec.Task : t.Spec));
@@ -126,7 +127,8 @@ public sealed class Unused_images : IDisposable
                     await Task.WhenAll(_cluster.Managers.Select(static m => m.SweepAsync()));
                     if (await Record.ExceptionAsync(() => finish) is { } error)
                     {
-                        Assert.True(error is RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.Unavailable }, $"{error}");
+                        Assert.True(
+                            error is RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.Unavailable }, $"{error}");
                         break;
                     }
                     tags[name] = image;
@@ -153,7 +155,8 @@ public sealed class Unused_images : IDisposable
                     await manager.SweepAsync();
                     break;
             }
-            Assert.All(tags, tag => Assert.True(_cluster.Managers.Count(m => m.Has(tag.Value)) >= 2, $"step {step}: {tag.Key} lost a copy"));
+            Assert.All(
+                tags, tag => Assert.True(_cluster.Managers.Count(m => m.Has(tag.Value)) >= 2, $"step {step}: {tag.Key} lost a copy"));
         }
         Assert.True(acknowledged > 5, $"only {acknowledged} pushes succeeded");
         Assert.Contains(_cluster.Log, static line => line.StartsWith("Deleted", StringComparison.Ordinal));

@@ -26,10 +26,12 @@ public sealed class FormerManagerBlobsTests : IDisposable
         Directory.CreateDirectory(Images);
         Array.ForEach([Last, Redundant], hex => File.WriteAllText(Path.Combine(Images, hex + ".zst"), ""));
 
-        Assert.Contains("no leader", await DeleteAsync(static () => throw new RpcException(new(StatusCode.Unavailable, "no leader"))), StringComparison.Ordinal);
+        string? reason = await DeleteAsync(static () => throw new RpcException(new(StatusCode.Unavailable, "no leader")));
+        Assert.Contains("no leader", reason, StringComparison.Ordinal);
         Assert.Equal(2, Directory.GetFiles(Images).Length);
 
-        Assert.Contains("Promote this node", await DeleteAsync(static () => new() { Digests = { "sha256:" + Last } }), StringComparison.Ordinal);
+        reason = await DeleteAsync(static () => new() { Digests = { "sha256:" + Last } });
+        Assert.Contains("Promote this node", reason, StringComparison.Ordinal);
         Assert.Equal([Last + ".zst"], Directory.GetFiles(Images).Select(Path.GetFileName));
 
         Assert.Null(await DeleteAsync(static () => new()));

@@ -51,7 +51,8 @@ internal sealed class BlobFile : IDisposable
         {
             Span<byte> header = stackalloc byte[HeaderBytes];
             return file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false) == HeaderBytes && header.StartsWith(SkippableFrame)
-                && BinaryPrimitives.ReadInt64LittleEndian(header[SkippableFrame.Length..]) is >= 0 and <= ImageLimits.MaxBlobBytes and var size
+                && BinaryPrimitives.ReadInt64LittleEndian(header[SkippableFrame.Length..])
+                    is >= 0 and <= ImageLimits.MaxBlobBytes and var size
                 ? new(file, digest, size)
                 : throw new InvalidDataException("its header is invalid");
         }

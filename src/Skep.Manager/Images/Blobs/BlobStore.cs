@@ -79,7 +79,7 @@ internal sealed class BlobStore(
         {
             throw Error(
                 StatusCode.DeadlineExceeded,
-                $"the transfer of blob {digest} stalled for {GoDuration.Format(ImageLimits.StallTimeout)}: check the network, and try again");
+                $"the transfer of blob {digest} stalled for {GoDuration.Format(ImageLimits.StallTimeout)}: check the network and retry");
         }
         catch (InvalidDataException e)
         {

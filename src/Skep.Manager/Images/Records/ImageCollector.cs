@@ -40,7 +40,7 @@ internal sealed class ImageCollector(ClusterStore store, ImageUses uses, TimePro
     private List<(string Name, string Digest)> Unused(IStoreLists view)
     {
         List<(string Name, string Digest)> untagged =
-            [.. StoredImages.Names(view).SelectMany(static n => n.Tags.Where(static t => t.Tag.Length == 0), static (n, t) => (n.Name, t.Digest))];
+            [.. from name in StoredImages.Names(view) from entry in name.Tags where entry.Tag.Length == 0 select (name.Name, entry.Digest)];
         HashSet<(string Name, string? Digest)> used = untagged.Count == 0 ? [] : uses.All(view);
         return untagged.FindAll(image => !used.Contains(image));
     }

@@ -19,7 +19,7 @@ internal sealed class PushAccess(TimeProvider time)
 
     /// <summary>Reads <c>NAME:TAG</c>.</summary>
     public static ClusterImage ParseName(string name) => ClusterImage.Named(name) is { Digest: null } image ? image : throw Refusal.Invalid(
-        $"invalid image name {UserText.Quote(UserText.Short(name))}: expected NAME:TAG in lower case and without a digest, such as web:1.2");
+        $"invalid image name {UserText.Quote(UserText.Short(name))}: expected NAME:TAG in lower case, without a digest, such as web:1");
 
     /// <summary>Whether a caller may see a name.</summary>
     public static bool Sees(LabelScope scope, StoredImageName name) => name.Labels.Count == 0 || scope.Allows(AnnotationsOf(name));

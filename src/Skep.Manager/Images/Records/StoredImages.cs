@@ -58,7 +58,7 @@ internal static class StoredImages
             : null;
         if (exceeded is not null)
         {
-            throw new RpcException(new(StatusCode.ResourceExhausted, $"{exceeded}, which is the limit: remove some with swarmctl image rm"));
+            throw new RpcException(new(StatusCode.ResourceExhausted, $"{exceeded}, the limit: remove some with swarmctl image rm"));
         }
     }
 

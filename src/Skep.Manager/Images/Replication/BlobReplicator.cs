@@ -30,7 +30,7 @@ internal sealed class BlobReplicator(ClusterStore store, BlobStore blobs, IImage
 
     public void Wake() => _wakeUps.Writer.TryWrite(true);
 
-    /// <summary>Fetches and leases the blobs of a push. A download continues if its caller leaves, because the image will need it.</summary>
+    /// <summary>Fetches and leases the blobs of a push. A download continues if its caller leaves, since the image needs it.</summary>
     public async Task EnsureAsync(IEnumerable<string> digests, CancellationToken stopping, CancellationToken ct)
     {
         List<ImageManager> sources = [.. peers.Managers().Where(m => m.NodeId != peers.SelfId)];

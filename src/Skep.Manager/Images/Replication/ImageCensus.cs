@@ -85,7 +85,8 @@ internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string
             let problem = ProblemOf(image)
             where problem is not null
             orderby IsUnavailable(image) descending, name.Name, entry.Tag
-            select $"{name.Name}{(entry.Tag.Length > 0 ? ":" + entry.Tag : "@" + entry.Digest)}: {problem.Value.Cause}: {problem.Value.Fix}";
+            let version = entry.Tag.Length > 0 ? ":" + entry.Tag : "@" + entry.Digest
+            select $"{name.Name}{version}: {problem.Value.Cause}: {problem.Value.Fix}";
         List<string> all = [.. managers.SelectMany(ProblemsOf), .. ofImages];
         return all.Count <= MaxProblems
             ? all

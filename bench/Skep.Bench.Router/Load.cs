@@ -35,6 +35,9 @@ internal sealed record Load(string Name, string[] Flags)
         }
         double[] durations = [.. requests.Select(static request => double.Parse(request[2], CultureInfo.InvariantCulture)).Order()];
         return new Result(
-            requests.Length / cpu, (double)requests.Length / seconds, durations[(int)(durations.Length * 0.99)] / 1e3, Machine.RssMb(proxy.Pid));
+            requests.Length / cpu, (double)requests.Length / seconds, durations[(int)(durations.Length * 0.99)] / 1e3,
+            Machine.RssMb(proxy.Pid));
+        double p99Ms = durations[(int)(durations.Length * 0.99)] / 1e3;
+        return new Result(requests.Length / cpu, (double)requests.Length / seconds, p99Ms, Machine.RssMb(proxy.Pid));
     }
 }

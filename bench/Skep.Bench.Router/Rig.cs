@@ -56,7 +56,8 @@ internal sealed class Rig : IDisposable
         string socket = PathOf("swarm.sock");
         int pid = Start(
             Path.Combine(LocalCluster.Programs, "swarmd"),
-            "-d", PathOf("state"), "--listen-control-api", socket, "--listen-remote-api", "127.0.0.1:4242", "--engine-addr", "none",
+            "-d", PathOf("state"), "--listen-control-api", socket, "--listen-remote-api", "127.0.0.1:4242",
+            "--engine-addr", $"unix://{PathOf("no-engine")}",
             "--router-http", "127.0.0.1:8080", "--router-https", $"127.0.0.1:{port}");
         string backend = Write("backend.cfg", $"""
             global

@@ -25,6 +25,8 @@ internal sealed record RouterLimits
 
     public int Requests { get; init; } = Sockets;
 
+    public int RequestsPerService { get; init; } = Sockets / 2;
+
     public int HeldRequestsPerService { get; init; } = 4_096;
 
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(10);

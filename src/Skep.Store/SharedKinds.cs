@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Skep.V1;
 
 namespace Skep.Store;
@@ -11,6 +13,9 @@ public static class SharedKinds
     /// <summary>The kind of the resources in <see cref="Hosts"/>.</summary>
     public const string Host = "skep.host.v1";
 
+    /// <summary>The kind of the resources in <see cref="ImageNames"/>.</summary>
+    public const string ImageName = "skep.image-name.v1";
+
     /// <summary>The users, by their names in lower case.</summary>
     public static StoredKind<StoredAccount> Accounts { get; } = new(Account, StoredAccount.Parser);
 
@@ -19,4 +24,10 @@ public static class SharedKinds
 
     /// <summary>The settings for HTTP routing and certificates: one message, or none.</summary>
     public static StoredKind<RoutingSettings> Routing { get; } = new("skep.routing-settings.v1", RoutingSettings.Parser);
+
+    /// <summary>The names of the cluster's images, by <see cref="KeyOfImageName"/>.</summary>
+    public static StoredKind<StoredImageName> ImageNames { get; } = new(ImageName, StoredImageName.Parser);
+
+    /// <summary>The key of a name in <see cref="ImageNames"/>.</summary>
+    public static string KeyOfImageName(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
 }

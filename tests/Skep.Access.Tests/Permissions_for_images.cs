@@ -50,6 +50,20 @@ public sealed class Permissions_for_images : IDisposable
         Assert.Throws<RpcException>(() => Check("operator for team=a", "Resolve", new ResolveImageRequest { Labels = { ["team"] = "b" } }));
     }
 
+    [Fact]
+    public async Task Adding_the_labels_of_an_image_to_a_service_does_not_give_access_to_it()
+    {
+        await _store.UpdateAsync(static tx => SharedKinds.ImageNames.Put(
+            tx, SharedKinds.KeyOfImageName("api"), new() { Name = "api", Labels = { ["owner"] = "a" } }));
+        var request = new ResolveImageRequest { Image = "api:1", Labels = { ["team"] = "b", ["owner"] = "a" } };
+
+        Check("operator for owner=a", "Resolve", request);
+        Assert.Contains(
+            "using image api",
+            Assert.Throws<RpcException>(() => Check("operator for team=b", "Resolve", request)).Status.Detail,
+            StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("ImageBlobs/Fetch")]
     [InlineData("ImageReplicas/Inventory")]

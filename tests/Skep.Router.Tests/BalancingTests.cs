@@ -199,6 +199,17 @@ public sealed class BalancingTests
     }
 
     [Fact]
+    public async Task A_drain_that_arrives_before_the_withdrawal_ends_new_requests_too()
+    {
+        await using RouterFixture router = await RouterFixture.WithTaskAsync();
+        await router.AddTaskAsync("b");
+
+        await router.Router.UntilDrainedAsync("a", default).WaitAsync(TestTimeout);
+
+        Assert.Equal(["b"], await ServersAsync(router));
+    }
+
+    [Fact]
     public async Task No_request_fails_while_tasks_are_replaced_under_load()
     {
         await using RouterFixture router = await RouterFixture.StartAsync();
@@ -238,5 +249,6 @@ public sealed class BalancingTests
         return servers.Order();
     }
 
-    private Task SlowAsync(HttpContext http) => http.Request.Path == "/slow" && _arrived.TrySetResult() ? _release.Task : Task.CompletedTask;
+    private Task SlowAsync(HttpContext http) =>
+        http.Request.Path == "/slow" && _arrived.TrySetResult() ? _release.Task : Task.CompletedTask;
 }

@@ -61,10 +61,12 @@ public sealed class LimitTests
         Assert.Equal((200, 1), ((await held).Status, router.Observed.Refusals("connection_limit")));
     }
 
-    [Fact]
-    public async Task Requests_in_flight_are_limited()
+    [Theory]
+    [InlineData(1, 9)]
+    [InlineData(9, 1)]
+    public async Task Requests_in_flight_are_limited(int all, int perService)
     {
-        await using RouterFixture router = await RouterFixture.StartAsync(new() { Requests = 1 });
+        await using RouterFixture router = await RouterFixture.StartAsync(new() { Requests = all, RequestsPerService = perService });
         Task<RawResponse> held = router.GetAsync();
         await router.Clock.UntilTimersAsync(RouterLimits.HoldTimeout);
         Assert.Equal((503, 1), ((await router.GetAsync()).Status, router.Observed.Refusals("request_limit")));

@@ -47,7 +47,8 @@ public sealed class MatchingTests
     {
         HttpRoute open = RouteOf(Site, "/api", Strip("/api"));
         open.PathMatch = PathMatch.Prefix;
-        await using RouterFixture router = await RouterFixture.WithTaskAsync(open, RouteOf(Site, "/api/admin", Login(Alice), Strip("/api")));
+        await using RouterFixture router = await RouterFixture.WithTaskAsync(
+            open, RouteOf(Site, "/api/admin", Login(Alice), Strip("/api")));
         Assert.Equal(400, (await router.GetAsync("/apiadmin")).Status);
         Assert.Equal(400, (await router.GetAsync("/api../admin")).Status);
         Assert.Equal("/users", (await router.GetAsync("/apiusers"))["Target"]);
@@ -93,7 +94,8 @@ public sealed class MatchingTests
     public async Task Challenges_come_before_routes_and_other_tokens_go_to_the_route()
     {
         await using RouterFixture router = await RouterFixture.WithTaskAsync(RouteOf(Site, "/", Login(Alice)));
-        router.Router.SetChallenges([new() { Host = Site, Token = "t", Response = "t.1" }, new() { Host = "b", Token = "u", Response = "u.2" }]);
+        router.Router.SetChallenges(
+            [new() { Host = Site, Token = "t", Response = "t.1" }, new() { Host = "b", Token = "u", Response = "u.2" }]);
         Assert.Equal("t.1", (await router.GetAsync("/.well-known/acme-challenge/t", "Shop.test:80")).Body);
         Assert.Equal("u.2", (await router.GetAsync("/.well-known/acme-challenge/u", "b")).Body);
         Assert.Equal(401, (await router.GetAsync("/.well-known/acme-challenge/u")).Status);

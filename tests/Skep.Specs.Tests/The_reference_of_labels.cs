@@ -21,7 +21,11 @@ public sealed partial class The_reference_of_labels
     [Fact]
     public void Lists_exactly_the_labels_that_the_sources_declare()
     {
-        string[] noLabels = ["skep.account.v1", "skep.caller", "skep.dataplane", "skep.group", "skep.internal", "skep.principal"];
+        string[] noLabels =
+        [
+            "skep.account.v1", "skep.caller", "skep.dataplane", "skep.group", "skep.host.v1", "skep.image-name.v1", "skep.internal",
+            "skep.principal",
+        ];
         IEnumerable<string> declared = Directory.EnumerateFiles(Path.Combine(Root, "src"), "*.cs", SearchOption.AllDirectories)
             .Where(static file => !file.Contains("/obj/", StringComparison.Ordinal))
             .SelectMany(static file => Constant().Matches(File.ReadAllText(file))).Select(static match => match.Groups[1].Value)

@@ -1,4 +1,6 @@
 using Google.Protobuf.Collections;
+using Skep.Specs;
+using Skep.Store;
 using Skep.V1;
 
 namespace Skep.Access.Rules;
@@ -17,8 +19,22 @@ internal static class ImageChecks
 
     public static void Remove(Caller caller, RemoveImageRequest request) => Narrow(caller, request.AnyLabel);
 
-    public static void Resolve(Caller caller, ResolveImageRequest request) =>
+    public static void Resolve(Caller caller, ResolveImageRequest request)
+    {
         caller.Require(Permission.Operate, new() { Labels = { request.Labels } }, "resolving an image for a service");
+        Use(caller, request.Image, request.Labels);
+    }
+
+    /// <summary>A user can add any label to a service, so the labels that give it an image must also give the user that image.</summary>
+    public static void Use(Caller caller, string image, IReadOnlyDictionary<string, string>? serviceLabels)
+    {
+        if (ClusterImage.Named(image) is { } named && (named.Digest is null || ClusterImage.Is(image))
+            && SharedKinds.ImageNames.Find(caller.View, SharedKinds.KeyOfImageName(named.Name)) is { Labels.Count: > 0 } name
+            && name.Labels.All(label => serviceLabels?.GetValueOrDefault(label.Key) == label.Value))
+        {
+            caller.Require(Permission.Operate, new() { Labels = { name.Labels } }, $"using image {named.Name}");
+        }
+    }
 
     private static void Narrow(Caller caller, RepeatedField<string> anyLabel)
     {

@@ -180,6 +180,7 @@ internal static class ServiceChecks
             caller.RequireEverywhere(Permission.Administer, $"a service with {access}");
         }
         CheckLabels(caller, SkepLabels.GrantedBy(spec).Where(static l => l.Label.Permission != LabelPermission.Share));
+        ImageChecks.Use(caller, container.Image, spec.Annotations?.Labels);
         if (HasNamedVolume(task) || task.LogDriver is not null)
         {
             caller.RequireEverywhere(Permission.Operate, "a service with a named volume or a log driver");

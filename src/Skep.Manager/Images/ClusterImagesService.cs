@@ -4,6 +4,7 @@ using Skep.Api;
 using Skep.Scheduling;
 using Skep.Manager.Registries;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 
@@ -124,6 +125,11 @@ public sealed class ClusterImagesService : ClusterImages.ClusterImagesBase
         if (!all.List<Node>().Any(n => n.Description?.Platform is { } own && Feasibility.IsSamePlatform(platform, own)))
         {
             yield return $"no node has the image's platform, {platform.Os}/{platform.Architecture}: build it with --platform";
+        }
+        if (all.List<Node>().Count(static n => n.Description is not null && LabelLevel.Of(n) <= LabelLevel.Initial) is > 0 and var count)
+        {
+            yield return $"{UserText.Count(count, "node")} (Docker Engine or 0.2.0) cannot run the cluster's images: upgrade them, or use "
+                + "a registry and deploy with --no-build";
         }
     }
 }

@@ -10,7 +10,9 @@ internal sealed class RegistryPin(ClusterStore store, TimeProvider time)
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
 
     /// <summary>The image with its digest; null if the cluster has no login for its registry.</summary>
-    /// <exception cref="Grpc.Core.RpcException">NOT_FOUND: the registry did not return a digest, so the client tries its own login.</exception>
+    /// <exception cref="Grpc.Core.RpcException">
+    /// NOT_FOUND: the registry did not return a digest, so the client tries its own login.
+    /// </exception>
     public async Task<string?> PinAsync(string text, CancellationToken ct)
     {
         if (!ImageReference.TryParse(text, out ImageReference? image) || image.Digest is not null

@@ -10,6 +10,7 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
     private readonly Dictionary<int, BackendPool> _pools = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _held;
+    private int _active;
 
     /// <summary>The number of entries that refer to it.</summary>
     public int References { get; set; }
@@ -19,6 +20,9 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
 
     /// <summary>Returns the new number of requests that wait for a task.</summary>
     public int AddHeld(int change) => Interlocked.Add(ref _held, change);
+
+    /// <summary>Returns the new number of requests in flight.</summary>
+    public int AddActive(int change) => Interlocked.Add(ref _active, change);
 
     public BackendPool OnPort(int port)
     {
@@ -54,7 +58,6 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
     {
         lock (_gate)
         {
-            Put(new RouteTaskEntry(entry) { Serving = false });
             Task drained = UntilDrainedAsync(entry.TaskId);
             _tasks.Remove(entry.TaskId);
             return drained;
@@ -65,9 +68,14 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
     {
         lock (_gate)
         {
-            return _tasks.TryGetValue(taskId, out var task)
-                ? Task.WhenAll(task.ByPort.Values.Select(static backend => backend.UntilDrainedAsync()))
-                : Task.CompletedTask;
+            if (!_tasks.TryGetValue(taskId, out var task))
+            {
+                return Task.CompletedTask;
+            }
+
+            // After a change of leader, a drain can arrive before the withdrawal, which takes another stream.
+            Put(new RouteTaskEntry(task.Entry) { Serving = false });
+            return Task.WhenAll(task.ByPort.Values.Select(static backend => backend.UntilDrainedAsync()));
         }
     }
 
@@ -79,7 +87,8 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
             [
                 .. from task in _tasks.Values
                    where task.Entry.Serving
-                   select task.ByPort.GetValueOrDefault(port) ?? (task.ByPort[port] = new Backend(task.Entry, port, options, board, Signal)),
+                   select task.ByPort.GetValueOrDefault(port)
+                       ?? (task.ByPort[port] = new Backend(task.Entry, port, options, board, Signal)),
             ];
         }
     }

@@ -89,7 +89,10 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, RouterOptions o
         || string.Equals(request.Headers.Upgrade, "websocket", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsBrokenConnection(Exception? cause) =>
-        cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded or HttpRequestError.Unknown, InnerException: IOException };
+        cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded or HttpRequestError.Unknown,
+            InnerException: IOException };
+        cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded or HttpRequestError.Unknown }
+        && cause.InnerException is IOException;
 
     // If all tasks are unreachable, a request still tries one of them before it waits.
     private static Backend? Choose(Route route, Backend? failed) =>

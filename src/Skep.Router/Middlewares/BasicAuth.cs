@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
@@ -7,6 +8,7 @@ using Skep.V1;
 
 namespace Skep.Router.Middlewares;
 
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never used holds no resource.")]
 internal sealed class BasicAuth : IMiddleware
 {
     public const int MaxPendingChecks = 8;
@@ -16,6 +18,8 @@ internal sealed class BasicAuth : IMiddleware
 
     private static readonly byte[] DigestKey = RandomNumberGenerator.GetBytes(32);
 
+    // One check at a time joins the router's queue, so that wrong passwords for this route delay other routes by only one check.
+    private readonly SemaphoreSlim _turn = new(1);
     private readonly Dictionary<string, User> _users = [];
     private readonly Dictionary<string, Task<bool>> _pendingByDigest = [];
     private readonly PasswordChecks _checks;
@@ -109,6 +113,7 @@ internal sealed class BasicAuth : IMiddleware
 
         async Task<bool> CheckAsync()
         {
+            await _turn.WaitAsync();
             try
             {
                 // An unknown name costs as much as a known one, so that timing does not reveal the names.
@@ -122,6 +127,7 @@ internal sealed class BasicAuth : IMiddleware
             }
             finally
             {
+                _turn.Release();
                 lock (_pendingByDigest)
                 {
                     _pendingByDigest.Remove(key);

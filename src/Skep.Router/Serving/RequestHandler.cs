@@ -51,7 +51,8 @@ internal sealed class RequestHandler(
         HttpRequest request = exchange.Http.Request;
         if (!RequestTarget.TryParse(exchange.Http.Features.Get<IHttpRequestFeature>()!.RawTarget, out RequestTarget target)
             || !RequestHost.TryParse(request.Headers.Host.ToString(), out RequestHost host)
-            || (HttpMethods.IsConnect(request.Method) && exchange.Http.Features.Get<IHttpExtendedConnectFeature>()?.Protocol != "websocket"))
+            || (HttpMethods.IsConnect(request.Method)
+                && exchange.Http.Features.Get<IHttpExtendedConnectFeature>()?.Protocol != "websocket"))
         {
             Refuse(exchange, Refusal.BadRequest);
             return exchange.WriteOwnResponseAsync();
@@ -66,7 +67,15 @@ internal sealed class RequestHandler(
 
         HostRoutes routes = hosts.Find(host.Name);
         Route? route = routes.Match(target.Path, isTls);
-        if (route is null || routes.IsAmbiguous(target.Path, isTls, route))
+
+        // A route that prefers HTTPS must not serve over HTTP what has a login there.
+        bool prefersHttps = route is { Spec.PrefersHttps: true };
+        if (!isTls && prefersHttps && routes.Match(target.Path, isTls: true) is { IsProtected: true } guarded)
+        {
+            route = guarded;
+        }
+        if (route is null || routes.IsAmbiguous(target.Path, isTls, route)
+            || (!isTls && prefersHttps && routes.IsAmbiguous(target.Path, isTls: true, route)))
         {
             Refuse(exchange, route is null ? Refusal.NoRoute : Refusal.AmbiguousPath);
             return exchange.WriteOwnResponseAsync();
@@ -78,15 +87,16 @@ internal sealed class RequestHandler(
 
         // A client that names the HTTP listener's port has no port mapping in between.
         exchange.HttpsPort = !isTls && host.Port == listeners.HttpAddress?.Port ? listeners.HttpsAddress?.Port ?? 0 : 0;
-        return ServeAsync(context, routes, route);
+        return ServeAsync(context, routes, route, prefersHttps);
     }
 
-    private async Task ServeAsync(Relay relay, HostRoutes routes, Route route)
+    private async Task ServeAsync(Relay relay, HostRoutes routes, Route route, bool prefersHttps)
     {
         Exchange exchange = relay.Exchange;
+        (long all, int ofService) = (metrics.AddActiveRequests(1), route.Backends.Service.AddActive(1));
         try
         {
-            if (metrics.AddActiveRequests(1) > options.Limits.Requests)
+            if (all > options.Limits.Requests || ofService > options.Limits.RequestsPerService)
             {
                 Refuse(exchange, Refusal.RequestLimit);
             }
@@ -94,7 +104,9 @@ internal sealed class RequestHandler(
             {
                 exchange.Respond(StatusCodes.Status503ServiceUnavailable, "This route is unavailable.");
             }
-            else if (!exchange.IsSecure && route.Spec.PrefersHttps && options.Https is not null && certificates.IsTrusted(exchange.Host.Name))
+            else if (!exchange.IsSecure && prefersHttps && options.Https is not null && certificates.IsTrusted(exchange.Host.Name))
+            else if (!exchange.IsSecure && route.Spec.PrefersHttps && options.Https is not null
+                && certificates.IsTrusted(exchange.Host.Name))
             {
                 await RedirectScheme.ToHttps.RunAsync(exchange);
             }
@@ -121,6 +133,7 @@ internal sealed class RequestHandler(
         finally
         {
             metrics.AddActiveRequests(-1);
+            route.Backends.Service.AddActive(-1);
         }
         if (relay.TaskStatus == 0)
         {

@@ -62,7 +62,7 @@ internal sealed class StackBuilds(Session s, StackSpec stack, IReadOnlyList<Imag
             {
                 return (name, shared.Where(l => l.Key == StackLabels.Namespace || teams.Contains($"{l.Key}={l.Value}")).ToDictionary());
             }
-            if (existing.Labels.All(shared.Contains))
+            if (existing.Labels.Count > 0 && existing.Labels.All(shared.Contains))
             {
                 return (name, existing.Labels);
             }

@@ -52,7 +52,8 @@ internal sealed class RouterFixture : IAsyncDisposable
     public void SetRoutes(params HttpRoute[] routes) =>
         Router.Apply([new() { Key = "routes", Routes = new() { ServiceId = "s1", ServiceName = "web", Routes = { routes } } }], []);
 
-    public async Task<TestTask> AddTaskAsync(string id = "a", RequestDelegate? handler = null, HttpProtocols protocols = HttpProtocols.Http1)
+    public async Task<TestTask> AddTaskAsync(
+        string id = "a", RequestDelegate? handler = null, HttpProtocols protocols = HttpProtocols.Http1)
     {
         var task = new TestTask(id, handler, protocols);
         _tasks.Add(task);
@@ -71,7 +72,10 @@ internal sealed class RouterFixture : IAsyncDisposable
     }
 
     public void SetServing(string id, bool isServing) =>
-        Router.Apply([new() { Key = id, RouteTask = new() { TaskId = id, ServiceId = "s1", Name = $"web.{id}", Serving = isServing } }], []);
+        Router.Apply(
+            [new() { Key = id, RouteTask = new() { TaskId = id, ServiceId = "s1", Name = $"web.{id}", Serving = isServing } }], []);
+    public void SetServing(string id, bool isServing) => Router.Apply(
+        [new() { Key = id, RouteTask = new() { TaskId = id, ServiceId = "s1", Name = $"web.{id}", Serving = isServing } }], []);
 
     public Task<RawResponse> GetAsync(string target = "/", string host = Site, params string[] headers) =>
         SendAsync($"GET {target} HTTP/1.1\r\nHost: {host}\r\n{string.Concat(headers.Select(static header => header + "\r\n"))}\r\n");

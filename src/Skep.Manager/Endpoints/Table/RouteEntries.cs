@@ -77,7 +77,7 @@ internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<s
     {
         foreach (string id in _index.TakeChanged())
         {
-            HttpRoute[] routes = [.. _index.RoutesOf(id).Routes.Select(static r => r.Route).Where(route => _index.HoldsClaim(id, route))];
+            HttpRoute[] routes = PublishedRoutesOf(id);
             topics.Set(topics.Routes, $"routes/{id}", routes.Length == 0 ? null : new()
             {
                 Routes = new() { ServiceId = id, ServiceName = _index.Services[id].Spec.Annotations.Name, Routes = { routes } },
@@ -97,6 +97,18 @@ internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<s
     }
 
     private static (bool IsDown, string Address) StateOf(Node? node) => (TaskFacts.IsUnreachable(node), AddressOf(node));
+
+    // A route with a login stays without its claim if it lies within one that the service holds, which would otherwise serve its path.
+    private HttpRoute[] PublishedRoutesOf(string id)
+    {
+        ILookup<bool, HttpRoute> byClaim = _index.RoutesOf(id).Routes.Select(static r => r.Route).ToLookup(r => _index.HoldsClaim(id, r));
+        return
+        [
+            .. byClaim[true],
+            .. byClaim[false].Where(r => (r.Problem != "" || r.Middlewares.Any(static m => m.BasicAuth is not null))
+                && byClaim[true].Any(held => held.Host == r.Host && r.Path.StartsWith(held.Path, StringComparison.Ordinal))),
+        ];
+    }
 
     // The agent of a manager may have connected over the loopback, so the address that a manager advertises comes first.
     private static string AddressOf(Node? node) =>

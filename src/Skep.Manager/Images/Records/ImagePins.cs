@@ -36,6 +36,13 @@ internal static class ImagePins
         {
             return spec;
         }
+
+        // A build whose name belongs to others is stored below the name of its stack. The plain name must not fall back to a registry.
+        if (!isExplicit && ImageUses.Of(stored?.Task) is { } used && ClusterImage.Named(image) is { } asked
+            && used.Name == $"{StackLabels.StackOf(spec.Annotations)}/{asked.Name}")
+        {
+            (image, isExplicit) = (new ClusterImage(used.Name, asked.Tag, null).ToString(), true);
+        }
         if (Resolve(view, image, spec.Annotations?.Labels) is { } pinned)
         {
             container.Image = pinned.ToString();
@@ -46,7 +53,7 @@ internal static class ImagePins
             // The image is gone, which must not prevent other changes.
             SetPlatforms(spec.Task, [.. stored!.Task.Placement?.Platforms ?? []]);
         }
-        else if (isExplicit || LosesAccess(view, image, stored))
+        else if (isExplicit || LosesAccess(view, image.Split('@')[0], spec, stored))
         {
             errors.Add(Field, WhyNot(view, image), StatusCode.FailedPrecondition);
         }
@@ -64,8 +71,9 @@ internal static class ImagePins
         new() { Os = image.Os, Architecture = image.Architecture == "arm" ? "" : image.Architecture };
 
     // Without this, removing a label would silently replace the cluster's image with a registry's image of the same name.
-    private static bool LosesAccess(IStoreView view, string image, ServiceSpec? stored) =>
-        ImageUses.Of(stored?.Task) is { } used && Resolve(view, image, stored!.Annotations?.Labels)?.Name == used.Name;
+    private static bool LosesAccess(IStoreView view, string tagged, ServiceSpec spec, ServiceSpec? stored) =>
+        ImageUses.Of(stored?.Task) is { } used && Resolve(view, tagged, stored!.Annotations?.Labels)?.Name == used.Name
+        && Resolve(view, tagged, spec.Annotations?.Labels) is null;
 
     private static void SetPlatforms(TaskSpec task, Platform[] platforms)
     {

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
@@ -12,13 +10,11 @@ namespace Skep.Manager.Images;
 /// <summary>The records of the cluster's images in the store. An image exists as long as a name has it.</summary>
 internal static class StoredImages
 {
-    private const string NameKind = "skep.image-name.v1";
     private const string ImageKind = "skep.image.v1";
 
-    private static readonly StoredKind<StoredImageName> NameRecords = new(NameKind, StoredImageName.Parser);
     private static readonly StoredKind<StoredImage> ImageRecords = new(ImageKind, StoredImage.Parser);
 
-    public static List<StoredImageName> Names(IStoreLists view) => [.. NameRecords.All(view).Select(static n => n.Value)];
+    public static List<StoredImageName> Names(IStoreLists view) => [.. SharedKinds.ImageNames.All(view).Select(static n => n.Value)];
 
     public static Dictionary<string, StoredImage> Images(IStoreLists view) =>
         ImageRecords.All(view).ToDictionary(static i => i.Value.Digest, static i => i.Value);
@@ -27,7 +23,8 @@ internal static class StoredImages
 
     public static bool IsImage(StoreChange change) => change.Object is Resource { Kind: ImageKind };
 
-    public static StoredImageName? FindName(IStoreView view, string name) => NameRecords.Find(view, KeyOf(name));
+    public static StoredImageName? FindName(IStoreView view, string name) =>
+        SharedKinds.ImageNames.Find(view, SharedKinds.KeyOfImageName(name));
 
     public static StoredImage? FindImage(IStoreView view, string digest) => ImageRecords.Find(view, digest);
 
@@ -49,7 +46,7 @@ internal static class StoredImages
     {
         bool addsEntry = !name.Tags.Any(t => t.Digest == digest && (t.Tag == tag || t.Tag.Length == 0));
         string? exceeded =
-            name.Tags.Count == 0 && view.ResourcesOfKind(NameKind).Count() >= ImageLimits.MaxNames
+            name.Tags.Count == 0 && view.ResourcesOfKind(SharedKinds.ImageName).Count() >= ImageLimits.MaxNames
                 ? $"the cluster has {ImageLimits.MaxNames} image names"
             : addsEntry && name.Tags.Count >= ImageLimits.MaxTagsPerName
                 ? $"{name.Name} has {ImageLimits.MaxTagsPerName} tags and recently replaced images"
@@ -72,7 +69,7 @@ internal static class StoredImages
             name.Tags.Remove(untagged);
         }
         name.Tags.Add(new StoredImageTag { Tag = tag, Digest = image.Digest, PushedAt = now });
-        NameRecords.Put(tx, KeyOf(name.Name), name);
+        SharedKinds.ImageNames.Put(tx, SharedKinds.KeyOfImageName(name.Name), name);
         ImageRecords.Put(tx, image.Digest, image);
     }
 
@@ -99,11 +96,11 @@ internal static class StoredImages
         }
         if (name.Tags.Count == 0)
         {
-            NameRecords.Remove(tx, KeyOf(name.Name));
+            SharedKinds.ImageNames.Remove(tx, SharedKinds.KeyOfImageName(name.Name));
         }
         else
         {
-            NameRecords.Put(tx, KeyOf(name.Name), name);
+            SharedKinds.ImageNames.Put(tx, SharedKinds.KeyOfImageName(name.Name), name);
         }
         IEnumerable<StoredImageName> others = Names(tx).Where(other => other.Name != name.Name);
         foreach (string digest in droppedDigests.Except(others.Append(name).SelectMany(static n => n.Tags, static (_, t) => t.Digest)))
@@ -111,6 +108,4 @@ internal static class StoredImages
             ImageRecords.Remove(tx, digest);
         }
     }
-
-    private static string KeyOf(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
 }

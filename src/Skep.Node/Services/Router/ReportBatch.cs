@@ -3,7 +3,7 @@ using Skep.V1;
 
 namespace Skep.Node.Services.Router;
 
-/// <summary>Sums a router's samples into the reports of one call: one at its start, one per interval, and one when problems change.</summary>
+/// <summary>Sums a router's samples into one call's reports: at its start, at intervals, and when problems change.</summary>
 internal sealed class ReportBatch
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);

@@ -53,7 +53,8 @@ internal sealed class RouterCluster : IAsyncDisposable, ILogger<RouterHub>
         }
     }
 
-    public static async Task<RpcException> ErrorOfAsync(Task call) => await Assert.ThrowsAsync<RpcException>(() => call.Within("the error"));
+    public static async Task<RpcException> ErrorOfAsync(Task call) =>
+        await Assert.ThrowsAsync<RpcException>(() => call.Within("the error"));
 
     public Task LeadAsync()
     {

@@ -9,8 +9,9 @@ internal sealed class HostIndex
     {
         Route[]? exact = host.IsEmpty ? null : _routes.Exact(host);
         Route[]? wildcard = _routes.Wildcard(host);
-        return exact is null
-            && wildcard is null ? new HostRoutes(_routes.Exact("") ?? [], []) : new HostRoutes(exact ?? [], wildcard ?? []);
+        return exact is null && wildcard is null
+            ? new HostRoutes(_routes.Exact("") ?? [], [])
+            : new HostRoutes(exact ?? [], wildcard ?? []);
         return exact is null && wildcard is null
             ? new HostRoutes(_routes.Exact("") ?? [], [])
             : new HostRoutes(exact ?? [], wildcard ?? []);

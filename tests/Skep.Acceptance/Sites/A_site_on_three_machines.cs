@@ -152,7 +152,7 @@ public sealed class A_site_on_three_machines(A_site_on_three_machines.Fixture fi
             await using Visitor visitor = Visit(c, c[2]);
 
             await c.UntilLogsAsync(c[2], $@"shop_web\.\d\.{cutOff.Id}");
-            await c.UntilPrintsAsync($@"{cutOff.Id}.*node-1.*(connect|down)", "route", "why", Host);
+            await c.UntilPrintsAsync($@"shop_web\.{cutOff.Slot} +node-1 .*(connect|down)", "route", "why", Host);
             await c.UntilPrintsAsync("node-1.*(?i:unreachable)", "cluster", "status");
             Assert.True(await c[2].MetricAsync("skep_router_retries_total") > 0);
             await ContinuesAsync("the other tasks respond", static v => v.Page.Length > 0, visitor);

@@ -34,9 +34,6 @@ internal sealed record Load(string Name, string[] Flags)
             throw new InvalidOperationException($"{failed} of {requests.Length} requests through {proxy.Name} failed");
         }
         double[] durations = [.. requests.Select(static request => double.Parse(request[2], CultureInfo.InvariantCulture)).Order()];
-        return new Result(
-            requests.Length / cpu, (double)requests.Length / seconds, durations[(int)(durations.Length * 0.99)] / 1e3,
-            Machine.RssMb(proxy.Pid));
         double p99Ms = durations[(int)(durations.Length * 0.99)] / 1e3;
         return new Result(requests.Length / cpu, (double)requests.Length / seconds, p99Ms, Machine.RssMb(proxy.Pid));
     }

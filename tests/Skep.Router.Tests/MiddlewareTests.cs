@@ -11,8 +11,6 @@ public sealed class MiddlewareTests
     [InlineData("{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=")]
     public async Task Basic_authentication_accepts_only_the_users_password(string hash)
     {
-        HttpMiddleware login =
-            new() { BasicAuth = new() { Users = { $"bob:{hash}" }, Realm = "staff", RemovesHeader = true, UserHeader = "X-User" } };
         HttpMiddleware login = Login($"bob:{hash}");
         login.BasicAuth.MergeFrom(new HttpMiddleware.Types.BasicAuth { Realm = "staff", RemovesHeader = true, UserHeader = "X-User" });
         await using RouterFixture router = await RouterFixture.WithTaskAsync(RouteOf(Site, "/", login));
@@ -21,8 +19,6 @@ public sealed class MiddlewareTests
         {
             RawResponse seen = await router.GetAsync("/", Site, Basic("bob:secret"), "X-User: root", "X_User: root", "Connection: X-User");
             Assert.Equal((200, "bob", null, null), (seen.Status, seen.Seen("X-User"), seen.Seen("X_User"), seen.Seen("Authorization")));
-            foreach (
-                string wrong in new[] { Basic("bob:wrong"), Basic("bob:"), Basic("eve:secret"), Basic("bob"), "Authorization: Basic !" })
             string[] others = [Basic("bob:wrong"), Basic("bob:"), Basic("eve:secret"), Basic("bob"), "Authorization: Basic !"];
             foreach (string wrong in others)
             {
@@ -100,8 +96,7 @@ public sealed class MiddlewareTests
     public async Task A_route_that_prefers_HTTPS_does_not_bypass_its_login_over_HTTP()
     {
         HttpRoute open = RouteOf(Site, "/");
-        HttpRoute guarded = RouteOf(
-            Site, "/admin", new HttpMiddleware { BasicAuth = new() { Users = { "bob:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=" } } });
+        HttpRoute guarded = RouteOf(Site, "/admin", Login(Alice));
         (open.PrefersHttps, guarded.Http) = (true, false);
         await using RouterFixture router = await RouterFixture.WithTaskAsync(open, guarded);
 

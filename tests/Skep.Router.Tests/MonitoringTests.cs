@@ -61,8 +61,6 @@ public sealed class MonitoringTests
         {
             metrics.SeriesOf("web", $"{i}").AddRequest(200);
         }
-        Assert.Equal(
-            (RouterMetrics.MaxRoutes + 1, 5), (observed.Series("requests").Count, observed.Value("requests", "(other) (other) 2xx")));
         Assert.Equal(RouterMetrics.MaxRoutes + 1, observed.Series("requests").Count);
         Assert.Equal(5, observed.Value("requests", "(other) (other) 2xx"));
     }

@@ -89,8 +89,6 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, RouterOptions o
         || string.Equals(request.Headers.Upgrade, "websocket", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsBrokenConnection(Exception? cause) =>
-        cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded or HttpRequestError.Unknown,
-            InnerException: IOException };
         cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded or HttpRequestError.Unknown }
         && cause.InnerException is IOException;
 

@@ -12,9 +12,6 @@ internal sealed class HostIndex
         return exact is null && wildcard is null
             ? new HostRoutes(_routes.Exact("") ?? [], [])
             : new HostRoutes(exact ?? [], wildcard ?? []);
-        return exact is null && wildcard is null
-            ? new HostRoutes(_routes.Exact("") ?? [], [])
-            : new HostRoutes(exact ?? [], wildcard ?? []);
     }
 
     /// <summary>Replaces the routes of each host in one step, so that no request sees a wide route without its protected parts.</summary>

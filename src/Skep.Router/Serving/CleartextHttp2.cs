@@ -19,8 +19,6 @@ internal sealed class CleartextHttp2 : ITlsConnectionFeature, ITlsApplicationPro
     public static async Task DetectAsync(ConnectionContext connection, TimeSpan idleTimeout, ConnectionDelegate next)
     {
         PipeReader input = connection.Transport.Input;
-        CancellationToken stopping = connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>()
-            .ConnectionClosedRequested;
         CancellationToken stopping =
             connection.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
         using (var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping))

@@ -105,8 +105,6 @@ internal sealed class RequestHandler(
                 exchange.Respond(StatusCodes.Status503ServiceUnavailable, "This route is unavailable.");
             }
             else if (!exchange.IsSecure && prefersHttps && options.Https is not null && certificates.IsTrusted(exchange.Host.Name))
-            else if (!exchange.IsSecure && route.Spec.PrefersHttps && options.Https is not null
-                && certificates.IsTrusted(exchange.Host.Name))
             {
                 await RedirectScheme.ToHttps.RunAsync(exchange);
             }

@@ -71,9 +71,6 @@ internal sealed class RouterFixture : IAsyncDisposable
         SetServing(id, true);
     }
 
-    public void SetServing(string id, bool isServing) =>
-        Router.Apply(
-            [new() { Key = id, RouteTask = new() { TaskId = id, ServiceId = "s1", Name = $"web.{id}", Serving = isServing } }], []);
     public void SetServing(string id, bool isServing) => Router.Apply(
         [new() { Key = id, RouteTask = new() { TaskId = id, ServiceId = "s1", Name = $"web.{id}", Serving = isServing } }], []);
 

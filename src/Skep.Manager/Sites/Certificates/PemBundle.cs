@@ -91,7 +91,7 @@ internal sealed class PemBundle
     public StoredSiteCertificate ToStored(SiteCertificateStatus.Types.Source source, string directory, DateTimeOffset now)
     {
         // The second term prevents a loop of orders when a certificate arrives with less than a third of its lifetime left.
-        TimeSpan margin = TimeSpan.FromTicks(Math.Min((NotAfter - NotBefore).Ticks / 3, (NotAfter - now).Ticks / 2));
+        var margin = TimeSpan.FromTicks(Math.Min((NotAfter - NotBefore).Ticks / 3, (NotAfter - now).Ticks / 2));
         return new()
         {
             Source = source,

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
+using Skep.Agent.Channels;
 using Skep.Agent.Connections;
 using Skep.Agent.Displays;
 using Skep.Agent.Endpoints;

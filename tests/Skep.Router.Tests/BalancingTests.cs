@@ -216,7 +216,7 @@ public sealed class BalancingTests
         TestTask previous = await router.AddTaskAsync("0");
         using HttpClient client = router.CreateClient();
         int served = 0;
-        Task load = Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
+        var load = Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
         {
             while (!_release.Task.IsCompleted)
             {

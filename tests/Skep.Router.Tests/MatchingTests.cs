@@ -106,7 +106,7 @@ public sealed class MatchingTests
     [Fact]
     public void After_any_changes_the_table_agrees_with_a_naive_model()
     {
-        Gen<HttpRoute> routes = Gen.Select(
+        var routes = Gen.Select(
             Gen.OneOf("", "a.test", "x.a.test", "*.a.test", "*.test"),
             Gen.OneOf("/", "/a", "/a/", "/ab", "/a/b"),
             Gen.Enum<PathMatch>(),
@@ -114,13 +114,20 @@ public sealed class MatchingTests
             Gen.Int[1, 3],
             static (host, path, match, priority, schemes) => new HttpRoute
             {
-                Host = host, Path = path, PathMatch = match, Priority = priority, Port = 80, Http = schemes != 2, Https = schemes != 1,
+                Host = host,
+                Path = path,
+                PathMatch = match,
+                Priority = priority,
+                Port = 80,
+                Http = schemes != 2,
+                Https = schemes != 1,
             });
-        Gen<(string, string[], bool)> requests = Gen.Select(
+        var requests = Gen.Select(
             Gen.OneOf("a.test", "X.A.test.", "y.a.test:80", "z.y.a.test", "b.test", "other"),
             Gen.OneOf("a", "b", "ab", "%61", "", ".", "..", "%2e%2E", "a%2Fb").Array[1, 4],
             Gen.Bool);
-        Gen.Select(Gen.Select(Gen.Int[0, 3], routes.Array[0, 4]).Array[1, 8], requests.Array[20]).Sample(Compare, iter: 500, threads: 1);
+        Gen.Select(Gen.Select(Gen.Int[0, 3], routes.Array[0, 4]).Array[1, 8], requests.Array[20])
+            .Sample(Compare, seed: "0000000000001", iter: 500, threads: 1);
     }
 
     private static void Compare((int Service, HttpRoute[] Routes)[] changes, (string Host, string[] Segments, bool IsTls)[] requests)

@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
-using Skep.Agent.Session;
+using Skep.Agent.Channels;
 using Skep.Api;
 using Skep.Networking;
 using Skep.V1;

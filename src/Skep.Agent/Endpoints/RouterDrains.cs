@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
-using Skep.Agent.Session;
+using Skep.Agent.Channels;
 using Skep.V1;
 using Duration = Google.Protobuf.WellKnownTypes.Duration;
 

@@ -6,7 +6,7 @@ namespace Skep.Router.Balancing;
 internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, (RouteTaskEntry Entry, Dictionary<int, Backend> ByPort)> _tasks = [];
+    private readonly Dictionary<string, KnownTask> _tasks = [];
     private readonly Dictionary<int, BackendPool> _pools = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _held;
@@ -36,8 +36,8 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
     {
         lock (_gate)
         {
-            Dictionary<int, Backend> byPort = _tasks.TryGetValue(entry.TaskId, out var known) ? known.ByPort : [];
-            _tasks[entry.TaskId] = (entry, byPort);
+            Dictionary<int, Backend> byPort = _tasks.TryGetValue(entry.TaskId, out KnownTask? known) ? known.ByPort : [];
+            _tasks[entry.TaskId] = new(entry, byPort);
             foreach (BackendPool pool in _pools.Values)
             {
                 pool.Serving = null;
@@ -68,7 +68,7 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
     {
         lock (_gate)
         {
-            if (!_tasks.TryGetValue(taskId, out var task))
+            if (!_tasks.TryGetValue(taskId, out KnownTask? task))
             {
                 return Task.CompletedTask;
             }
@@ -94,4 +94,6 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
     }
 
     private void Signal() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+
+    private sealed record KnownTask(RouteTaskEntry Entry, Dictionary<int, Backend> ByPort);
 }

@@ -50,7 +50,7 @@ internal sealed class TaskTable(RouterOptions options, TaskHealthBoard board)
             return;
         }
         _serviceOfTask.Remove(entry.TaskId);
-        Task drained = Task.WhenAll(_services[entry.ServiceId].Remove(entry), Draining(entry.TaskId));
+        var drained = Task.WhenAll(_services[entry.ServiceId].Remove(entry), Draining(entry.TaskId));
         Release(entry.ServiceId);
         if (!drained.IsCompleted)
         {

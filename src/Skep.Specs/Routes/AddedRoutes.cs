@@ -7,7 +7,7 @@ namespace Skep.Specs.Routes;
 /// <summary>The routes that a request adds, and the hosts that they compete with. Authorization and admission must agree on both.</summary>
 public static class AddedRoutes
 {
-    /// <summary>The routes in <c>skep.route</c> with a host and path that the service did not have. In another stack, all are new.</summary>
+    /// <summary>The routes in <c>skep.route</c> with a host and path that are new to the service; all if its stack changes.</summary>
     /// <param name="stored">The service to update; null for a new one.</param>
     public static IEnumerable<HttpRoute> Of(ServiceSpec spec, Service? stored)
     {

@@ -24,7 +24,8 @@ public sealed class LogSubscriptionsTests : IAsyncLifetime
     {
         _store = TaskStore.Open(Path.Combine(_directory, "worker"), NullLogger.Instance);
         _displays = new TaskDisplays(Path.Combine(_directory, "displays"), TimeProvider.System, NullLogger.Instance);
-        _endpoints = new(new() { Directory = _directory, NodeId = () => "n1" }, null, () => null, new Random(1), NullLogger.Instance);
+        _endpoints = new(
+            new() { Directory = _directory, NodeId = () => "n1" }, () => false, new(), () => null, new Random(1), NullLogger.Instance);
         _worker = new Worker(
             _store, new CompositeExecutor([]), new(), _displays, _endpoints, () => null, TimeProvider.System, NullLogger.Instance);
         return ValueTask.CompletedTask;

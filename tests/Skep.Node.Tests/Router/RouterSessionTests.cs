@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Skep.Agent.Session;
+using Skep.Agent.Channels;
 using Skep.Manager.Sites.Routers;
 using Skep.Node.Services.Router;
 using Skep.Router;
@@ -120,7 +120,7 @@ public sealed class RouterSessionTests : IAsyncLifetime
         (await _leader.NextAsync(Ct)).Send(new() { Sequence = 1, Complete = true, More = true });
 
         await _session.CancelAsync();
-        await _offering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _offering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         _session.Dispose();
         _session = new();
         _offering = _sessions.RunAsync(_channel.CreateCallInvoker(), _session.Token);

@@ -51,7 +51,7 @@ internal sealed class TestTask : IAsyncDisposable
     {
         http.Response.Headers["Target"] = http.Features.Get<IHttpRequestFeature>()!.RawTarget;
         http.Response.Headers["Protocol"] = http.Request.Protocol;
-        foreach ((string name, var values) in http.Request.Headers)
+        foreach ((string name, Microsoft.Extensions.Primitives.StringValues values) in http.Request.Headers)
         {
             http.Response.Headers[$"Seen-{name}"] = values;
         }

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
-using Skep.Agent.Session;
+using Skep.Agent.Channels;
 using Skep.Linux;
 using Skep.Manager.Sites.Routers;
 using Skep.Router;

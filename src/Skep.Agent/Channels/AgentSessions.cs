@@ -1,6 +1,6 @@
 using Grpc.Core;
 
-namespace Skep.Agent.Session;
+namespace Skep.Agent.Channels;
 
 /// <summary>The connection of one session with a manager.</summary>
 /// <param name="Ended">Canceled when the session ends, which includes a manager or a leader that has stopped responding.</param>

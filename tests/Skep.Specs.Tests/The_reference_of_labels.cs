@@ -23,8 +23,8 @@ public sealed partial class The_reference_of_labels
     {
         string[] noLabels =
         [
-            "skep.account.v1", "skep.caller", "skep.dataplane", "skep.group", "skep.host.v1", "skep.image-name.v1", "skep.internal",
-            "skep.principal",
+            "skep.account.v1", "skep.caller", "skep.dataplane", "skep.group", "skep.host.v1", "skep.image-name.v1", "skep.image.v1",
+            "skep.internal", "skep.lapsed-secret.v1", "skep.principal",
         ];
         IEnumerable<string> declared = Directory.EnumerateFiles(Path.Combine(Root, "src"), "*.cs", SearchOption.AllDirectories)
             .Where(static file => !file.Contains("/obj/", StringComparison.Ordinal))

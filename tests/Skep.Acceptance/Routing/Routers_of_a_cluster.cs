@@ -172,7 +172,7 @@ public sealed class Routers_of_a_cluster(RouterCluster fixture) : IClassFixture<
 
     private async Task UpdateAsync(string version, params string[] flags)
     {
-        await _c.OkAsync(["service", "update", "shop", "--env", $"VERSION={version}", .. flags]);
+        await _c.OkAsync(["service", "update", "shop", "--env-add", $"VERSION={version}", .. flags]);
         await RouterCluster.UntilServedAsync(_c, _c.Manager, version);
     }
 }

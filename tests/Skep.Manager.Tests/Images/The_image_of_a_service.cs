@@ -51,6 +51,22 @@ public sealed class The_image_of_a_service : IDisposable
 
         await RefusedAbout(StatusCode.FailedPrecondition, "lacks one of its labels", () => UpdateAsync(service, Spec(Pinned(First), "b")));
         await RefusedAbout(StatusCode.FailedPrecondition, "lacks one of its labels", () => UpdateAsync(service, Spec("web:1", "b")));
+        await RefusedAbout(
+            StatusCode.FailedPrecondition, "lacks one of its labels", () => UpdateAsync(service, Spec($"web:1@{Second.Digest}", "b")));
+    }
+
+    [Fact]
+    public async Task That_is_stored_below_the_name_of_its_stack_does_not_fall_back_to_a_registry()
+    {
+        await _cluster.Store.UpdateAsync(static tx => StoredImages.Tag(
+            tx, new() { Name = "shop/web" }, "1", new() { Digest = First.Digest, Os = "linux", Architecture = "amd64" }, new()));
+        ServiceSpec spec = Spec("shop/web:1", "a");
+        spec.Annotations.Labels["com.docker.stack.namespace"] = "shop";
+        Service service = await _cluster.CreateService(spec.Clone());
+
+        spec.Task.Container.Image = "web:1";
+
+        Assert.Equal($"skep.internal/shop/web:1@{First.Digest}", (await UpdateAsync(service, spec)).Spec.Task.Container.Image);
     }
 
     [Fact]

@@ -54,7 +54,7 @@ internal sealed class RouterDrains(AgentSessions sessions, TimeProvider time, IL
                 }
                 catch (RpcException e) when (e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied or StatusCode.NotFound)
                 {
-                    // The managers have no routers, or no longer know the task.
+                    // The managers have no routers, or the task is unknown to them.
                     return 0;
                 }
                 catch (Exception e) when (e is RpcException or OperationCanceledException or ObjectDisposedException)

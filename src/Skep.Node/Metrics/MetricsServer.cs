@@ -33,7 +33,9 @@ internal sealed class MetricsServer : IAsyncDisposable
         builder.Services.AddOpenTelemetry()
             .ConfigureResource(static r => r.AddService("swarmd", autoGenerateServiceInstanceId: false)).WithMetrics(metrics => metrics
             .AddSkep()
-            .AddPrometheusExporter());
+
+            // A cached response could contradict the status and the log.
+            .AddPrometheusExporter(static exporter => exporter.ScrapeResponseCacheDurationMilliseconds = 0));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

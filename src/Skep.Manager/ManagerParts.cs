@@ -12,6 +12,7 @@ using Skep.Manager.Endpoints;
 using Skep.Manager.Health;
 using Skep.Manager.History;
 using Skep.Manager.Images;
+using Skep.Manager.Jobs;
 using Skep.Manager.Listing;
 using Skep.Manager.Logs;
 using Skep.Manager.Loops;
@@ -120,6 +121,7 @@ public sealed class ManagerParts : IAsyncDisposable
         };
         Stacks = new StacksService(store, fleet, Why, time, logs.CreateLogger<StacksService>());
         Plans = new PlansService(store, fleet, time);
+        Jobs = new JobsService(store, time);
         Moves = new MovesService(store, fleet, time, logs.CreateLogger<MovesService>());
         Nodes = dispatcher;
         Dispatcher = new DispatcherService(dispatcher, transport.AddressSeenBy);
@@ -158,6 +160,7 @@ public sealed class ManagerParts : IAsyncDisposable
             new NetworkKeyRotation(store, time, logs.CreateLogger<NetworkKeyRotation>()),
             new Allocator(store, time, logs.CreateLogger<Allocator>()),
             new Scheduler(store, fleet, time, logs.CreateLogger<Scheduler>()),
+            new RunLoggerLoop(store, time, logs.CreateLogger<RunLoggerLoop>()),
             .. OrchestrationLoops.All(store, waiting, time, logs),
             new ClaimKeeperLoop(store, time, logs.CreateLogger<ClaimKeeperLoop>()),
             new RouteMonitorLoop(store, HttpRoutes.Monitor, time, logs.CreateLogger<RouteMonitorLoop>()),
@@ -193,6 +196,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Runs creates and updates without committing them.</summary>
     public PlansService Plans { get; }
+
+    /// <summary>Starts runs of scheduled jobs.</summary>
+    public JobsService Jobs { get; }
 
     /// <summary>Plans, deploys and removes stacks.</summary>
     public StacksService Stacks { get; }

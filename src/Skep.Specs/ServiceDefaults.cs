@@ -23,6 +23,9 @@ public static class ServiceDefaults
     /// <summary>After which endings a task is started again: all.</summary>
     public const RestartPolicy.Types.RestartCondition RestartCondition = RestartPolicy.Types.RestartCondition.Any;
 
+    /// <summary>How often a failed task is retried in one run of a scheduled job.</summary>
+    public const ulong ScheduledJobRetries = 3;
+
     /// <summary>How many slots are updated at the same time: 1. (An explicit parallelism of 0 means all.)</summary>
     public const ulong UpdateParallelism = 1;
 
@@ -78,6 +81,14 @@ public static class ServiceDefaults
         Keep(SkepLabels.Workdir, stored is null && spec.Task?.Generic?.Kind == NodeTraits.ProcessRuntime ? SkepLabels.Private : null);
         Keep(SkepLabels.Ingress, HasIngressPort(spec) && !HasIngressPort(stored) ? SkepLabels.ClusterIngress : null);
         EngineApiMounts.Restrict(copy);
+
+        // Without a limit, a run that always fails would never end, and all later times would be skipped.
+        if (SkepLabels.Requested(copy).IsScheduled && copy.Task is { Restart: null or { MaxAttempts: 0 } } task
+            && RestartConditionOf(task) != RestartPolicy.Types.RestartCondition.None)
+        {
+            task.Restart ??= new() { Condition = RestartPolicy.Types.RestartCondition.OnFailure };
+            task.Restart.MaxAttempts = ScheduledJobRetries;
+        }
         return copy;
 
         void Keep(ServiceLabel label, string? initial)

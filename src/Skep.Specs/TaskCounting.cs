@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs.Labels;
 using Skep.V1;
 
 namespace Skep.Specs;
@@ -15,6 +16,7 @@ public static class TaskCounting
 
         // During an update, a node has two tasks of a global service.
         HashSet<string> nodes = [], unfinished = [];
+        HashSet<(ulong Slot, string NodeId)>? inRun = SkepLabels.Of(service).IsScheduled ? [] : null;
         foreach (SwarmTask task in tasks.Where(service.IsCurrent))
         {
             Node? node = nodeOf(task);
@@ -23,6 +25,10 @@ public static class TaskCounting
             counts.LostTasks += isLost ? 1u : 0;
             counts.RunningTasks += LostTasks.IsRunning(task, node) ? 1u : 0;
             counts.CompletedTasks += isComplete ? 1u : 0;
+            if (task.DesiredState <= TaskState.Complete && task.Status?.State <= TaskState.Running)
+            {
+                inRun?.Add((task.Slot, spec.IsGlobal() ? task.NodeId : ""));
+            }
             if (spec.IsGlobal() && !isLost && task.DesiredState <= TaskState.Complete)
             {
                 nodes.Add(task.NodeId);
@@ -33,7 +39,8 @@ public static class TaskCounting
             }
         }
         counts.Nodes = (ulong)nodes.Count;
-        counts.DesiredTasks = spec.Replicated?.Replicas ?? spec.ReplicatedJob?.MaxConcurrent ?? (ulong)unfinished.Count;
+        counts.DesiredTasks =
+            (ulong?)inRun?.Count ?? spec.Replicated?.Replicas ?? spec.ReplicatedJob?.MaxConcurrent ?? (ulong)unfinished.Count;
         return counts;
     }
 }

@@ -66,6 +66,7 @@ internal static class HelpExamples
         ["service logs"] = ["swarmctl service logs --follow --tail 100 web"],
         ["service ls"] = ["swarmctl service ls --filter label=team=shop --format json"],
         ["service rollback"] = ["swarmctl service rollback web"],
+        ["service run"] = ["swarmctl service run report", "swarmctl service run --detach=false --timeout 10m report"],
         ["service scale"] = ["swarmctl service scale web=5"],
         ["service update"] =
         [

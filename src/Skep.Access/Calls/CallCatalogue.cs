@@ -51,6 +51,7 @@ public static class CallCatalogue
 
     private static ApiMethod[] Services() =>
     [
+        .. Own(nameof(Jobs), static () => Jobs.Descriptor, ("Run", Write(On<Service, RunJobRequest>(Operate, static r => r.ServiceId)))),
         .. SwarmKit(
             nameof(Control), static () => Control.Descriptor,
             ("GetService", Read(On<Service, GetServiceRequest>(View, static r => r.ServiceId))),

@@ -55,9 +55,10 @@ internal static class ModeKeys
     {
         ServiceSpec spec = service.Spec;
         string mode = service["deploy"]["mode"].Parse(static text => Scalars.ParseChoice(text, Modes)) ?? Modes[0];
-        bool isJob = service.IsAwaited || mode.EndsWith("-job", StringComparison.Ordinal);
+        bool isJob = service.IsAwaited || service.IsScheduled || mode.EndsWith("-job", StringComparison.Ordinal);
         Setting replicas = ResourceKeys.Either(service["deploy"]["replicas"], service["scale"]);
         ulong count = service.For(isJob ? "replicated_job" : "replicated", replicas).Count ?? 1;
+        count = service.CronjobReplicas ?? count;
         switch (mode.StartsWith("global", StringComparison.Ordinal), isJob)
         {
             case (true, true):

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs.Labels;
 using Skep.V1;
 
 namespace Skep.Compose.Translation;
@@ -32,6 +33,12 @@ internal sealed class ServiceDraft(StackDraft stack, Setting keys)
 
     /// <summary>Whether another service waits until this one has completed.</summary>
     public bool IsAwaited { get; set; }
+
+    /// <summary>Whether it has a schedule, valid or not.</summary>
+    public bool IsScheduled => Spec.Annotations.Labels.ContainsKey(SkepLabels.Schedule.Name);
+
+    /// <summary>The tasks per run of a job for swarm-cronjob, whose files set the replicas to 0; null for other services.</summary>
+    public ulong? CronjobReplicas { get; set; }
 
     public bool HasInvalidHostOption { get; set; }
 

@@ -60,6 +60,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         AttachmentRules.Check(spec, null, tx.Get<Network>, errors);
         CheckPorts(spec, null);
         CheckHostOptions(spec, null);
+        CheckSchedule(spec);
         ImagePins.Pin(tx, spec, null, errors);
         var service = new Service
         {
@@ -106,6 +107,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         {
             ImagePins.Pin(tx, wanted, had, errors);
             CheckHostOptions(wanted, stored);
+            CheckSchedule(wanted);
         }
         if (errors.All.Count > 0)
         {
@@ -206,6 +208,15 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
                 missing.Count > 0,
                 $"task.{(spec.Task?.Container is null ? "process" : "container")}.{kind}s",
                 $"{kind}{(missing.Count == 1 ? "" : "s")} not found: {string.Join(", ", missing)}");
+        }
+    }
+
+    private void CheckSchedule(ServiceSpec spec)
+    {
+        if (SkepLabels.Requested(spec).IsScheduled)
+        {
+            ScheduleRules.CheckZone(spec, errors);
+            ScheduleRules.CheckManagers(spec, tx.List<Node>(), errors);
         }
     }
 

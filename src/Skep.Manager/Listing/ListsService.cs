@@ -30,7 +30,7 @@ public sealed class ListsService : Lists.ListsBase
         var scope = new LabelScope(request.AnyLabel);
         IEnumerable<TaskCounts> counts = _digest
             .Services(s => (request.ServiceId.Length == 0 || s.Id == request.ServiceId) && scope.Allows(s.Spec.Annotations))
-            .Select(static s => new TaskCounts(s.Count) { Crashes = s.Crashes });
+            .Select(static s => new TaskCounts(s.Count) { Crashes = s.Crashes, Schedule = s.Schedule });
         return Task.FromResult(new TaskCountsResponse { Services = { counts } });
     }
 

@@ -38,6 +38,7 @@ internal static class ServiceList
         LostTasks = s.Count.LostTasks,
         Crashes = s.Crashes,
         Failures = s.Failures,
+        Schedule = s.Schedule,
     };
 
     private static bool Matches(ServiceDigest s, Paging paging) => paging.Matches(

@@ -24,9 +24,10 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
     private readonly HashSet<string> _globalServices = new(StringComparer.Ordinal);
     private readonly HashSet<string> _globalServicesOnNetworks = new(StringComparer.Ordinal);
     private NetworkKinds _networks = new();
+    private DateTimeOffset _lastStep;
 
     public override DateTimeOffset? NextWake =>
-        _dirtyServices.Count > 0 || _dirtyNodes.Count > 0 ? DateTimeOffset.MinValue
+        _dirtyServices.Count > 0 || _dirtyNodes.Count > 0 || time.GetUtcNow() < _lastStep ? DateTimeOffset.MinValue
         : _wakes.Count > 0 ? _wakes.Values.Min()
         : null;
 
@@ -40,6 +41,7 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         _globalServices.Clear();
         _globalServicesOnNetworks.Clear();
         _networks = new();
+        _dirtyServices.UnionWith(JobSchedules.Stored.Keys(view));
         foreach (Node node in view.List<Node>())
         {
             _networks.PutNode(node);
@@ -84,6 +86,9 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
                 case Service service:
                     Note(service);
                     break;
+                case Resource resource when JobSchedules.Stored.KeyOf(resource) is { } jobId:
+                    _dirtyServices.Add(jobId);
+                    break;
                 case Resource resource when StoredMoves.Drains.Read(resource) is (string nodeId, _):
                     _dirtyNodes.Add(nodeId);
                     break;
@@ -110,11 +115,13 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         DateTimeOffset now = time.GetUtcNow();
         foreach ((string id, DateTimeOffset wake) in _wakes)
         {
-            if (wake <= now)
+            // After the clock has stepped back, a wake time may be far away.
+            if (wake <= now || now < _lastStep)
             {
                 _dirtyServices.Add(id);
             }
         }
+        _lastStep = now;
         if (_dirtyServices.Count == 0 && _dirtyNodes.Count == 0)
         {
             return;

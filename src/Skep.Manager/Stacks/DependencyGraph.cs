@@ -1,5 +1,6 @@
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
 using Skep.Specs.Validation;
 using Skep.V1;
@@ -44,6 +45,11 @@ internal sealed class DependencyGraph
                     dependency.Condition == StackDependency.Types.Condition.Completed && !services[on].Spec.IsJob(),
                     "",
                     $"it waits for {name} to complete, but only jobs complete: give {name} the mode replicated-job");
+                at.AddIf(
+                    dependency.Condition == StackDependency.Types.Condition.Completed
+                        && SkepLabels.Requested(services[on].Spec).IsScheduled,
+                    "",
+                    $"it waits for {name} to complete, but a deployment does not run a scheduled job: remove the dependency or schedule");
                 _edges[index].Add((on, position, dependency));
             }
         }

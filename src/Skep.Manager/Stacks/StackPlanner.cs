@@ -7,6 +7,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Why;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
 using Skep.Specs.Validation;
 using Skep.Store;
@@ -213,7 +214,7 @@ internal sealed class StackPlanner
         ServiceChange[] changes = [.. services.Select(ChangeOf)];
         HashSet<int> renewed = graph.Spread(
             Enumerable.Range(0, services.Count).Where(i => changes[i].HasNewTasks || owed.Contains(services[i].Stored?.Id ?? "-")),
-            i => !changes[i].IsRunningJob);
+            i => !changes[i].IsRunningJob && !SkepLabels.Requested(services[i].Spec).IsScheduled);
         var steps = graph.Order.Index().ToDictionary(static s => s.Item, static s => s.Index);
         List<ServiceSpec> valid = [];
         foreach (int index in graph.Order)
@@ -257,6 +258,11 @@ internal sealed class StackPlanner
     // What happens to a service regardless of the others.
     private ServiceChange ChangeOf(ResolvedService service)
     {
+        if (SkepLabels.Requested(service.Spec).IsScheduled)
+        {
+            bool isSame = SkepLabels.Of(service.Stored).IsScheduled && service.Spec.Equals(service.Stored?.Spec);
+            return new(service.Stored is null ? Action.Create : isSame ? Action.None : Action.Update);
+        }
         if (service.Stored is not { } stored)
         {
             return new(Action.Create, HasNewTasks: true);

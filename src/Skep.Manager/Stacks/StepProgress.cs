@@ -4,6 +4,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Why;
 using Skep.Specs;
 using Skep.Specs.Convergence;
+using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
 using Skep.V1;
 using Condition = Skep.V1.StackDependency.Types.Condition;
@@ -62,6 +63,10 @@ internal sealed record StepProgress(string Text)
     /// <param name="since">Only later crashes make a crash loop.</param>
     public static StepProgress Of(Service service, DateTimeOffset since, WhySnapshot cluster)
     {
+        if (SkepLabels.Of(service)[SkepLabels.Schedule] is { } schedule)
+        {
+            return new($"scheduled: {schedule}") { HasStarted = true, IsHealthy = true, IsReady = true };
+        }
         SwarmTask[] tasks = cluster.TasksOf(service.Id);
         var check = new DirtyCheck(service);
         List<SwarmTask> current = [.. tasks.Where(t => service.IsCurrent(t) && !check.IsDirty(t, cluster.NodeOf(t)))];

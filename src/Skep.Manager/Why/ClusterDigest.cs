@@ -138,6 +138,9 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
             case Resource resource when ServiceFailures.Stored.Read(resource) is { Key: var serviceId }:
                 _services.Remove(serviceId);
                 break;
+            case Resource resource when JobSchedules.Stored.KeyOf(resource) is { } jobId:
+                _services.Remove(jobId);
+                break;
             case Node node:
                 if (LostTasks.IsDown(node) != LostTasks.IsDown(change.Old as Node))
                 {

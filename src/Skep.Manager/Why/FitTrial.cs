@@ -28,7 +28,8 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
     private PlannedUsage _planned = new();
 
     /// <summary>Whether the spec replaces a task that should be running.</summary>
-    public bool ReplacesTasks => present.Tasks.Any(t => t.IsWanted() && (service.Spec.IsJob() || IsDirty(t, present.NodeOf(t.NodeId))));
+    public bool ReplacesTasks => !SkepLabels.Requested(service.Spec).IsScheduled
+        && present.Tasks.Any(t => t.IsWanted() && (service.Spec.IsJob() || IsDirty(t, present.NodeOf(t.NodeId))));
 
     private bool IsGlobal => service.Spec.IsGlobal();
 

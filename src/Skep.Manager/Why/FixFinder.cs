@@ -24,7 +24,7 @@ internal static class FixFinder
             // A forced update would overwrite the previous spec, which a rollback needs.
             fixes.Add(FixRequests.RollBack(service, "The service reverts to its previous spec."));
         }
-        else if (moreMemory is null && reasons.Overlaps([Kind.GivenUp, Kind.UpdatePaused]))
+        else if (moreMemory is null && why.Schedule is null && reasons.Overlaps([Kind.GivenUp, Kind.UpdatePaused]))
         {
             fixes.Add(TryAgain(service));
         }
@@ -54,7 +54,7 @@ internal static class FixFinder
             service,
             spec,
             $"Raise the memory limit to {AmountText.Size(higher)}",
-            "Doubles the limit and replaces all tasks, including running ones.",
+            why.Schedule is null ? "Doubles the limit and replaces all tasks, including running ones." : "Doubles the limit of later runs.",
             "--memory-limit",
             EndingExplainer.FlagValue(higher));
     }

@@ -19,8 +19,11 @@ internal sealed record ServiceDigest(Service Service, RowState State, TaskCounts
     /// <summary>How many of its tasks have ever failed or were rejected.</summary>
     public ulong Failures { get; init; }
 
+    /// <summary>The state of a scheduled job; null for other services.</summary>
+    public JobSchedule? Schedule { get; init; }
+
     /// <summary>Whether all its tasks run with the current spec, and keep running.</summary>
-    public bool HasConverged => State is RowState.Running or RowState.Complete or RowState.Stopped;
+    public bool HasConverged => State is RowState.Running or RowState.Complete or RowState.Stopped or RowState.Scheduled;
 
     /// <summary>Sorts the worst states first, and all that have converged last.</summary>
     public int Rank => State switch

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Validation;
 using Skep.V1;
@@ -21,6 +22,10 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     /// <summary>Whether all tasks of a service run with the current spec, and keep running.</summary>
     public bool HasConverged(Service service)
     {
+        if (cluster.ScheduleOf(service) is not null)
+        {
+            return Digest(service).HasConverged;
+        }
         TaskCounts count = cluster.CountOf(service);
         if (service.UpdateStatus?.State is State.Updating or State.Paused or State.RollbackStarted or State.RollbackPaused
             || Instability(service) is not null)
@@ -53,6 +58,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             Crashes = Instability(service)?.Crashes ?? 0,
             Converged = HasConverged(service),
             UpdateStatus = service.UpdateStatus,
+            Schedule = cluster.ScheduleOf(service),
             Tasks = { shown },
             MoreTasks = (uint)(troubled.Count - shown.Count),
         };
@@ -71,13 +77,15 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     /// <summary>Aggregates the tasks of a service.</summary>
     public ServiceDigest Digest(Service service)
     {
-        (RowState state, SwarmTask? cause) = !HasConverged(service) ? TroubleOf(service)
+        (RowState state, SwarmTask? cause) = cluster.ScheduleOf(service) is { } schedule ? StateOf(service, schedule)
+            : !HasConverged(service) ? TroubleOf(service)
             : JobProgress.IsJob(service) ? (RowState.Complete, null)
             : (service.Spec.Replicated is { Replicas: 0 } ? RowState.Stopped : RowState.Running, null);
         return new(service, state, cluster.CountOf(service), Wanted(service), cause)
         {
             Crashes = Instability(service)?.Crashes ?? 0,
             Failures = cluster.FailuresOf(service)?.Total ?? 0,
+            Schedule = cluster.ScheduleOf(service),
         };
     }
 
@@ -93,12 +101,19 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         ? UsesRules.Unserved(labels, cluster.Nodes).Select(static u => new Reason { Summary = u.Problem, Mend = $"Run {u.Fix}" })
         : [];
 
-    private ulong Wanted(Service service) =>
-        JobProgress.IsJob(service) ? JobProgress.Of(cluster, service).Wanted : cluster.CountOf(service).DesiredTasks;
+    private ulong Wanted(Service service) => cluster.ScheduleOf(service) is { Runs.Count: 0 } ? 0
+        : JobProgress.IsJob(service) ? JobProgress.Of(cluster, service).Wanted : cluster.CountOf(service).DesiredTasks;
 
     // A service that was scaled to zero cannot crash.
     private CrashSeries? Instability(Service service) =>
         service.Spec.Replicated is { Replicas: 0 } ? null : ServiceFailures.Instability(cluster.FailuresOf(service));
+
+    // Starting tasks is what a healthy scheduled job does.
+    private (RowState State, SwarmTask? Cause) StateOf(Service service, JobSchedule schedule)
+    {
+        RowState state = ScheduleExplainer.StateOf(schedule);
+        return state == RowState.Running && TroubleOf(service) is { Cause: not null } trouble ? trouble : (state, null);
+    }
 
     private (RowState State, SwarmTask? Cause) TroubleOf(Service service)
     {
@@ -133,6 +148,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     private List<SwarmTask> Troubled(Service service) =>
     [
         .. cluster.TasksOf(service.Id)
+            .Where(t => cluster.ScheduleOf(service) is null || service.IsCurrent(t) || !t.HasEnded())
             .Where(t => cluster.IsLost(t) ? IsMissed(t, service) : t.DesiredState < TaskState.Remove && !TaskExplainer.IsAsDesired(t))
             .Concat(AbandonedSlots(service))
             .OrderBy(t => t.IsWanted() ? 0 : 1)
@@ -173,7 +189,11 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             .Take((int)Math.Max(0, Math.Min((long)replicated.Replicas - filled.Count, int.MaxValue)));
     }
 
-    private IEnumerable<Reason> ServiceWideReasons(Service service, TaskCounts count)
+    private IEnumerable<Reason> ServiceWideReasons(Service service, TaskCounts count) => cluster.ScheduleOf(service) is { } schedule
+        ? ScheduleExplainer.Explain(schedule, service.Spec.Annotations.Name)
+        : ReasonsWithoutSchedule(service, count);
+
+    private IEnumerable<Reason> ReasonsWithoutSchedule(Service service, TaskCounts count)
     {
         if (service.UpdateStatus is { } update && OfUpdate(service, update) is { } reason)
         {

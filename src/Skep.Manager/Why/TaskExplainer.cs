@@ -4,6 +4,7 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.V1;
 using Kind = Skep.V1.Reason.Types.Kind;
 
@@ -175,12 +176,12 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             + $"{(GoDuration.ToNanoseconds(policy.Window) > 0 ? $" within {GoDuration.Format(policy.Window)}" : "")}"
             : $"its restart condition is "
             + $"{WireNames.Of(ServiceDefaults.RestartConditionOf(task.Spec)).ToLowerInvariant().Replace('_', '-')}";
+        string retry = SkepLabels.Of(task).IsScheduled ? $"run {NameOf(task)}" : $"update {NameOf(task)} --force";
         return new()
         {
             Kind = Kind.GivenUp,
             Summary = $"it will not be restarted: {why}",
-            Mend = $"Fix the cause, then run swarmctl service update {NameOf(task)} --force; or change --restart-condition or "
-                + "--restart-max-attempts.",
+            Mend = $"Fix the cause, then run swarmctl service {retry}; or change --restart-condition or --restart-max-attempts.",
         };
     }
 

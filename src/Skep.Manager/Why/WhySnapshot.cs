@@ -22,6 +22,7 @@ internal sealed class WhySnapshot(
     private readonly Dictionary<string, TaskCounts> _counts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Node?> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Service?> _services = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, JobSchedule?> _schedules = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredFailures?> _failures = new(StringComparer.Ordinal);
 
     /// <summary>The time of the call.</summary>
@@ -77,6 +78,11 @@ internal sealed class WhySnapshot(
 
     /// <summary>The failures of a service; null if it has had none.</summary>
     public StoredFailures? FailuresOf(Service service) => Once(_failures, service.Id, ServiceFailures.Stored.Find);
+
+    /// <summary>The state of a scheduled job; null for other services.</summary>
+    public JobSchedule? ScheduleOf(Service service) => service.Spec?.IsJob() != true ? null
+        : _schedules.TryGetValue(service.Id, out JobSchedule? known) ? known
+        : _schedules[service.Id] = JobSchedules.Of(service, store.Read(view => JobSchedules.Stored.Find(view, service.Id)), now);
 
     /// <summary>How many tasks a service should have, and has.</summary>
     public TaskCounts CountOf(Service service) => _counts.TryGetValue(service.Id, out TaskCounts? count)

@@ -253,6 +253,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.Images.ReplicasService);
         services.AddSingleton(parts.Lists);
         services.AddSingleton(parts.Moves);
+        services.AddSingleton(parts.Jobs);
         services.AddSingleton(parts.Dispatcher);
         services.AddSingleton(parts.Endpoints);
         services.AddSingleton(parts.Routers);
@@ -289,6 +290,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<Skep.Manager.Images.ImageReplicasService>();
         routes.MapGrpcService<Skep.Manager.Listing.ListsService>();
         routes.MapGrpcService<Skep.Manager.Moves.MovesService>();
+        routes.MapGrpcService<Skep.Manager.Jobs.JobsService>();
         routes.MapGrpcService<Skep.Manager.Dispatch.DispatcherService>();
         routes.MapGrpcService<Skep.Manager.Endpoints.EndpointsService>();
         routes.MapGrpcService<Skep.Manager.Sites.Routers.RoutersService>();

@@ -22,6 +22,18 @@ internal static class ServiceMetrics
             meter.CreateObservableCounter(
                 Prefix + "failures", Each(static r => r.Failures), description: "Tasks that failed or were rejected");
 
+            Func<IEnumerable<Measurement<long>>> EachJob(Func<JobSchedule, long> read) =>
+                () => rows().Where(static row => row.Schedule is not null).Select(r => new Measurement<long>(read(r.Schedule), NameOf(r)));
+
+            meter.CreateObservableCounter(Prefix + "runs", EachJob(static s => (long)s.TotalRuns), description: "Runs of a scheduled job");
+            meter.CreateObservableCounter(Prefix + "failed_runs", EachJob(static s => (long)s.FailedRuns), description: "Runs that failed");
+            meter.CreateObservableCounter(
+                Prefix + "skipped_runs", EachJob(static s => (long)s.SkippedTimes), description: "Times skipped for a run in progress");
+            meter.CreateObservableGauge(
+                Prefix + "last_success_timestamp_seconds",
+                EachJob(static s => s.LastSuccessAt?.Seconds ?? 0),
+                description: "When a run last completed; 0 if none has");
+
             Func<List<ServiceRow>> states = places.Limit(services, static row => (row.Name, row.State));
             meter.CreateObservableGauge(
                 Prefix + "state",

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs.Labels;
 
 namespace Skep.Specs.Convergence;
 
@@ -70,7 +71,7 @@ public sealed class ProgressView
         string hint = ended >= FailuresToMention
             ? $"; tasks exit right after they start: `swarmctl service why {spec.Annotations?.Name}` explains why"
             : "";
-        Headline = Count + update + hint;
+        Headline = SkepLabels.Of(_service).IsScheduled ? "scheduled" : Count + update + hint;
     }
 
     public bool IsJob { get; }

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs.Labels;
 using State = Docker.Swarmkit.V1.UpdateStatus.Types.UpdateState;
 
 namespace Skep.Specs.Convergence;
@@ -47,6 +48,10 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
         else if (!service.Spec.Equals(requested.Spec))
         {
             return new(view, Outcome.Failed, "another change replaced this one before the service had converged");
+        }
+        if (SkepLabels.Of(service)[SkepLabels.Schedule] is { } schedule)
+        {
+            return new(view, Outcome.Converged, $"its schedule is {schedule}");
         }
         if (update is State.Paused or State.RollbackPaused || (update == State.RollbackCompleted && rolledBack is not null))
         {

@@ -28,6 +28,8 @@ internal static class SpecSettings
             One(F.Mode, spec.ModeCase == default ? null : Scalars.Keyword(spec.ModeCase), "replicated"),
             One(F.Replicas, $"{replicas}", "1"),
             One(F.MaxConcurrent, $"{spec.ReplicatedJob?.MaxConcurrent}", $"{replicas}"),
+            One(F.Schedule, labels[SkepLabels.Schedule]),
+            One(F.TimeZone, labels[SkepLabels.TimeZone]),
             .. Resources(task.Resources ?? new()),
             Pairs(F.Label, PairList.Format(spec.Annotations?.Labels).Except([$"{SkepLabels.Gui.Name}={gui}"])
                 .Where(pair => !ofOtherFlags.Contains(PairList.NameOf(pair)))),

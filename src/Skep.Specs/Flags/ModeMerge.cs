@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs.Labels;
 using F = Skep.Specs.Flags.ServiceFlags;
 
 namespace Skep.Specs.Flags;
@@ -10,7 +11,7 @@ public static class ModeMerge
     {
         if (spec.ModeCase == ServiceSpec.ModeOneofCase.None)
         {
-            switch (flags.Choice(F.Mode))
+            switch (!flags.Has(F.Mode) && SkepLabels.Requested(spec).IsScheduled ? "replicated-job" : flags.Choice(F.Mode))
             {
                 case "global":
                     spec.Global = new();

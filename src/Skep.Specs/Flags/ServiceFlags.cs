@@ -130,6 +130,9 @@ public static class ServiceFlags
         Flag.List("--host", "entry for /etc/hosts (name:address)"), "--host", "an /etc/hosts entry", "name", "db:10.0.0.5");
     public static readonly Flag Isolation = Flag.Text(
         "--isolation", "isolation mode of a Windows container: default, process or hyperv").OneOf("default", "process", "hyperv");
+    public static readonly Flag Schedule = Flag.Text(
+        "--schedule", "run the service as a job at these times, such as '0 3 * * *' or @daily; empty makes it an ordinary job", "cron");
+    public static readonly Flag TimeZone = Flag.Text("--time-zone", "time zone of --schedule, such as Europe/Berlin (default UTC)", "zone");
     public static readonly Flag MaxConcurrent = Flag.Count(
         "--max-concurrent", "maximum number of concurrent tasks of a replicated job (default equal to --replicas)");
     public static readonly Flag MemorySwap = Flag.Text(
@@ -210,7 +213,7 @@ public static class ServiceFlags
             Others = [ContainerLabel, Group],
             CreateOnly = [EnvFile, GuiFlag.Gui, Runtime],
         },
-        new("Replicas and placement", MaxConcurrent, Replicas, ReplicasMaxPerNode)
+        new("Replicas and placement", MaxConcurrent, Replicas, ReplicasMaxPerNode, Schedule, TimeZone)
         {
             Replaceable = [Constraint],
             Others = [PlacementPref],

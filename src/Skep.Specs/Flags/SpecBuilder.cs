@@ -20,6 +20,8 @@ public static class SpecBuilder
         task.ForceUpdate += flags.Switch(F.Force, false) ? 1u : 0;
         spec.Annotations.Name = flags.Text(F.Name, spec.Annotations.Name);
         MergeLabels(flags, spec.Annotations);
+        ScheduleFlags.Merge(flags, spec);
+        bool isNew = spec.ModeCase == ServiceSpec.ModeOneofCase.None;
         ModeMerge.Merge(flags, spec);
         ProgramMerge.Merge(flags, task);
         task.Resources = ResourceFlags.Merge(flags, task.Resources);
@@ -27,7 +29,7 @@ public static class SpecBuilder
         PortMerge.Merge(flags, spec);
         RouteFlags.Merge(flags, spec);
         NetworkFlags.Merge(flags, task.Networks);
-        MergeRestart(flags, spec);
+        MergeRestart(flags, spec, isNew);
         spec.Update = F.Update.Merge(flags, spec.Update);
         spec.Rollback = F.Rollback.Merge(flags, spec.Rollback);
         task.Placement = PlacementMerge.Merge(flags, task.Placement);
@@ -104,7 +106,7 @@ public static class SpecBuilder
         Array.ForEach(kept, label => annotations.Labels.TryAdd(label.Key, label.Value));
     }
 
-    private static void MergeRestart(GivenFlags flags, ServiceSpec spec)
+    private static void MergeRestart(GivenFlags flags, ServiceSpec spec, bool isNew)
     {
         if (flags.Has(F.RestartCondition))
         {
@@ -117,7 +119,7 @@ public static class SpecBuilder
                 _ => RestartPolicy.Types.RestartCondition.Any,
             };
         }
-        else if (flags.Has(F.Mode) && ModeMerge.IsJob(spec))
+        else if (isNew && ModeMerge.IsJob(spec))
         {
             RestartOf(spec.Task).Condition = RestartPolicy.Types.RestartCondition.OnFailure;
         }

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs.Notations;
+using Skep.Specs.Schedules;
 using Version = Docker.Swarmkit.V1.Version;
 
 namespace Skep.Specs.Labels;
@@ -115,6 +116,13 @@ public readonly struct SkepLabels
             ? null
             : "label skep.route-certificate: expected the name of a secret that holds the key and the certificate chain in PEM"));
 
+    /// <summary>The cron expression of a scheduled job.</summary>
+    public static readonly ServiceLabel Schedule = Row(new(
+        "skep.schedule", Level: 2, Validate: static value => CronSchedule.ErrorOf(value, "")));
+
+    /// <summary>The time zone of <see cref="Schedule"/>. Only managers need to know the zone, so admission looks it up.</summary>
+    public static readonly ServiceLabel TimeZone = Row(new("skep.time-zone", Level: 2, Validate: CronSchedule.ErrorOfZoneName));
+
     private readonly Annotations? _annotations;
     private readonly int _recorded;
 
@@ -130,7 +138,7 @@ public readonly struct SkepLabels
     public static IReadOnlyList<ServiceLabel> HostOptionLabels { get; } = [Privileged, Devices, SecurityOpt, Ports];
 
     /// <summary>The labels that have their own flags and their own lines in a service's summary.</summary>
-    public static IReadOnlyList<ServiceLabel> FlagLabels { get; } = [.. HostOptionLabels, Route, RouteCertificate];
+    public static IReadOnlyList<ServiceLabel> FlagLabels { get; } = [.. HostOptionLabels, Route, RouteCertificate, Schedule, TimeZone];
 
     /// <summary>The share; <see cref="RolePaths.None"/> without one.</summary>
     public string Share => this[Role] ?? RolePaths.None;
@@ -140,6 +148,9 @@ public readonly struct SkepLabels
 
     /// <summary>The built-in services that the containers may reach.</summary>
     public IReadOnlyList<BuiltInService> Used => BuiltInService.Parse(this[Uses]);
+
+    /// <summary>Whether the service is a scheduled job.</summary>
+    public bool IsScheduled => this[Schedule] is not null;
 
     /// <summary>Whether the containers are privileged.</summary>
     public bool IsPrivileged => this[Privileged] is not null;

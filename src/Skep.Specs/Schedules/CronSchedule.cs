@@ -67,17 +67,24 @@ public sealed class CronSchedule
     public DateTimeOffset? NextAfter(DateTimeOffset time) =>
         time.Year >= 2499 ? null : _alternatives.Min(one => one.GetNextOccurrence(time, _zone))?.ToUniversalTime();
 
-    /// <summary>Checks the form of a zone's name, which needs no time zone database.</summary>
-    /// <exception cref="FormatException">No zone can have that name.</exception>
-    public static void CheckZoneName(string name)
+    /// <summary>Why <see cref="Parse"/> fails; null if it does not.</summary>
+    public static string? ErrorOf(string expression, string timeZone)
     {
-        // The capital excludes files such as "localtime", which differ between machines.
-        if (name.Length is 0 or > MaxZoneLength || !char.IsAsciiLetterUpper(name[0])
-            || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '-' or '+'))
+        try
         {
-            throw new FormatException(UnknownZone(name));
+            _ = Parse(expression, timeZone);
+            return null;
+        }
+        catch (FormatException e)
+        {
+            return e.Message;
         }
     }
+
+    /// <summary>Checks the form of a zone's name, which needs no time zone database. Null if it is valid.</summary>
+    /// <remarks>The initial capital excludes files such as "localtime", which differ between machines.</remarks>
+    public static string? ErrorOfZoneName(string name) => name.Length is > 0 and <= MaxZoneLength && char.IsAsciiLetterUpper(name[0])
+        && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '-' or '+') ? null : UnknownZone(name);
 
     // Cronos requires both day fields to match. Classic cron accepts either, unless one of them starts with a wildcard.
     private static string[][] AlternativesOf(string[] fields) => fields is [.., [not ('*' or '?'), ..], _, [not ('*' or '?'), ..]]
@@ -90,7 +97,10 @@ public sealed class CronSchedule
         {
             return TimeZoneInfo.Utc;
         }
-        CheckZoneName(name);
+        if (ErrorOfZoneName(name) is { } error)
+        {
+            throw new FormatException(error);
+        }
         try
         {
             // The runtime's cache ignores case and the file system does not, so another process might not find another spelling.

@@ -43,6 +43,7 @@ public static class ServiceRules
         UsesRules.Check(spec, errors);
         EngineApiRules.Check(spec, errors);
         HostOptionRules.Check(spec, errors);
+        ScheduleRules.Check(spec, errors);
         CheckTemplates(spec, errors);
         TaskRules.Check(spec.Task ?? new(), errors.At("task"));
         CheckMode(spec, errors);

@@ -37,6 +37,7 @@ public static class ServiceWarnings
             .Concat(OfVolumes(after).Except(Equals(before.Task, after.Task) ? OfVolumes(before) : []))
             .Concat(ChangesUses(before, after) && nodes.Any() ? OfUses(after, nodes) : [])
             .Concat(Equals(before.Annotations, after.Annotations) ? [] : RouteWarnings.Of(after).Except(RouteWarnings.Of(before)))
+            .Concat(ScheduleRules.Warnings(before, after))
             .Concat(UnknownLabels(after).Except(UnknownLabels(before)).Order(StringComparer.Ordinal).Select(OfUnknownLabel))
             .Take(PlanLimits.MaxProblems);
     }

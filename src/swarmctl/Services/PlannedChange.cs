@@ -2,6 +2,7 @@ using System.CommandLine;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Validation;
 using Skep.V1;
 using Swarmctl.Connection;
@@ -110,6 +111,12 @@ internal static class PlannedChange
             && HostOptionRules.WhyNotAdmitted(label, await s.Names.AllNodesAsync(ct)) is { } why)
         {
             errors.Add($"annotations.labels.{label.Name}", why);
+        }
+
+        // It would also run a scheduled job immediately, and put an existing schedule out of effect.
+        if (SkepLabels.Requested(spec).IsScheduled)
+        {
+            ScheduleRules.CheckManagers(spec, await s.Names.AllNodesAsync(ct), errors);
         }
         SpecPlan plan = ServicePlans.Describe(
             stored?.Spec, spec, errors, ServiceWarnings.DependOnNodes(stored?.Spec, spec) ? await s.Names.AllNodesAsync(ct) : []);

@@ -29,6 +29,7 @@ internal static class ServiceCommands
         RemoveCommand.Make("Remove a service", Words, "service ID missing", RemoveAsync),
         CommandFactory.Make(
             "rollback", "Restore the spec that a service had before its last update", RollBackAsync, [Words, .. FollowFlags.All]),
+        RunCommand.Make(),
         ScaleCommand.Make(),
         CommandFactory.Make("update", "Update a service", UpdateAsync, [Words, .. ServiceOptions.ForUpdate]),
         CommandFactory.Make(
@@ -155,13 +156,16 @@ internal static class ServiceCommands
     private static async Task ListTasksAsync(Session s, CancellationToken ct)
     {
         Filters filters = TaskHistory.Filter.Read(s);
-        var within = new ListTasksRequest.Types.Filters();
-        await s.EachAsync(
-            s.Some(Words, "service ID missing"),
-            async name => within.ServiceIds.Add((await s.ServiceAsync(name, ct)).Id));
+        List<Service> services = [];
+        await s.EachAsync(s.Some(Words, "service ID missing"), async name => services.Add(await s.ServiceAsync(name, ct)));
+        var within = new ListTasksRequest.Types.Filters { ServiceIds = { services.Select(static x => x.Id) } };
         if (within.ServiceIds.Count > 0)
         {
             await TaskHistory.WriteAsync(s, await TaskQuery.FindAsync(s, filters, within, ct), ct);
+        }
+        foreach (Service service in s.Json || s.Flags.GetValue(TaskHistory.Quiet) ? [] : services)
+        {
+            await ScheduleText.WriteAsync(s, service, ct);
         }
     }
 

@@ -29,7 +29,11 @@ internal static class ServiceCount
             DownNodes down = await DownNodes.ReadAsync(s, ct);
             countsOf = service => TaskCounting.Of(service, tasks[service.Id], down.NodeOf);
         }
-        return services.ToDictionary(x => x.Id, x => Text(x.Spec, countsOf(x)));
+        return services.ToDictionary(x => x.Id, x => countsOf(x) switch
+        {
+            { Schedule: { } schedule } count => $"{count.RunningTasks}/{count.DesiredTasks} ({ScheduleText.Brief(schedule, s.Now)})",
+            var count => Text(x.Spec, count),
+        });
     }
 
     /// <summary>The count of a service whose tasks have been fetched.</summary>

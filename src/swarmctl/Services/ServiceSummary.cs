@@ -27,6 +27,8 @@ internal static class ServiceSummary
         SkepLabels.FlagLabels.Where(label => labels[label] is not null).ToList().ForEach(l => annotations?.Labels.Remove(l.Name));
         NamedObjectText.LabelLines(text, annotations);
         text.LineIf("Replicas", count)
+            .LineIf("Schedule", OneLine.Of(labels[SkepLabels.Schedule] ?? ""))
+            .LineIf("Time Zone", labels[SkepLabels.TimeZone])
             .LineIf("Routes", OneLine.Of(string.Join(", ", labels.Routes)))
             .LineIf("Route Certificate", labels[SkepLabels.RouteCertificate]);
         if (service.UpdateStatus is { } update)

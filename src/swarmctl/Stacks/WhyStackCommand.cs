@@ -58,7 +58,8 @@ internal static class WhyStackCommand
     }
 
     private static bool IsReady(ServiceRow service) =>
-        service.State is ServiceRow.Types.State.Running or ServiceRow.Types.State.Complete or ServiceRow.Types.State.Stopped;
+        service.State is ServiceRow.Types.State.Running or ServiceRow.Types.State.Complete or ServiceRow.Types.State.Stopped
+            or ServiceRow.Types.State.Scheduled;
 
     // Null if the service has been removed meanwhile.
     private static async Task<ServiceExplanation?> ExplainAsync(Session s, ServiceRow service, CancellationToken ct)

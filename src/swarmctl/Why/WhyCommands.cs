@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Skep.Api;
+using Skep.Specs.Schedules;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Output;
@@ -36,7 +37,9 @@ internal static class WhyCommands
     public static void Write(Session s, ServiceExplanation service)
     {
         string lost = service.LostTasks > 0 ? $", {service.LostTasks} lost" : "";
-        s.Output.WriteLine(service.Mode.EndsWith("-job", StringComparison.Ordinal)
+        s.Output.WriteLine(service.Schedule is { } schedule && schedule.InProgress() is null
+            ? OneLine.Of($"{service.Name} ({service.Mode}): scheduled for {schedule.Describe()}")
+            : service.Mode.EndsWith("-job", StringComparison.Ordinal)
             ? $"{service.Name} ({service.Mode}): {service.CompletedTasks} of {service.WantedTasks} tasks are complete, "
             + $"{service.RunningTasks} run{lost}"
             : $"{service.Name} ({service.Mode}): {service.RunningTasks} of {service.WantedTasks} tasks "

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Docker.Swarmkit.V1;
+using Grpc.Net.Client;
 using Skep.Acceptance.Harness;
+using Skep.V1;
 
 namespace Skep.Acceptance.Managers;
 
@@ -45,6 +47,39 @@ public sealed class A_leader_killed(ThreeManagers managers) : IClassFixture<Thre
         await c.RunsAsync("after", 4);
         await c.RemoveAsync("after");
         await c.RemoveAsync("stay");
+    }
+
+    [Fact]
+    public async Task A_schedule_continues_under_the_next_leader_and_repeats_no_time()
+    {
+        SkepCluster c = await managers.GetAsync();
+        await c.CreateAsync("tick", "true", "--schedule", "* * * * * *", "--time-zone", "UTC");
+        string id = (await c.ServiceAsync("tick")).Id;
+        SortedDictionary<ulong, JobRun> runs = [];
+        await CompletesARunAsync(DateTime.UtcNow);
+
+        Daemon leader = await c.KillLeaderAsync();
+        DateTime killed = DateTime.UtcNow;
+        await c.ReturnAsync(leader, 3);
+        await CompletesARunAsync(killed);
+
+        Assert.Distinct(runs.Values.Select(static run => run.ScheduledAt));
+        Assert.Matches(@"(?s)Next run: \d{4}-.* COMPLETE ", await c.OkAsync("service", "ps", "tick"));
+        await c.RemoveAsync("tick");
+
+        async Task CompletesARunAsync(DateTime after)
+        {
+            using GrpcChannel channel = SkepCluster.ChannelTo(c.Socket);
+            await Wait.Until(
+                "a run completes",
+                async () =>
+                {
+                    TaskCountsResponse counts = await new Lists.ListsClient(channel).CountsAsync(new() { ServiceId = id });
+                    counts.Services[0].Schedule.Runs.ToList().ForEach(run => runs[run.Number] = run);
+                    return runs.Values.Any(run => run.State == JobRun.Types.State.Complete && run.StartedAt.ToDateTime() > after);
+                },
+                c.LogsAsync);
+        }
     }
 
     [Fact]

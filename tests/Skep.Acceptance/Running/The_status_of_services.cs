@@ -36,6 +36,25 @@ public sealed class The_status_of_services
     }
 
     [Fact]
+    public async Task Failed_runs_and_skipped_times_of_scheduled_jobs_are_named()
+    {
+        Programs.Need();
+        await using SkepCluster c = await SkepCluster.StartAsync(0, flags: ["--listen-metrics", _metrics]);
+        await c.CreateAsync("slow", "exec sleep 1000", "--schedule", "* * * * * *");
+        await c.CreateAsync("bad", "exit 7", "--schedule", "0 0 29 2 *", "--restart-condition", "none", "--detach=false");
+
+        Said run = await c.CtlAsync("service", "run", "bad", "--detach=false");
+
+        Assert.Equal(255, run.Exit);
+        Assert.Matches("run 1 of bad failed: .*7", run.Errors);
+        await ShowsAsync(c, "(?s)bad .*run 1 failed.*slow .*skipped", "cluster", "status");
+        await ShowsAsync(c, @"(?s)0/0 \(last run failed, next run .*1/1 \(\d+ times? skipped", "service", "ls");
+        await Wait.Until("the failure is logged", () => c.Manager.Log.Contains("job bad: run 1 failed", StringComparison.Ordinal));
+        await MetricAsync("skep_service_failed_runs_total", "service=\"bad\"", 1);
+        await MetricAsync("skep_service_state", "service=\"slow\",state=\"waiting\"", 1);
+    }
+
+    [Fact]
     public async Task The_tasks_of_a_frozen_node_are_lost()
     {
         Programs.Need();

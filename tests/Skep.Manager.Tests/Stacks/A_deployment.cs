@@ -15,6 +15,20 @@ public sealed class A_deployment
     private LittleManager Manager => _cluster.Manager;
 
     [Fact]
+    public void Neither_runs_a_scheduled_job_nor_waits_for_it()
+    {
+        static StackSpec Stack(string image, Condition condition = Condition.Started) => Shop.Of(
+            Shop.Service("web", image).After("report", condition),
+            Shop.Job("report", image).With(static s => (s.Annotations.Labels["skep.schedule"], s.Task.Restart) = ("@daily", null)));
+        _cluster.Succeed(Stack("app:1"));
+        _cluster.Succeed(Stack("app:2"));
+
+        Assert.Empty(Manager.Tasks(_cluster.Service("report")!.Id));
+        Assert.Empty(_cluster.Plan(Stack("app:2")).Actions());
+        Assert.Contains("does not run a scheduled job", Assert.Single(_cluster.Plan(Stack("app:2", Condition.Completed)).AllErrors()));
+    }
+
+    [Fact]
     public void Starts_independent_services_together_and_the_others_when_their_conditions_are_met()
     {
         _cluster.Start(Shop.Usual());

@@ -43,6 +43,8 @@ export const GROUPS: Record<string, Setting[]> = {
     setting("CPU limit", "--cpu-limit"),
     setting("Memory limit", "--memory-limit"),
     setting("Max concurrent tasks", "--max-concurrent", { appliesTo: (spec) => !!spec.replicated_job }),
+    setting("Schedule", "--schedule", { appliesTo: (spec) => !!(spec.replicated_job ?? spec.global_job) }),
+    setting("Time zone", "--time-zone", { appliesTo: (spec) => !!(spec.replicated_job ?? spec.global_job) }),
   ],
   "Environment and labels": [
     list("Environment", "--env", pairs),

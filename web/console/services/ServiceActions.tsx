@@ -10,14 +10,14 @@ import { ScaleField } from "./ScaleField";
 
 const nameOf = (service: Service) => service.spec?.annotations?.name ?? "";
 
-export function ServiceActions({ service }: { service: Service }) {
+export function ServiceActions({ service, isScheduled }: { service: Service; isScheduled: boolean }) {
   return (
     <>
       <a class="button" href={pathTo("services", service.id, "edit")}>
         Edit
       </a>
       {service.spec?.replicated && <button onClick={() => scale(service)}>Scale</button>}
-      <button onClick={() => restart(service)}>Restart</button>
+      {isScheduled ? <button onClick={() => runNow(service)}>Run now</button> : <button onClick={() => restart(service)}>Restart</button>}
       {service.previous_spec && <button onClick={() => rollBack(service)}>Roll back</button>}
       <button onClick={() => remove(service)}>Remove</button>
     </>
@@ -31,6 +31,18 @@ const scale = (service: Service) =>
     submit: "Scale",
     run: (entries) => changeService(service.id, (spec) => ({ ...spec, replicated: { replicas: entries.text("replicas") } })),
     done: `Scaled ${nameOf(service)}.`,
+  });
+
+const runNow = (service: Service) =>
+  ask({
+    title: `Run ${nameOf(service)} now?`,
+    body: <p>Its schedule does not change.</p>,
+    command: swarmctl("service", "run", nameOf(service)),
+    submit: "Run",
+    run: async () => {
+      await call("Jobs/Run", { service_id: service.id });
+    },
+    done: "Run started.",
   });
 
 const restart = (service: Service) =>

@@ -20,6 +20,7 @@ import { TaskChoice } from "../tasks/TaskChoice";
 import { TaskList } from "../tasks/TaskList";
 import { pairsOf } from "../text/pairs";
 import { ChangesAndUse } from "../usage/ChangesAndUse";
+import { Runs } from "./Runs";
 import { ServiceActions } from "./ServiceActions";
 import { portsOf, ServiceState, taskCount } from "./ServiceState";
 import { NetworkProblems, Why } from "./Why";
@@ -58,7 +59,7 @@ export function ServicePage({ id, tab = "overview", taskId }: { id: string; tab?
     <Page
       title={service.name ?? id}
       state={<ServiceState service={service} />}
-      actions={rights.has("OPERATOR", service.labels) && <ServiceActions service={stored} />}
+      actions={rights.has("OPERATOR", service.labels) && <ServiceActions service={stored} isScheduled={!!service.schedule} />}
     >
       <nav class="tabs" aria-label="Service">
         {tabs.map(({ title, View }) => (
@@ -88,6 +89,7 @@ function Overview({ service, spec }: Shown) {
           Created: <Ago time={service.created_at} />,
         }}
       />
+      {service.schedule && <Runs schedule={service.schedule} />}
       <ServiceRoutes serviceId={service.id} />
       <TaskList service={service} />
       <ChangesAndUse serviceId={service.id} />

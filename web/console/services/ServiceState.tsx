@@ -12,6 +12,7 @@ const TONES: Record<ServiceRow_State, Tone> = {
   STARTING: "busy",
   RUNNING: "good",
   COMPLETE: "good",
+  SCHEDULED: "good",
   STOPPED: "idle",
 };
 

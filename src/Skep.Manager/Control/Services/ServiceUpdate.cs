@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Version = Docker.Swarmkit.V1.Version;
 
 namespace Skep.Manager.Control.Services;
@@ -13,12 +14,24 @@ internal static class ServiceUpdate
     /// <param name="specVersion">The version of the new spec; a rollback restores that of the previous spec.</param>
     public static Service Apply(Service stored, UpdateServiceRequest request, Version specVersion, Timestamp now)
     {
-        Service service = stored.Clone();
-        if (service.JobStatus is { } job)
+        Service service = WithSpec(stored, request, specVersion, now);
+        if (SkepLabels.Of(service).IsScheduled)
+        {
+            // Only later tasks get the spec, so a rollback has nothing to wait for.
+            service.UpdateStatus?.State = UpdateStatus.Types.UpdateState.RollbackCompleted;
+            service.UpdateStatus?.CompletedAt = now;
+        }
+        else if (service.JobStatus is { } job)
         {
             job.JobIteration = new() { Index = (job.JobIteration?.Index ?? 0) + 1 };
             job.LastExecution = now;
         }
+        return service;
+    }
+
+    private static Service WithSpec(Service stored, UpdateServiceRequest request, Version specVersion, Timestamp now)
+    {
+        Service service = stored.Clone();
         if (request.Rollback == UpdateServiceRequest.Types.Rollback.Previous)
         {
             if (service.PreviousSpec is null)

@@ -35,6 +35,6 @@ internal static class NewTask
         return task;
     }
 
-    /// <summary>The current iteration of a job; every update of its spec starts a new one.</summary>
+    /// <summary>The current iteration of a job; an update starts a new one, or a run if the job has a schedule.</summary>
     public static ulong JobIterationOf(Service service) => service.JobStatus?.JobIteration?.Index ?? 0;
 }

@@ -43,5 +43,8 @@ internal sealed record UpdateStep(string ServiceId, ServiceSpec Spec, UpdateTran
 /// <summary>Removes the record of a rebalance, unless another has replaced it meanwhile.</summary>
 internal sealed record EndRebalanceStep(string ServiceId, StoredRebalance Rebalance) : PlanStep;
 
+/// <summary>Stores or removes the state of a scheduled job, unless that state or the service has changed meanwhile.</summary>
+internal sealed record ScheduleStep(string ServiceId, Service? Service, JobSchedule? Before, JobSchedule? After) : PlanStep;
+
 /// <summary>Removes a service whose last task is gone.</summary>
 internal sealed record RemoveServiceStep(string ServiceId) : PlanStep;

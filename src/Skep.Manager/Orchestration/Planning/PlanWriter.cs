@@ -23,6 +23,9 @@ internal static class PlanWriter
             case EndRebalanceStep end when end.Rebalance.Equals(StoredMoves.Rebalances.Find(tx, end.ServiceId)):
                 StoredMoves.Rebalances.Remove(tx, end.ServiceId);
                 break;
+            case ScheduleStep schedule:
+                WriteSchedule(tx, schedule);
+                break;
             case RemoveServiceStep remove:
                 if (tx.Get<Service>(remove.ServiceId) is { PendingDelete: true } && !tx.TasksByService(remove.ServiceId).Any())
                 {
@@ -49,6 +52,23 @@ internal static class PlanWriter
             {
                 tx.Create(task);
             }
+        }
+    }
+
+    private static void WriteSchedule(WriteTransaction tx, ScheduleStep step)
+    {
+        Service? service = tx.Get<Service>(step.ServiceId);
+        if (!Equals(service, step.Service) || !Equals(JobSchedules.Stored.Find(tx, step.ServiceId), step.Before))
+        {
+            return;
+        }
+        if (service is null || step.After is null)
+        {
+            JobSchedules.Stored.Remove(tx, step.ServiceId);
+        }
+        else
+        {
+            JobSchedules.Write(tx, service, step.After);
         }
     }
 

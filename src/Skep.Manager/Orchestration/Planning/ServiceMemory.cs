@@ -63,6 +63,9 @@ internal sealed class ServiceMemory
         return until;
     }
 
+    /// <summary>Gives every slot its full number of restart attempts again.</summary>
+    public void ForgetRestarts() => _histories.Clear();
+
     /// <summary>Forgets tasks and slots that are gone.</summary>
     public void Prune(IReadOnlyDictionary<SlotKey, Slot> slots)
     {

@@ -108,6 +108,15 @@ internal sealed class ServicePlan
     /// <summary>Removes the record of a rebalance that has nothing left to do.</summary>
     public void EndRebalance(StoredRebalance rebalance) => _steps.Add(new EndRebalanceStep(Snapshot.ServiceId, rebalance));
 
+    /// <summary>Stores the state of a scheduled job if it has changed; null removes it.</summary>
+    public void SetSchedule(JobSchedule? state)
+    {
+        if (!Equals(state, Snapshot.Schedule))
+        {
+            _steps.Add(new ScheduleStep(Snapshot.ServiceId, Snapshot.Service, Snapshot.Schedule, state));
+        }
+    }
+
     /// <summary>Removes the service itself.</summary>
     public void RemoveService() => _steps.Add(new RemoveServiceStep(Snapshot.ServiceId));
 

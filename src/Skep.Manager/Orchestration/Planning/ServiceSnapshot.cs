@@ -28,6 +28,7 @@ internal sealed class ServiceSnapshot
         Cluster = cluster;
         Service = view.Get<Service>(serviceId);
         Tasks = [.. view.TasksByService(serviceId)];
+        Schedule = JobSchedules.Stored.Find(view, serviceId);
         _nodes = new(StringComparer.Ordinal);
         if (Service?.Spec?.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob)
         {
@@ -63,6 +64,9 @@ internal sealed class ServiceSnapshot
 
     /// <summary>The service's tasks, including its history.</summary>
     public IReadOnlyList<SwarmTask> Tasks { get; }
+
+    /// <summary>The stored state of a scheduled job, or null.</summary>
+    public JobSchedule? Schedule { get; }
 
     /// <summary>The cluster object, for default settings.</summary>
     public Cluster? Cluster { get; }

@@ -32,8 +32,11 @@ internal static class TaskHistory
         {
             return;
         }
-        tasks.Sort(
-            static (a, b) => a.CreatedAt() != b.CreatedAt() ? a.CreatedAt().CompareTo(b.CreatedAt()) : string.CompareOrdinal(a.Id, b.Id));
+        // The iteration comes first, so that a job's current tasks stay even if the clock has stepped back.
+        tasks.Sort(static (a, b) =>
+            (JobTasks.IterationOf(a), a.CreatedAt()).CompareTo((JobTasks.IterationOf(b), b.CreatedAt())) is not 0 and var order
+                ? order
+                : string.CompareOrdinal(a.Id, b.Id));
         // The newest task always stays, because it shows the slot's state, for example that its policy allows no successor.
         for (int i = 0; i < tasks.Count - 1 && left > retention; i++)
         {

@@ -9,6 +9,12 @@ internal static class ServicePlanner
     public static ServicePlan Plan(ServiceSnapshot snapshot, ServiceMemory memory, DateTimeOffset now, Func<string> newId)
     {
         var plan = new ServicePlan(snapshot, memory, now, newId);
+        if (JobSchedules.Of(snapshot.Service, snapshot.Schedule, now) is { } schedule)
+        {
+            ScheduledJobs.Plan(plan, schedule);
+            return plan;
+        }
+        plan.SetSchedule(null);
         if (snapshot.Service is null or { PendingDelete: true })
         {
             Remove(plan);

@@ -69,7 +69,8 @@ public static class BackupFormat
         Span<byte> prefix = stackalloc byte[PrefixSizeBytes];
         if (file.ReadAtLeast(prefix, prefix.Length, throwOnEndOfStream: false) < prefix.Length || !prefix[..8].SequenceEqual(Magic))
         {
-            throw new BackupException("this is not a backup of a Skep cluster; use a file written by swarmctl cluster backup");
+            throw new BackupException(
+                "this is not a backup of a Skep cluster or volume; use a file written by swarmctl cluster backup or volume backup");
         }
         uint version = BinaryPrimitives.ReadUInt32LittleEndian(prefix[8..]);
         if (version != Version)

@@ -1,0 +1,129 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using Skep.Api;
+using Skep.V1;
+
+namespace Skep.Storage.Restic;
+
+/// <summary>One run of restic. Secrets reach it through its environment, never its arguments.</summary>
+internal sealed record ResticCommand(BackupRepository Repository, string[] Arguments, TimeSpan Timeout, TimeProvider Time)
+{
+    private const int MaxErrorLines = 3, MaxErrorChars = 300;
+
+    private static readonly string[] Inherited =
+        ["PATH", "TMPDIR", "SSL_CERT_FILE", "SSL_CERT_DIR", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"];
+
+    public string Directory { get; init; } = "/";
+
+    /// <summary>Writes the input. If that fails, restic is killed before it sees the end of its input.</summary>
+    public Func<Stream, CancellationToken, Task> Write { get; init; } = static (_, _) => Task.CompletedTask;
+
+    /// <summary>Reads the output to its end. It restarts the timeout by calling the action.</summary>
+    public Func<StreamReader, Action, Task> Read { get; init; } = static (output, _) => output.BaseStream.CopyToAsync(Stream.Null);
+
+    /// <exception cref="IOException">restic is missing, has failed or has timed out.</exception>
+    public async Task RunAsync(CancellationToken ct)
+    {
+        using Process process = Start();
+        using var timeout = new CancellationTokenSource(Timeout, Time);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+        using CancellationTokenRegistration killing = ending.Token.Register(process.Kill);
+        Task<string> errors = LastLinesAsync(process.StandardError);
+        Exception? ownFailure = null;
+        var streams = Task.WhenAll(
+            KillOnFailureAsync(() => Read(process.StandardOutput, () => timeout.CancelAfter(Timeout))),
+            KillOnFailureAsync(async () =>
+            {
+                await Write(process.StandardInput.BaseStream, ending.Token);
+                process.StandardInput.Close();
+            }));
+        await process.WaitForExitAsync(CancellationToken.None);
+        if (process.ExitCode != 0)
+        {
+            await ending.CancelAsync();
+        }
+        await streams;
+        string reason = await errors;
+        ct.ThrowIfCancellationRequested();
+        if (process.ExitCode != 0 && timeout.IsCancellationRequested)
+        {
+            throw new IOException(
+                $"restic {Arguments[0]} made no progress for {GoDuration.Format(Timeout)}; check that {Repository.Location} is reachable"
+                + (reason.Length > 0 ? $": {reason}" : ""));
+        }
+
+        // If restic has exited by itself, a broken pipe is only the consequence.
+        if (ownFailure is not null && process.ExitCode is 0 or > 128)
+        {
+            throw new IOException(ownFailure.Message, ownFailure);
+        }
+        if (process.ExitCode != 0)
+        {
+            throw reason.Contains("wrong password", StringComparison.Ordinal)
+                ? new IOException($"wrong passphrase for {Repository.Location}; use the one that the repository was created with")
+                : new ResticException($"restic {Arguments[0]} failed for {Repository.Location} (exit code {process.ExitCode}): {reason}");
+        }
+
+        async Task KillOnFailureAsync(Func<Task> use)
+        {
+            try
+            {
+                await use();
+            }
+            catch (Exception e)
+            {
+                ownFailure ??= e;
+                process.Kill();
+            }
+        }
+    }
+
+    private static async Task<string> LastLinesAsync(StreamReader errors)
+    {
+        Queue<string> lines = [];
+        while (await errors.ReadLineAsync() is { } line)
+        {
+            // Stack traces have lines without a space.
+            if (line.Contains(' ', StringComparison.Ordinal) && !line.StartsWith("Is there a repository", StringComparison.Ordinal))
+            {
+                lines.Enqueue(line[..Math.Min(line.Length, MaxErrorChars)].Trim());
+            }
+            if (lines.Count > MaxErrorLines)
+            {
+                lines.Dequeue();
+            }
+        }
+        return string.Join("; ", lines);
+    }
+
+    private Process Start()
+    {
+        var start = new ProcessStartInfo("restic", Arguments)
+        {
+            WorkingDirectory = Directory,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        foreach (string name in start.Environment.Keys.Except(Inherited).ToList())
+        {
+            start.Environment.Remove(name);
+        }
+        start.Environment["RESTIC_REPOSITORY"] = Repository.Location;
+        start.Environment["RESTIC_PASSWORD"] = Repository.Passphrase;
+        start.Environment["RESTIC_PROGRESS_FPS"] = "1";
+        start.Environment["AWS_ACCESS_KEY_ID"] = Repository.AccessKeyId;
+        start.Environment["AWS_SECRET_ACCESS_KEY"] = Repository.SecretAccessKey;
+        start.Environment["AWS_DEFAULT_REGION"] = Repository.Region;
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Win32Exception e)
+        {
+            throw new IOException(
+                $"cannot run restic: {new Win32Exception(e.NativeErrorCode).Message}. Install version 0.14 or later: apt install restic",
+                e);
+        }
+    }
+}

@@ -1,0 +1,175 @@
+using System.Text.Json.Nodes;
+using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
+using Skep.V1;
+
+namespace Skep.Storage.Restic;
+
+/// <summary>
+/// The snapshots of one volume. restic can finish a snapshot although its source has failed, for example if the daemon is killed. So a
+/// snapshot counts only once <see cref="VerifyAsync"/> has tagged it. All methods throw <see cref="IOException"/> with the reason.
+/// </summary>
+/// <param name="clusterId">The host name of new snapshots. Those of other clusters are never deleted.</param>
+/// <param name="cacheDirectory">For restic's encrypted metadata; null for no cache.</param>
+public sealed class ResticRepository(BackupRepository repository, string clusterId, string? cacheDirectory, TimeProvider time)
+{
+    private const string Verified = "verified", Unverified = "unverified", DumpPath = "/dump";
+
+    private static readonly TimeSpan OpenTimeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(5);
+
+    // For the commands that report no progress.
+    private static readonly TimeSpan LongTimeout = TimeSpan.FromHours(24);
+
+    private string[] Cache => cacheDirectory is null ? ["--no-cache"] : ["--cache-dir", cacheDirectory, "--cleanup-cache"];
+
+    /// <summary>Checks the storage and the passphrase, removes stale locks, and creates the repository if there is none.</summary>
+    public async Task OpenAsync(CancellationToken ct)
+    {
+        // Otherwise a missing mount would go unnoticed, and the backups would be on the disk that they are to protect.
+        if (repository.Location.StartsWith('/') && Path.GetDirectoryName(repository.Location) is var parent && !Directory.Exists(parent))
+        {
+            throw new IOException($"the directory {parent} does not exist; create or mount it");
+        }
+        try
+        {
+            await Command(OpenTimeout, "unlock", "--no-cache").RunAsync(ct);
+        }
+        catch (ResticException e) when (e.Message.Contains("not exist", StringComparison.Ordinal)
+            || e.Message.Contains("no such file", StringComparison.Ordinal))
+        {
+            await Command(OpenTimeout, "init", "--no-cache").RunAsync(ct);
+        }
+    }
+
+    /// <summary>Makes an unverified snapshot of a volume that nothing writes to.</summary>
+    public Task<VolumeStepResult> BackUpAsync(VolumeDirectory volume, CancellationToken ct) =>
+        // With --force it reads every file, because a write to a mapped file need not change its times.
+        SnapshotAsync(Backup(StallTimeout, "--force", VolumeDirectory.DataName) with { Directory = volume.Parent }, ct);
+
+    /// <summary>Makes an unverified snapshot of a stream, which may pause for an hour.</summary>
+    public Task<VolumeStepResult> BackUpAsync(Func<Stream, CancellationToken, Task> write, CancellationToken ct) =>
+        SnapshotAsync(Backup(TimeSpan.FromHours(1), "--stdin", "--stdin-filename", DumpPath[1..]) with { Write = write }, ct);
+
+    /// <summary>Reads a whole snapshot back from the storage, and tags it.</summary>
+    /// <returns>The snapshot, which has a new ID.</returns>
+    public async Task<BackupSnapshot> VerifyAsync(string id, CancellationToken ct)
+    {
+        await DumpAsync(id, "/", Stream.Null, ct);
+        await Command(StallTimeout, ["tag", "--set", Verified, id, .. Cache]).RunAsync(ct);
+        return (await SnapshotsAsync(ct)).Find(s => s.Tag == Verified && s.Original.StartsWith(id, StringComparison.Ordinal)).Snapshot
+            ?? throw new IOException($"snapshot {id} is missing in {repository.Location} after its verification");
+    }
+
+    /// <summary>Deletes this cluster's unverified snapshots, and its oldest verified ones.</summary>
+    /// <param name="latest">Always remains, even if a clock has gone back.</param>
+    /// <param name="keep">How many of its kind remain; 0 for all.</param>
+    public async Task PruneAsync(string latest, uint keep, CancellationToken ct)
+    {
+        ILookup<string, BackupSnapshot> own = (await SnapshotsAsync(ct))
+            .Where(s => s.Snapshot.ClusterId == clusterId).ToLookup(static s => s.Tag, static s => s.Snapshot);
+        bool? isDump = own[Verified].FirstOrDefault(s => s.Id == latest)?.IsDump;
+        IEnumerable<BackupSnapshot> expired =
+            keep == 0 ? [] : own[Verified].Where(s => s.IsDump == isDump && s.Id != latest).SkipLast((int)keep - 1);
+        foreach (string[] ids in own[Unverified].Concat(expired).Select(static s => s.Id).Chunk(1_000))
+        {
+            await Command(LongTimeout, ["forget", "--prune", .. Cache, .. ids]).RunAsync(ct);
+        }
+    }
+
+    /// <summary>The verified snapshots, the oldest first.</summary>
+    public async Task<List<BackupSnapshot>> ListAsync(CancellationToken ct) =>
+        [.. (await SnapshotsAsync(ct)).Where(static s => s.Tag == Verified).Select(static s => s.Snapshot)];
+
+    /// <summary>Restores a verified snapshot to a volume's staging directory.</summary>
+    /// <param name="id">An ID or its prefix; empty for the latest.</param>
+    /// <param name="isDump">The kind of snapshot that the caller expects.</param>
+    public async Task<BackupSnapshot> FetchAsync(string id, bool isDump, VolumeDirectory volume, CancellationToken ct)
+    {
+        BackupSnapshot snapshot = (await ListAsync(ct)).FindAll(s => s.Id.StartsWith(id, StringComparison.Ordinal)) switch
+        {
+            [] => throw new IOException($"{repository.Location} has no snapshot{$" {id}".TrimEnd()}; see swarmctl volume snapshots"),
+            [_, _, ..] when id.Length > 0 => throw new IOException($"several snapshots start with {id}; specify more of the ID"),
+            [.., var last] => last,
+        };
+        if (snapshot.IsDump != isDump)
+        {
+            throw new IOException($"snapshot {snapshot.Id[..8]} {VolumeBackups.HowToRestore(snapshot.IsDump)}");
+        }
+        if (isDump)
+        {
+            await using FileStream file = File.Create(volume.StagedDump);
+            await DumpAsync(snapshot.Id, DumpPath, file, ct);
+            return snapshot;
+        }
+        string[] sparse = (await OutputAsync(["restore", "--help"], ct)).Contains("--sparse", StringComparison.Ordinal) ? ["--sparse"] : [];
+        await Command(LongTimeout, ["restore", snapshot.Id, "--target", volume.Staging, "--verify", "--no-lock", "--no-cache", .. sparse])
+            .RunAsync(ct);
+        return snapshot;
+    }
+
+    private static async Task<VolumeStepResult> SnapshotAsync(ResticCommand command, CancellationToken ct)
+    {
+        JsonNode? summary = null;
+        await (command with { Read = ReadAsync }).RunAsync(ct);
+        return (string?)summary?["snapshot_id"] is { } id
+            ? new() { Snapshots = { new BackupSnapshot { Id = id } }, SizeBytes = (ulong?)summary["total_bytes_processed"] ?? 0 }
+            : throw new IOException("restic did not report a snapshot; install version 0.14 or later");
+
+        async Task ReadAsync(StreamReader output, Action progressed)
+        {
+            string progress = "";
+            while (await output.ReadLineAsync(ct) is { } line)
+            {
+                JsonNode? message = line.StartsWith('{') ? JsonNode.Parse(line) : null;
+                summary = (string?)message?["message_type"] == "summary" ? message : summary;
+                if (message is not null && $"{message["files_done"]} {message["bytes_done"]}" is var now && now != progress)
+                {
+                    progress = now;
+                    progressed();
+                }
+            }
+        }
+    }
+
+    private ResticCommand Command(TimeSpan timeout, params string[] arguments) => new(repository, arguments, timeout, time);
+
+    private ResticCommand Backup(TimeSpan timeout, params string[] source) =>
+        Command(timeout, ["backup", "--json", "--host", clusterId, "--tag", Unverified, .. Cache, .. source]);
+
+    private Task DumpAsync(string id, string path, Stream target, CancellationToken ct)
+    {
+        return (Command(StallTimeout, "dump", "--no-lock", "--no-cache", id, path) with { Read = CopyAsync }).RunAsync(ct);
+
+        async Task CopyAsync(StreamReader output, Action progressed)
+        {
+            byte[] buffer = new byte[64 * 1024];
+            while (await output.BaseStream.ReadAsync(buffer, ct) is > 0 and var read)
+            {
+                await target.WriteAsync(buffer.AsMemory(0, read), ct);
+                progressed();
+            }
+        }
+    }
+
+    private async Task<string> OutputAsync(string[] arguments, CancellationToken ct)
+    {
+        string text = "";
+        await (Command(OpenTimeout, arguments) with { Read = async (output, _) => text = await output.ReadToEndAsync(ct) }).RunAsync(ct);
+        return text;
+    }
+
+    private async Task<List<(BackupSnapshot Snapshot, string Tag, string Original)>> SnapshotsAsync(CancellationToken ct) =>
+    [
+        .. from json in JsonNode.Parse(await OutputAsync(["snapshots", "--json", "--no-lock", .. Cache], ct))?.AsArray() ?? []
+           let snapshot = new BackupSnapshot
+           {
+               Id = (string?)json["id"],
+               CreatedAt = ((DateTimeOffset)json["time"]!).ToTimestamp(),
+               ClusterId = (string?)json["hostname"] ?? "",
+               IsDump = (string?)json["paths"]?[0] == DumpPath,
+           }
+           orderby snapshot.CreatedAt
+           select (snapshot, (string?)json["tags"]?[0] ?? "", (string?)json["original"] ?? ""),
+    ];
+}

@@ -1,0 +1,123 @@
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+using Skep.Api;
+using Skep.Linux;
+using Skep.Storage.Trees;
+
+namespace Skep.Storage;
+
+/// <summary>
+/// The directory of a local volume, <c>NAME/_data</c>. New data is staged beside it and swapped in atomically, so the volume never has a
+/// part of it. The engine deletes all of <c>NAME</c> with the volume.
+/// </summary>
+public sealed class VolumeDirectory
+{
+    public const string DataName = "_data";
+
+    private const uint RenameExchange = 2;
+    private const long MaxReserveBytes = 1L << 30;
+
+    /// <exception cref="IOException">The path is not such a directory.</exception>
+    public VolumeDirectory(string data) => Data = Path.GetFileName(data) == DataName && IsDirectory(data) ? data
+        : throw new IOException(
+            $"swarmd cannot access the volume's directory {data}, or that is a link. It needs root, and in a container, the engine's "
+            + "volumes mounted at the same path");
+
+    public string Data { get; }
+
+    public string Parent => Path.GetDirectoryName(Data)!;
+
+    public string Staging => Path.Combine(Parent, "skep-staging");
+
+    public string StagedTree => Path.Combine(Staging, DataName);
+
+    /// <summary>The input of a command, which starts only once that is complete.</summary>
+    public string StagedDump => Path.Combine(Staging, "dump");
+
+    private string ClaimFile => Path.Combine(Parent, "skep-claim");
+
+    /// <summary>Whether an operation found the volume empty, and has not activated it. Only then may it be deleted.</summary>
+    public bool IsClaimedBy(string operationId) => File.Exists(ClaimFile) && File.ReadAllText(ClaimFile) == operationId;
+
+    /// <returns>False if the volume has data from elsewhere.</returns>
+    public bool TryClaim(string operationId)
+    {
+        if (!Directory.EnumerateFileSystemEntries(Data).Any())
+        {
+            WholeFile.Write(ClaimFile, Encoding.UTF8.GetBytes(operationId));
+        }
+        return IsClaimedBy(operationId);
+    }
+
+    /// <summary>Creates an empty staging directory.</summary>
+    /// <exception cref="IOException">The data would leave less than 5 % of the disk free, and less than 1 GiB.</exception>
+    public void Stage(long sizeBytes)
+    {
+        DeleteStaging();
+        var disk = new DriveInfo(Parent);
+        long needed = sizeBytes + Math.Min(disk.TotalSize / 20, MaxReserveBytes);
+        if (disk.AvailableFreeSpace < needed)
+        {
+            throw new IOException(
+                $"not enough disk space for {Parent}: {ByteSizes.Format(needed)} needed with a reserve, "
+                + $"{ByteSizes.Format(disk.AvailableFreeSpace)} free. Free some space, or choose another node");
+        }
+        Directory.CreateDirectory(Staging, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+    }
+
+    /// <summary>Makes all that an action writes on the volume's file system durable.</summary>
+    public async Task WriteDurablyAsync(Func<Task> write)
+    {
+        // A sync reports only the errors since its descriptor was opened.
+        using var parent = Inode.OpenRoot(Parent);
+        using SafeFileHandle handle = parent.Open(FileCalls.ReadOnly);
+        await write();
+        await BlockingWork.RunAsync(() => parent.Check(FileCalls.SyncFileSystem(handle), "sync"));
+    }
+
+    /// <summary>Makes the staged tree the volume's data.</summary>
+    /// <param name="replaced">An empty volume that gets the present data; null if that is to be deleted with the staging directory.</param>
+    public void Activate(VolumeDirectory? replaced)
+    {
+        if (!IsDirectory(StagedTree))
+        {
+            throw new IOException("the backup does not contain a volume's directory");
+        }
+        File.Delete(ClaimFile);
+        if (replaced is not null)
+        {
+            // In this order, the present data is never in the staging directory.
+            File.Delete(replaced.ClaimFile);
+            Exchange(StagedTree, replaced.Data);
+        }
+        Exchange(replaced?.Data ?? StagedTree, Data);
+    }
+
+    public void DeleteStaging()
+    {
+        if (!IsDirectory(Staging))
+        {
+            return;
+        }
+
+        // The tree may have the maximum depth by itself.
+        foreach (string directory in ((string[])[StagedTree, Staging]).Where(IsDirectory))
+        {
+            using var root = Inode.OpenRoot(directory);
+            root.Clear();
+        }
+        Directory.Delete(Staging);
+    }
+
+    private static bool IsDirectory(string path) => new DirectoryInfo(path) is { Exists: true, LinkTarget: null };
+
+    private static void Exchange(string first, string second)
+    {
+        if (FileCalls.Rename(FileCalls.CurrentDirectory, first, FileCalls.CurrentDirectory, second, RenameExchange) < 0)
+        {
+            throw Libc.Failed($"exchanging {first} and {second}");
+        }
+        WholeFile.SyncDirectory(Path.GetDirectoryName(first)!);
+        WholeFile.SyncDirectory(Path.GetDirectoryName(second)!);
+    }
+}

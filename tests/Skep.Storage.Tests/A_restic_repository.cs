@@ -1,0 +1,66 @@
+using Skep.Storage.Restic;
+using Skep.V1;
+
+namespace Skep.Storage.Tests;
+
+/// <summary>Each run of restic derives a key, which is slow, so each test follows one repository through several steps.</summary>
+[FullOnly]
+public sealed class A_restic_repository : Scratch
+{
+    public A_restic_repository() => Assert.SkipUnless(File.Exists("/usr/bin/restic"), "needs Debian's restic");
+
+    [Fact]
+    public async Task Restores_a_volume_exactly_and_only_from_sound_data_with_the_right_passphrase()
+    {
+        Shell(Source.Data, Everything);
+        await Repository().OpenAsync(default);
+        string id = await VerifyAsync(Repository().BackUpAsync(Source, default));
+        Target.Stage(0);
+
+        await Repository(cluster: "new").FetchAsync("", isDump: false, Target, default);
+
+        Assert.Equal(Describe(Source.Data), Describe(Target.StagedTree));
+        await FailsAsync("wrong passphrase", Repository(passphrase: "another one").OpenAsync(default));
+
+        Shell(Root, "echo corrupt | dd of=$(ls -S repository/data/*/* | head -n 1) bs=1 seek=100000 conv=notrunc");
+        Target.Stage(0);
+        await FailsAsync("verification failed", Repository().VerifyAsync(id, default));
+        await FailsAsync("restic restore failed", Repository().FetchAsync(id[..8], isDump: false, Target, default));
+    }
+
+    [Fact]
+    public async Task Counts_only_verified_snapshots_and_prunes_only_those_of_its_own_cluster()
+    {
+        await Repository().OpenAsync(default);
+        string foreign = await VerifyAsync(DumpAsync(1, cluster: "lost"));
+        await VerifyAsync(DumpAsync(2));
+        string latest = await VerifyAsync(DumpAsync(3));
+        await DumpAsync(4);
+        await FailsAsync("pg_dump failed", Repository().BackUpAsync(static (_, _) => throw new IOException("pg_dump failed"), default));
+
+        Target.Stage(0);
+        await Repository().FetchAsync("", isDump: true, Target, default);
+        await Repository().PruneAsync(latest, keep: 1, default);
+
+        Assert.Equal([3], await File.ReadAllBytesAsync(Target.StagedDump));
+        Assert.Equal(
+            new[] { foreign, latest }.Order(), Directory.GetFiles($"{Root}/repository/snapshots").Select(Path.GetFileName).Order());
+    }
+
+    [Fact]
+    public Task Is_not_created_below_a_missing_mount() => FailsAsync(
+        "does not exist; create or mount it",
+        new ResticRepository(new() { Location = $"{Root}/nfs/volume" }, "own", null, TimeProvider.System).OpenAsync(default));
+
+    private static async Task FailsAsync(string reason, Task task) =>
+        Assert.Contains(reason, (await Assert.ThrowsAnyAsync<IOException>(() => task)).Message, StringComparison.Ordinal);
+
+    private ResticRepository Repository(string cluster = "own", string passphrase = "correct horse") =>
+        new(new() { Location = $"{Root}/repository", Passphrase = passphrase }, cluster, $"{Root}/cache", TimeProvider.System);
+
+    private Task<VolumeStepResult> DumpAsync(byte content, string cluster = "own") =>
+        Repository(cluster).BackUpAsync((input, ct) => input.WriteAsync([content], 0, 1, ct), default);
+
+    private async Task<string> VerifyAsync(Task<VolumeStepResult> backup) =>
+        (await Repository().VerifyAsync((await backup).Snapshots[0].Id, default)).Id;
+}

@@ -1,0 +1,2 @@
+// They need root, for owners and device files.
+[assembly: Integration]

@@ -120,7 +120,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
         _description = await _describer.DescribeAsync(ct);
         using var displays = new TaskDisplays(Path.Combine(options.Directory, "displays"), options.Time, logger);
         await using var worker = new Worker(store, executor, _reports, displays, endpoints, () => _description, options.Time, logger);
-        await using var connections = new ConnectionListener(worker, executor, Network, options.Time, logger);
+        await using var connections = new ConnectionListener(worker, executor, Network, options.Directory, options.Time, logger);
         worker.Resume();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _leaving.Token);
         try

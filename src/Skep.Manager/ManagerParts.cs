@@ -29,6 +29,7 @@ using Skep.Manager.Sites.Claims;
 using Skep.Manager.Sites.Explanations;
 using Skep.Manager.Sites.Routers;
 using Skep.Manager.Stacks;
+using Skep.Manager.VolumeOperations;
 using Skep.Manager.Volumes;
 using Skep.Manager.Watch;
 using Skep.Manager.Why;
@@ -136,6 +137,11 @@ public sealed class ManagerParts : IAsyncDisposable
         Membership = new RaftMembershipService(
             store, members, roster, awaited, transport.Reach, logs.CreateLogger<RaftMembershipService>());
         Managers = new ManagersService(store, roster, awaited, identity.Current.NodeId, time) { Dispatcher = dispatcher };
+        OpenVolumeSession openVolume = (nodeId, request, ct) => nodeId.Length > 0
+            ? NodeVolumeSession.OpenAsync(connections, store, time, nodeId, request, ct)
+            : Task.FromResult<IVolumeSession>(new ClusterStateSession(Managers.WriteBackupAsync, time));
+        var volumeOperator = new VolumeOperator(store, openVolume, time, logs.CreateLogger<VolumeOperator>());
+        VolumeOperations = new VolumeOperationsService(store, fleet, volumeOperator, openVolume, time);
         Health = new HealthService();
         var history = new ChangeHistory(store, time, logs.CreateLogger<ChangeHistory>());
         Lists = new ListsService(store, Why.Digest, NodeHealth, history);
@@ -174,6 +180,7 @@ public sealed class ManagerParts : IAsyncDisposable
             new StackSweeperLoop(store, Stacks.NewSweeper(), time, logs.CreateLogger<StackSweeperLoop>()),
             usage,
             connections,
+            volumeOperator,
             new GuiRunReaperLoop(store, time, logs.CreateLogger<GuiRunReaperLoop>()),
             .. serviceLoops,
         ];
@@ -211,6 +218,9 @@ public sealed class ManagerParts : IAsyncDisposable
 
     /// <summary>Lists, releases and removes local volumes.</summary>
     public VolumesService Volumes { get; }
+
+    /// <summary>Moves, backs up and restores local volumes.</summary>
+    public VolumeOperationsService VolumeOperations { get; }
 
     /// <summary>Stores, replicates and serves the cluster's images.</summary>
     public ImageParts Images { get; }

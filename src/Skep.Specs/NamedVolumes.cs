@@ -58,6 +58,7 @@ public static class NamedVolumes
     public static bool IsPerSlot(Mount mount, SwarmTask task) =>
         NameInSlot(mount, task, task.Slot) != NameInSlot(mount, task, task.Slot > 1 ? task.Slot - 1 : task.Slot + 1);
 
-    private static bool IsValid(string name) => name.Length is > 0 and <= MaxNameLength
+    /// <summary>Whether a name has the length and the characters that an engine allows.</summary>
+    public static bool IsValid(string name) => name.Length is > 0 and <= MaxNameLength
         && char.IsAsciiLetterOrDigit(name[0]) && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '-');
 }

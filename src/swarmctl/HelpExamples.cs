@@ -14,7 +14,11 @@ internal static class HelpExamples
         ],
         ["audit"] = ["swarmctl audit --limit 20"],
         ["cluster"] = ["swarmctl cluster status", "swarmctl cluster inspect default"],
-        ["cluster backup"] = ["swarmctl cluster backup cluster.skep --passphrase-file passphrase.txt"],
+        ["cluster backup"] =
+        [
+            "swarmctl cluster backup cluster.skep --passphrase-file passphrase.txt",
+            "swarmctl cluster backup --repository /mnt/backup --schedule @daily --keep 14",
+        ],
         ["cluster update"] =
         [
             "swarmctl cluster update default --rotate-join-token worker",
@@ -40,7 +44,7 @@ internal static class HelpExamples
         ["network why"] = ["swarmctl network why web db:5432", "swarmctl network why web.2 tasks.cache"],
         ["node"] = ["swarmctl node ls", "swarmctl node promote node-2"],
         ["node add"] = ["swarmctl node add ssh://admin@10.0.0.5 ssh://admin@10.0.0.6", "swarmctl node add --cloud-init > user-data"],
-        ["node drain"] = ["swarmctl node drain node-2 --deadline 5m"],
+        ["node drain"] = ["swarmctl node drain node-2 --deadline 5m", "swarmctl node drain node-2 --move-volumes"],
         ["node update"] = ["swarmctl node update node-2 --label-add zone=eu-1", "swarmctl node update node-2 --allow-router"],
         ["node why"] = ["swarmctl node why node-2"],
         ["pipeline"] = ["swarmctl pipeline create visitors.pipeline", "swarmctl pipeline inspect visitors"],
@@ -106,5 +110,14 @@ internal static class HelpExamples
         ["top"] = ["swarmctl top nodes", "swarmctl top tasks --service web --sort memory"],
         ["user"] = ["swarmctl user add ann", "swarmctl user role ann operator --label team=shop"],
         ["volume"] = ["swarmctl volume ls", "swarmctl volume release db --to node-2"],
+        ["volume backup"] =
+        [
+            "swarmctl volume backup db --output db.skep",
+            "swarmctl volume backup db --repository s3:https://s3.example.com/backups \\",
+            "  --command 'pg_dump -U postgres shop' --schedule '0 3 * * *' --keep 14",
+        ],
+        ["volume move"] = ["swarmctl volume move db node-3"],
+        ["volume restore"] =
+            ["swarmctl volume restore db --input db.skep --replace", "swarmctl volume restore db-copy --from db --node node-3"],
     };
 }

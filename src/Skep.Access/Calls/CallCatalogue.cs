@@ -177,6 +177,13 @@ public static class CallCatalogue
             nameof(Volumes), static () => Volumes.Descriptor,
             ("List Inspect", Read(Everywhere(View))), ("Release Remove", Write(Everywhere(Operate)))),
         .. Own(
+            nameof(VolumeOperations), static () => VolumeOperations.Descriptor,
+            ("Get List ListSchedules", AtLeader(Everywhere(View))), ("Move Evacuate Cancel", Write(Everywhere(Operate))),
+
+            // These read any data, the cluster's keys included, and write to the nodes' file systems.
+            ("Backup Restore SetSchedule RemoveSchedule ListSnapshots", Write(Closed)),
+            ("Download", OfManagers with { HasOwnConnection = true }), ("Upload", Piped(OfManagers))),
+        .. Own(
             nameof(NodeHealth), static () => NodeHealth.Descriptor,
             ("Show ListFullDisks", Read(Everywhere(View))), ("Report", OfAgentSession)),
         .. SwarmKit(

@@ -13,8 +13,8 @@ namespace Skep.Agent.Connections;
 /// Serves client connections to this node's tasks. Each uses its own connection to the manager, so that a client that stops reading blocks
 /// neither other clients nor the node's heartbeats.
 /// </summary>
-internal sealed class ConnectionListener(Worker worker, IExecutor executor, NodeNetwork network, TimeProvider time, ILogger logger)
-    : IAsyncDisposable
+internal sealed class ConnectionListener(
+    Worker worker, IExecutor executor, NodeNetwork network, string directory, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     private const int MaxConnections = 250;
 
@@ -22,6 +22,7 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Node
 
     private readonly SemaphoreSlim _free = new(MaxConnections);
     private readonly CancellationTokenSource _stopping = new();
+    private readonly VolumeSessions _volumes = new(executor.Volumes, new(worker), Path.Combine(directory, "restic-cache"), time, logger);
 
     /// <summary>
     /// Accepts requests from a manager for the duration of the session. Established connections outlive the session, because the node also
@@ -107,7 +108,7 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Node
     {
         try
         {
-            await executor.RemoveVolumeAsync(name, _stopping.Token);
+            await (executor.Volumes?.RemoveAsync(name, _stopping.Token) ?? Task.CompletedTask);
             return new ConnectionEnd();
         }
         catch (TaskTemporaryException e)
@@ -121,6 +122,11 @@ internal sealed class ConnectionListener(Worker worker, IExecutor executor, Node
         if (request.KindCase == ConnectionRequest.KindOneofCase.RemoveVolume)
         {
             return await RemoveVolumeAsync(request.RemoveVolume);
+        }
+
+        if (request.Volume is { } volume)
+        {
+            return await _volumes.CarryAsync(volume, client, responses);
         }
 
         TaskManager? task = worker.Managers.FirstOrDefault(m => m.Current.Id == request.TaskId);

@@ -62,7 +62,7 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
         }
     }
 
-    public Task RemoveVolumeAsync(string name, CancellationToken ct) => Task.WhenAll(executors.Select(e => e.RemoveVolumeAsync(name, ct)));
+    public IVolumeDirectories? Volumes => executors.Select(static e => e.Volumes).FirstOrDefault(static volumes => volumes is not null);
 
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {

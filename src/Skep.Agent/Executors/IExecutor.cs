@@ -32,9 +32,8 @@ public interface IExecutor : IAsyncDisposable
     /// <exception cref="TaskTemporaryException">This is not possible now; the method is called again later.</exception>
     Task RemoveOrphansAsync(IReadOnlySet<string> knownTaskIds, CancellationToken ct);
 
-    /// <summary>Deletes a named volume and its data, if this executor has one of that name.</summary>
-    /// <exception cref="TaskTemporaryException">The volume is in use, or the engine does not respond.</exception>
-    Task RemoveVolumeAsync(string name, CancellationToken ct) => Task.CompletedTask;
+    /// <summary>Null if this executor has no named volumes.</summary>
+    IVolumeDirectories? Volumes => null;
 
     /// <summary>Creates the controller for a task, without starting or waiting for anything.</summary>
     /// <param name="task">The task; the executor must not change it.</param>

@@ -98,6 +98,10 @@ public sealed class ManagersService(
         }
     }
 
+    /// <summary>Writes a backup for a repository.</summary>
+    internal Task WriteBackupAsync(BackupSecret secret, Stream file, CancellationToken ct) => _backup.WriteAsync(
+        store.Read(ClusterObject.Find)!.Id, members.Status().Term, secret, piece => file.WriteAsync(piece, ct).AsTask(), ct);
+
     private static BackupSecret Secret(BackupRequest request, Cluster cluster)
     {
         if (request.UnlockKey == request.Passphrase.Length > 0)

@@ -20,12 +20,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
 
     public override async Task<DrainNodeResponse> DrainNode(DrainNodeRequest request, ServerCallContext context)
     {
-        TimeSpan? timeLeft = request.Deadline switch
-        {
-            null => null,
-            { Seconds: >= 0, Nanos: >= 0 and < 1_000_000_000 } given when given.Seconds <= MaxDeadline.TotalSeconds => given.ToTimeSpan(),
-            _ => throw Refusal.Invalid($"the drain deadline is out of range: expected 0 to {MaxDeadline.TotalHours}h"),
-        };
+        TimeSpan? timeLeft = TimeLeftOf(request.Deadline);
         var response = new DrainNodeResponse();
         await WriteAsync(tx => response = Drain(tx, request.NodeId, timeLeft, time.GetUtcNow()));
         LogDrain(logger, request.NodeId, response.Deadline, response.TiedTasks.Count);
@@ -55,7 +50,14 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
         return new() { Moves = { moves }, StartedAt = rebalance.StartedAt };
     }
 
-    private static DrainNodeResponse Drain(WriteTransaction tx, string nodeId, TimeSpan? timeLeft, DateTimeOffset now)
+    internal static TimeSpan? TimeLeftOf(Duration? deadline) => deadline switch
+    {
+        null => null,
+        { Seconds: >= 0, Nanos: >= 0 and < 1_000_000_000 } given when given.Seconds <= MaxDeadline.TotalSeconds => given.ToTimeSpan(),
+        _ => throw Refusal.Invalid($"the drain deadline is out of range: expected 0 to {MaxDeadline.TotalHours}h"),
+    };
+
+    internal static DrainNodeResponse Drain(WriteTransaction tx, string nodeId, TimeSpan? timeLeft, DateTimeOffset now)
     {
         Node stored = tx.Get<Node>(nodeId) ?? throw Refusal.NotFound($"node {UserText.Short(nodeId)} not found");
         StoredDrain? drain = null;

@@ -24,10 +24,11 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
     private readonly HashSet<string> _globalServices = new(StringComparer.Ordinal);
     private readonly HashSet<string> _globalServicesOnNetworks = new(StringComparer.Ordinal);
     private NetworkKinds _networks = new();
+    private bool _areVolumesDirty;
     private DateTimeOffset _lastStep;
 
     public override DateTimeOffset? NextWake =>
-        _dirtyServices.Count > 0 || _dirtyNodes.Count > 0 || time.GetUtcNow() < _lastStep ? DateTimeOffset.MinValue
+        _dirtyServices.Count > 0 || _dirtyNodes.Count > 0 || _areVolumesDirty || time.GetUtcNow() < _lastStep ? DateTimeOffset.MinValue
         : _wakes.Count > 0 ? _wakes.Values.Min()
         : null;
 
@@ -95,6 +96,9 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
                 case Resource resource when StoredMoves.Rebalances.Read(resource) is (string serviceId, _):
                     _dirtyServices.Add(serviceId);
                     break;
+                case Resource resource when IsHeldOrMoved(resource) || IsHeldOrMoved(change.Old as Resource):
+                    _areVolumesDirty = true;
+                    break;
                 case Node node when NodeChanges.Matter(change.Kind, node, change.Old as Node):
                     _dirtyServices.UnionWith(_globalServices);
                     if (NodeChanges.MatterToPlacedTasks(change.Kind, node, change.Old as Node))
@@ -122,6 +126,13 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
             }
         }
         _lastStep = now;
+        if (_areVolumesDirty)
+        {
+            _areVolumesDirty = false;
+            _dirtyServices.UnionWith(store.Read(static view => view.List<Service>()
+                .Where(static s => LocalVolumes.MountsAny(s.Spec?.Task) || LocalVolumes.MountsAny(s.PreviousSpec?.Task))
+                .Select(static s => s.Id).ToList()));
+        }
         if (_dirtyServices.Count == 0 && _dirtyNodes.Count == 0)
         {
             return;
@@ -141,6 +152,9 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         _dirtyServices.Clear();
         await store.BatchAsync(steps, (tx, step) => PlanWriter.Write(tx, step, time.GetUtcNow()), ct);
     }
+
+    private static bool IsHeldOrMoved(Resource? resource) => resource is not null && StoredVolumes.Kind.Read(resource) is (_, var volume)
+        && (volume.Hold is not null || volume.Copies.Any(static copy => copy.Released));
 
     // Not every change of a task needs a decision: only updates and handovers wait for a task to be placed, ready or running.
     private bool Matters(StoreChangeKind kind, SwarmTask task, SwarmTask? old) =>

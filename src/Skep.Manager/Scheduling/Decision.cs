@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Store;
 using TaskStatus = Docker.Swarmkit.V1.TaskStatus;

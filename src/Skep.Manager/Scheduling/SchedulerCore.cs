@@ -1,7 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Shares;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;

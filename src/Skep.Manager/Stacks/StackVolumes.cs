@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;

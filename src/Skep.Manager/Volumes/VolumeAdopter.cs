@@ -81,7 +81,10 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
                     ? view.TasksBySlot(serviceId, slot.Value)
                     : view.TasksByService(serviceId)])
                 : (null, []));
+
+        // A task that was prepared on the target of a move says nothing about where the data is, unless it runs.
         return all.Where(static t => t.DesiredState < TaskState.Remove)
+            .Where(static t => Succession.Of(t)?.Cause != HandoverCause.Volume || t.DesiredState == TaskState.Running)
             .SelectMany(t => LocalVolumes.TiedTo(service!, t), static (task, volume) => (Task: task, Volume: volume))
             .GroupBy(static tie => tie.Volume, static tie => tie.Task, (volume, tasks) => new Finding(service!, volume, [.. tasks]))
             .Where(finding => store.Read(view => RecordOf(view, finding.Volume) is var record

@@ -17,6 +17,10 @@ internal sealed class VolumeAdoption(Service service, IReadOnlyCollection<SwarmT
     /// <summary>The record as it should be; the same object if it is right.</summary>
     public StoredVolume Review(StoredVolume volume, Timestamp now)
     {
+        if (volume.Hold is not null)
+        {
+            return volume;
+        }
         string name = service.Spec.Annotations?.Name ?? "";
         StoredVolumeCopy? own = volume.CopyFor(name) is { } found && found.Services.Contains(name) ? found : null;
         if (own is not null && tasks.Any(t => t.Id == own.OnlyTaskId && t.Observed() == TaskState.Rejected && !MayHaveRun(t)))

@@ -48,7 +48,13 @@ public sealed partial class VolumesService(
         StoredVolumeCopy? released = null;
         await WriteAsync(tx =>
         {
-            volume = Find(tx, request.Name);
+            volume = FindUnlocked(tx, request.Name);
+            if (volume.CopyOn(request.To) is { Incomplete: true } partial)
+            {
+                throw Refusal.Precondition(
+                    $"the copy on node {NameOf(tx, partial)} is incomplete; delete it: swarmctl volume rm {volume.Name} --node "
+                    + NameOf(tx, partial));
+            }
             Node? target = request.To.Length == 0 ? null
                 : tx.Get<Node>(request.To) ?? throw Refusal.NotFound($"node {UserText.Short(request.To)} not found");
             released = request.Node.Length > 0 ? FindCopy(tx, volume, request.Node) : OnlyCopyInUse(tx, volume);
@@ -70,7 +76,7 @@ public sealed partial class VolumesService(
 
     public override async Task<RemoveLocalVolumeResponse> Remove(RemoveLocalVolumeRequest request, ServerCallContext context)
     {
-        StoredVolume volume = store.Read(view => Find(view, request.Name));
+        StoredVolume volume = store.Read(view => FindUnlocked(view, request.Name));
         StoredVolumeCopy[] copies = request.Node.Length == 0 ? [.. volume.Copies]
             : [store.Read(view => FindCopy(view, volume, request.Node))];
         CheckUnused(volume, copies, isWhole: request.Node.Length == 0);
@@ -78,7 +84,7 @@ public sealed partial class VolumesService(
         await WriteAsync(tx =>
         {
             // A task that was assigned in the meantime has created the volume again.
-            if (StoredVolumes.Find(tx, volume.Name) is { } current)
+            if (StoredVolumes.Find(tx, volume.Name) is { Hold: null } current)
             {
                 StoredVolumes.Put(tx, copies
                     .Where((copy, i) => (failures[i] is null || request.Force) && !HasTask(tx, volume.Name, copy.NodeId))
@@ -95,6 +101,13 @@ public sealed partial class VolumesService(
 
     private static StoredVolume Find(IStoreView view, string name) => StoredVolumes.Find(view, name)
         ?? throw Refusal.NotFound($"volume {UserText.Short(name)} not found; swarmctl volume ls lists the volumes that have a node");
+
+    private static StoredVolume FindUnlocked(IStoreView view, string name) => Find(view, name) switch
+    {
+        { Hold: { } hold } =>
+            throw Refusal.Precondition($"the {hold.Description} is in progress; wait for it, or cancel it: swarmctl volume cancel {name}"),
+        var volume => volume,
+    };
 
     private static StoredVolumeCopy FindCopy(IStoreView view, StoredVolume volume, string node) =>
         volume.CopyOn(node) ?? volume.Copies.Where(c => NameOf(view, c) == node).ToList() switch
@@ -171,6 +184,7 @@ public sealed partial class VolumesService(
     private LocalVolume Show(StoredVolume volume, VolumeUses uses) => new()
     {
         Name = volume.Name,
+        Operation = volume.Hold?.Description ?? "",
         Copies =
         {
             volume.Copies.OrderBy(static c => c.Released).Select(copy => new LocalVolumeCopy
@@ -179,6 +193,7 @@ public sealed partial class VolumesService(
                 NodeName = store.Read(view => NameOf(view, copy)),
                 NodeState = VolumeWait.StateOf(store.Read(view => view.Get<Node>(copy.NodeId))),
                 Released = copy.Released,
+                Incomplete = copy.Incomplete,
                 Services = { uses.ServicesOf(volume, copy) },
                 Since = copy.Since,
             }),

@@ -3,7 +3,6 @@ using Skep.Api;
 using Skep.Manager.Control;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;

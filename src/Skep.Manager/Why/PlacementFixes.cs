@@ -2,7 +2,6 @@ using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;

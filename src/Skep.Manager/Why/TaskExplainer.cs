@@ -83,6 +83,11 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         {
             return [new() { Kind = Kind.Removed, Summary = "its service was removed; the task will be removed, too" }];
         }
+        if (task.DesiredState < TaskState.Running && cluster.HoldOf(task) is { } hold)
+        {
+            const string Advice = "swarmctl volume operations shows its progress, and swarmctl volume cancel ends it.";
+            return [new() { Kind = Kind.VolumeOperation, Summary = $"it starts after the {hold.Description}", Mend = Advice }];
+        }
         if (task.DesiredState < TaskState.Running && Predecessor(task) is { } old)
         {
             return cluster.IsLost(old) ? [Starting(task, node)] : [Starting(task, node), Overlap(old)];

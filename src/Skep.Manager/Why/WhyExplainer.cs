@@ -8,6 +8,7 @@ using Skep.Manager.Logs;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Sites.Explanations;
+using Skep.Manager.VolumeOperations;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -96,6 +97,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         if (!request.OnlyCounts)
         {
             Routes?.AddProblemsTo(status);
+            status.VolumeProblems.Add(store.Read(view => VolumeProblems.Of(view, time.GetUtcNow())));
         }
         status.ImageProblems.Add(request.OnlyCounts || Images is null ? [] : await Images.ProblemsAsync(context.CancellationToken));
         return status;

@@ -3,7 +3,6 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;
@@ -51,6 +50,9 @@ internal sealed class WhySnapshot(
     /// <summary>What a task's volumes require of its node.</summary>
     public VolumeTies VolumesOf(SwarmTask task) =>
         store.Read(view => StoredVolumes.TiesOf(view, view.Get<Service>(task.ServiceId), task));
+
+    /// <summary>The operation on a volume that keeps a task from starting, or null.</summary>
+    public VolumeHold? HoldOf(SwarmTask task) => store.Read(view => VolumeHolds.Of(view, task));
 
     /// <summary>What frameworks have reserved on nodes.</summary>
     public IReadOnlyList<StoredReservation> Reservations =>

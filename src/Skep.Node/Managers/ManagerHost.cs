@@ -248,6 +248,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.HttpRoutes);
         services.AddSingleton(parts.Shares);
         services.AddSingleton(parts.Volumes);
+        services.AddSingleton(parts.VolumeOperations);
         services.AddSingleton(parts.Images.ImagesService);
         services.AddSingleton(parts.Images.BlobsService);
         services.AddSingleton(parts.Images.ReplicasService);
@@ -285,6 +286,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<Skep.Manager.Sites.Explanations.HttpRoutesService>();
         routes.MapGrpcService<Skep.Manager.Shares.SharesService>();
         routes.MapGrpcService<Skep.Manager.Volumes.VolumesService>();
+        routes.MapGrpcService<Skep.Manager.VolumeOperations.VolumeOperationsService>();
         routes.MapGrpcService<Skep.Manager.Images.ClusterImagesService>();
         routes.MapGrpcService<Skep.Manager.Images.ImageBlobsService>();
         routes.MapGrpcService<Skep.Manager.Images.ImageReplicasService>();

@@ -119,6 +119,10 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
     {
         using FileStream file = System.IO.File.OpenRead(File);
         using var reader = BackupDecryptingStream.Open(file, Secret);
+        if (reader.Header.Volume.Length > 0)
+        {
+            throw new BackupException("this is the backup of a volume, not of a cluster; restore it with swarmctl volume restore");
+        }
         RestoredCoordination ReadZnodes(Stream? tree) => RestoredCoordination.Read(tree, TakenAt(reader.Header), time.GetUtcNow());
         RestoredCoordination znodes = reader.Header.HasCoordination ? BackupPieces.Read(reader, ReadZnodes) : ReadZnodes(null);
         (Snapshot content, BackupContent services) = StoreBackup.ReadWithServices(reader);

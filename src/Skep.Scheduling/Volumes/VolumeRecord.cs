@@ -80,7 +80,7 @@ public static class VolumeRecord
 
     /// <summary>Forgets the copy on a node.</summary>
     public static StoredVolume Without(this StoredVolume volume, string nodeId) =>
-        new() { Name = volume.Name, Copies = { volume.Copies.Where(c => c.NodeId != nodeId) } };
+        new() { Name = volume.Name, Hold = volume.Hold, Copies = { volume.Copies.Where(c => c.NodeId != nodeId) } };
 
     // In a full record, a released copy is evicted.
     private static StoredVolumeCopy? Add(StoredVolume volume, Node node, Timestamp now)

@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
 using Grpc.Core;
+using Skep.Api;
 using Skep.Api.Backups;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Files;
-using Swarmctl.Flags;
 using Swarmctl.Output;
+using Swarmctl.Volumes;
 
 namespace Swarmctl.Clusters;
 
@@ -17,9 +18,7 @@ internal static class ClusterBackupCommand
     private const int HeadBytes = 80 * 1024;
 
     private static readonly Argument<string[]> Words = CommandFactory.Words("file");
-    private static readonly Option<string> PassphraseFile = CommonFlags.Text(
-        "--passphrase-file",
-        "Encrypt the backup with the passphrase in this file (default: prompt for a passphrase)");
+    private static readonly Option<bool> Now = new("--now") { Description = "Run the scheduled backup now" };
     private static readonly Option<bool> WithUnlockKey = new("--with-unlock-key")
     {
         Description = "Encrypt the backup with the cluster's unlock key (managers must be autolocked)",
@@ -31,10 +30,20 @@ internal static class ClusterBackupCommand
     };
 
     public static Command Make() => CommandFactory.Make(
-        "backup", "Back up the cluster state to an encrypted file", RunAsync, Words, Force, Inspect, PassphraseFile, WithUnlockKey);
+        "backup", "Back up the cluster state to an encrypted file or repository", RunAsync,
+        Words, Force, Inspect, BackupFlags.PassphraseFile, WithUnlockKey,
+        BackupFlags.Repository, BackupFlags.Schedule, BackupFlags.TimeZone, BackupFlags.Keep, Now, OperationCalls.Detach);
 
     private static Task RunAsync(Session s, CancellationToken ct)
     {
+        Option[] forRepository = [BackupFlags.Repository, BackupFlags.Schedule, Now];
+        if (s.Flags.GetValue(Words) is null or [] && forRepository.Any(s.Has))
+        {
+            BackupFlags.Refuse(s, "to a repository", Force, Inspect, WithUnlockKey);
+            BackupFlags.Refuse(s, "with --schedule; set the schedule first", s.Has(BackupFlags.Schedule) ? [Now] : []);
+            return BackupCommand.ToRepositoryAsync(s, new() { Volume = VolumeBackups.Cluster }, ct);
+        }
+        BackupFlags.Refuse(s, "to a backup to a file", [.. forRepository, BackupFlags.TimeZone, BackupFlags.Keep, OperationCalls.Detach]);
         string path = s.One(
             Words, "file missing: specify the backup file, for example swarmctl cluster backup cluster.skep");
         if (s.Flags.GetValue(Inspect))
@@ -42,7 +51,7 @@ internal static class ClusterBackupCommand
             Show(s, path, ReadHeader(path));
             return Task.CompletedTask;
         }
-        if (s.Has(PassphraseFile) && s.Flags.GetValue(WithUnlockKey))
+        if (s.Has(BackupFlags.PassphraseFile) && s.Flags.GetValue(WithUnlockKey))
         {
             throw new UserException(
                 "a backup is encrypted with a passphrase or with the unlock key: specify --passphrase-file or --with-unlock-key");
@@ -55,7 +64,7 @@ internal static class ClusterBackupCommand
     {
         BackupRequest request = s.Flags.GetValue(WithUnlockKey)
             ? new BackupRequest { UnlockKey = true }
-            : new BackupRequest { Passphrase = Passphrase(s) };
+            : new BackupRequest { Passphrase = BackupFlags.Passphrase(s, isNew: true) };
         using AsyncServerStreamingCall<BackupPiece> call = new Managers.ManagersClient(s.Connection.Invoker).Backup(
             request, cancellationToken: ct);
         using var head = new MemoryStream();
@@ -87,22 +96,6 @@ internal static class ClusterBackupCommand
         s.Output.WriteLine($"{path}: cluster {header.ClusterId} at index {header.Index}, {size} bytes, encrypted with {KeyOf(header)}");
     }
 
-    private static string Passphrase(Session s)
-    {
-        try
-        {
-            string passphrase = s.Has(PassphraseFile)
-                ? BackupSecret.ReadPassphraseFile(s.Flags.GetValue(PassphraseFile)!)
-                : s.Around.AskPassphraseTwice();
-            _ = BackupSecret.Passphrase(passphrase);
-            return passphrase;
-        }
-        catch (BackupException e)
-        {
-            throw new UserException(e.Message);
-        }
-    }
-
     private static BackupHeader ReadHeader(string path)
     {
         try
@@ -126,7 +119,8 @@ internal static class ClusterBackupCommand
     {
         try
         {
-            return BackupFormat.ReadHeader(file);
+            return BackupFormat.ReadHeader(file) is { Volume: "" } header ? header
+                : throw new UserException($"{path} is the backup of a volume, not of a cluster; see swarmctl volume restore");
         }
         catch (BackupException e)
         {

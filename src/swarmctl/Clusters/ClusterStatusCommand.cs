@@ -41,7 +41,8 @@ internal static class ClusterStatusCommand
         {
             WorkloadSection.Write(s.Output, workload);
             StacksSection.Write(s.Output, workload);
-            ImagesSection.Write(s.Output, workload);
+            ProblemsSection.Write(s.Output, "Images", workload.ImageProblems);
+            ProblemsSection.Write(s.Output, "Volumes and backups", workload.VolumeProblems);
             CertificatesSection.Write(s.Output, workload);
             NetworksSection.Write(s.Output, workload);
             RoutesSection.Write(s.Output, workload);

@@ -8,6 +8,7 @@ using Swarmctl.Flags;
 using Swarmctl.Output;
 using Swarmctl.Services;
 using Swarmctl.Tasks;
+using Swarmctl.Volumes;
 
 namespace Swarmctl.Nodes;
 
@@ -18,8 +19,13 @@ internal static class DrainCommand
     private static readonly Option<string> Deadline = CommonFlags.Text(
         "--deadline", "Stop the tasks that have not moved after this time (default 10m; 0 stops all immediately)", "duration");
     private static readonly Option<bool> Detach = FollowFlags.DetachUntil("the node's tasks have stopped and their replacements run");
+    private static readonly Option<bool> MoveVolumes = new("--move-volumes")
+    {
+        Description = "First move the node's volumes to other nodes; waits for the moves unless --detach is given",
+    };
 
-    public static Command Make() => CommandFactory.Make("drain", "Drain a node", RunAsync, Words, Deadline, Detach, FollowFlags.Timeout);
+    public static Command Make() =>
+        CommandFactory.Make("drain", "Drain a node", RunAsync, Words, Deadline, MoveVolumes, Detach, FollowFlags.Timeout);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
@@ -28,7 +34,14 @@ internal static class DrainCommand
         Node node = await s.NodeAsync(s.One(Words, "node ID missing"), ct);
         request.NodeId = node.Id;
         bool isDrained = node.Spec.Availability == NodeSpec.Types.Availability.Drain;
-        if (isDrained && request.Deadline is null && wait is null)
+        if (s.Flags.GetValue(MoveVolumes))
+        {
+            if (!await EvacuateAsync(s, request, detaches: s.Has(Detach) && wait is null, ct))
+            {
+                return;
+            }
+        }
+        else if (isDrained && request.Deadline is null && wait is null)
         {
             throw new UserException(NodeCommands.AlreadySet);
         }
@@ -51,6 +64,27 @@ internal static class DrainCommand
             IEnumerable<MovedTask> moves = await MovesAsync(s, node.Id, drain, ct);
             await new MoveProgress(s, moves).FollowAsync(timeout, $"{OneLine.Of(name)} is drained", ct);
         }
+    }
+
+    // Returns whether the node is drained.
+    private static async Task<bool> EvacuateAsync(Session s, DrainNodeRequest drain, bool detaches, CancellationToken ct)
+    {
+        var request = new EvacuateNodeRequest { NodeId = drain.NodeId, Deadline = drain.Deadline };
+        VolumeOperationList moves = await OperationCalls.CallAsync(s, (c, options) => c.EvacuateAsync(request, options), ct);
+        if (detaches)
+        {
+            s.Output.Write(s.Json ? JsonText.Of(moves) + "\n" : string.Concat(moves.Operations.Select(static move => move.Id + "\n")));
+            return false;
+        }
+        foreach (VolumeOperation move in moves.Operations)
+        {
+            await OperationCalls.FollowAsync(s, move, ct);
+        }
+        if (!s.HasFailed && (await s.NodeAsync(drain.NodeId, ct)).Spec.Availability != NodeSpec.Types.Availability.Drain)
+        {
+            s.Fail("the node is not drained; run this command again");
+        }
+        return !s.HasFailed;
     }
 
     private static async Task<IEnumerable<MovedTask>> MovesAsync(Session s, string nodeId, DrainNodeResponse drain, CancellationToken ct)

@@ -11,7 +11,7 @@ namespace Swarmctl.Volumes;
 /// <summary><c>swarmctl volume …</c>: named local volumes, and the nodes that hold them.</summary>
 internal static class VolumeCommands
 {
-    private const string NameMissing = "expected the name of a volume";
+    public const string NameMissing = "expected the name of a volume";
 
     private static readonly Argument<string[]> Name = CommandFactory.Words("VOLUME");
     private static readonly Option<bool> Quiet = CommonFlags.Quiet("Only display names");
@@ -27,12 +27,19 @@ internal static class VolumeCommands
 
     public static Command All() => CommandFactory.Group(
         "volume", "Manage named local volumes",
+        BackupCommand.Make(),
+        OperationCommands.Cancel(),
         CommandFactory.Make("inspect", "Inspect a volume", InspectAsync, Name),
         CommandFactory.Make("ls", "List volumes with their nodes", ListAsync, Quiet),
+        OperationCommands.Move(),
+        OperationCommands.Operations(),
         CommandFactory.Make(
             "release", "Release a volume from its node, so that its tasks can start empty elsewhere; deletes no data", ReleaseAsync,
             Name, ReleasedNode, To),
-        RemoveCommand.Make("Delete a volume and its data", Name, NameMissing, RemoveAsync, RemovedNode, Force));
+        RemoveCommand.Make("Delete a volume and its data", Name, NameMissing, RemoveAsync, RemovedNode, Force),
+        RestoreCommand.Make(),
+        OperationCommands.Schedules(),
+        OperationCommands.Snapshots());
 
     private static async Task ListAsync(Session s, CancellationToken ct)
     {
@@ -75,7 +82,7 @@ internal static class VolumeCommands
             s.WriteJson(volume);
             return;
         }
-        TabText text = TabText.ForObject().LineIf("Name", volume.Name);
+        TabText text = TabText.ForObject().LineIf("Name", volume.Name).LineIf("Operation", volume.Operation);
         foreach (LocalVolumeCopy copy in volume.Copies)
         {
             text.LineIf("Node", NodeOf(s, copy))
@@ -123,7 +130,8 @@ internal static class VolumeCommands
 
     private static string NodeOf(Session s, LocalVolumeCopy copy) => s.Flags.GetValue(GlobalFlags.NoResolve) ? copy.NodeId : copy.NodeName;
 
-    private static string StatusOf(LocalVolumeCopy copy) => copy.Released ? "released" : copy.Services.Count > 0 ? "in use" : "unused";
+    private static string StatusOf(LocalVolumeCopy copy) =>
+        copy.Incomplete ? "incomplete" : copy.Released ? "released" : copy.Services.Count > 0 ? "in use" : "unused";
 
     private static async Task<T> CallAsync<T>(Session s, Func<Client, AsyncUnaryCall<T>> call)
     {

@@ -8,6 +8,8 @@ internal static class CondaPrograms
 
     public static string Traefik => Find("traefik");
 
+    public static string Weed => Find("weed");
+
     private static string Cache =>
         Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } given ? given
         : Environment.GetEnvironmentVariable("HOME") is { Length: > 0 } home ? Path.Combine(home, ".cache")

@@ -16,6 +16,8 @@ internal sealed class ContainerExec : IExecProcess
     private const int HeaderBytes = 8;
     private const int PieceBytes = 64 * 1024;
 
+    private static readonly TimeSpan ExitPollInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly EngineClient _engine;
     private readonly string _id;
     private readonly bool _hasTerminal;
@@ -88,8 +90,14 @@ internal sealed class ContainerExec : IExecProcess
             }
         }
 
-        JsonObject state = await _engine.SendAsync(HttpMethod.Get, $"/exec/{_id}/json", null, ct);
-        return state["ExitCode"]?.GetValue<int>() ?? 0;
+        // The stream can end before the command does.
+        JsonObject state;
+        while ((state = await _engine.SendAsync(HttpMethod.Get, $"/exec/{_id}/json", null, ct))["Running"]?.GetValue<bool>() == true)
+        {
+            await Task.Delay(ExitPollInterval, ct);
+        }
+
+        return state["ExitCode"]?.GetValue<int>() ?? throw new TaskRejectedException("the engine did not report the command's exit code");
     }
 
     public Task WriteAsync(ReadOnlyMemory<byte> input, CancellationToken ct) => _stream.WriteAsync(input, ct).AsTask();
@@ -131,10 +139,9 @@ internal sealed class ContainerExec : IExecProcess
         }
     }
 
-    /// <summary>Closes the stream, and kills the command if it is still running, because the engine would not.</summary>
+    /// <summary>Kills the command if it is still running, because the engine would not, and closes the stream.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stream.DisposeAsync();
         try
         {
             using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(5));
@@ -143,6 +150,11 @@ internal sealed class ContainerExec : IExecProcess
         catch (Exception e) when (e is EngineException or TaskTemporaryException or OperationCanceledException or JsonException)
         {
             // The container is gone, and so is the command.
+        }
+        finally
+        {
+            // Only now, or the command could take a part of its input for the whole.
+            await _stream.DisposeAsync();
         }
     }
 }

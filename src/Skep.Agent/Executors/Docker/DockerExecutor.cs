@@ -138,7 +138,7 @@ public sealed class DockerExecutor : IExecutor
     /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
     public Task RemoveUnusedNetworksAsync(CancellationToken ct) => _services.Overlays.RemoveUnusedAsync(ct);
 
-    public Task RemoveVolumeAsync(string name, CancellationToken ct) => EngineVolumes.RemoveAsync(_services, name, ct);
+    public IVolumeDirectories Volumes => new EngineVolumes(_services);
 
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {

@@ -15,6 +15,9 @@ internal enum HandoverCause
 
     /// <summary>Another node has fewer of the service's tasks.</summary>
     Rebalance,
+
+    /// <summary>Its volume is moved, backed up or restored.</summary>
+    Volume,
 }
 
 /// <summary>
@@ -29,7 +32,7 @@ internal sealed record Succession(string PredecessorId, HandoverCause Cause, boo
     private const string Label = "skep.replaces";
     private const string StopFirst = "stop-first";
 
-    private static readonly string[] Causes = ["update", "node-down", "drain", "rebalance"];
+    private static readonly string[] Causes = ["update", "node-down", "drain", "rebalance", "volume"];
 
     /// <summary>Reads a task's label; null if it has none.</summary>
     public static Succession? Of(SwarmTask task) =>

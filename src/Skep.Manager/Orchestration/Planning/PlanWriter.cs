@@ -39,7 +39,7 @@ internal static class PlanWriter
     {
         foreach (TaskMove move in step.Move)
         {
-            if (tx.Get<SwarmTask>(move.TaskId) is { } task && task.DesiredState < move.Desired)
+            if (tx.Get<SwarmTask>(move.TaskId) is { } task && task.DesiredState < move.Desired && !IsHeld(tx, task, move.Desired))
             {
                 task = task.SharingCopy();
                 task.DesiredState = move.Desired;
@@ -50,6 +50,7 @@ internal static class PlanWriter
         {
             foreach (SwarmTask task in step.Create)
             {
+                task.DesiredState = IsHeld(tx, task, task.DesiredState) ? TaskState.Ready : task.DesiredState;
                 tx.Create(task);
             }
         }
@@ -71,6 +72,10 @@ internal static class PlanWriter
             JobSchedules.Write(tx, service, step.After);
         }
     }
+
+    // An operation relies on this: after its hold is committed, no task is told to start.
+    private static bool IsHeld(IStoreView view, SwarmTask task, TaskState desired) => desired is TaskState.Running or TaskState.Complete
+        && (VolumeHolds.Of(view, task) is not null || VolumeHolds.IsMisplaced(view, task));
 
     private static void WriteUpdate(WriteTransaction tx, UpdateStep step, Timestamp now)
     {

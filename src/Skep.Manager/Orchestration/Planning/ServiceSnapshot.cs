@@ -53,6 +53,17 @@ internal sealed class ServiceSnapshot
                 _drains[node.Id] = drain;
             }
         }
+        foreach (SwarmTask task in Tasks.Where(static t => t.IsWanted() && LocalVolumes.MountsAny(t.Spec)))
+        {
+            if (VolumeHolds.Of(view, task) is { } hold)
+            {
+                Holds[task.Id] = hold;
+            }
+            else if (VolumeHolds.IsMisplaced(view, task))
+            {
+                Misplaced.Add(task.Id);
+            }
+        }
         Rebalance = StoredMoves.Rebalances.Find(view, serviceId);
         HasMoves = Rebalance is not null || (_drains.Count > 0 && Tasks.Any(t => t.IsWanted() && _drains.ContainsKey(t.NodeId)));
     }
@@ -73,6 +84,12 @@ internal sealed class ServiceSnapshot
 
     /// <summary>For a global service that was read from the store: what its next task requires, including its networks.</summary>
     public TaskRequirements? Requirements { get; }
+
+    /// <summary>The holds on the volumes of wanted tasks, by the task's ID.</summary>
+    public Dictionary<string, VolumeHold> Holds { get; } = [];
+
+    /// <summary>The IDs of the tasks that wait to start on a node without their volumes.</summary>
+    public HashSet<string> Misplaced { get; } = [];
 
     /// <summary>The service's rebalance, or null.</summary>
     public StoredRebalance? Rebalance { get; }

@@ -19,6 +19,12 @@ internal static class RestartSupervisor
     /// <summary>Replaces the tasks of a slot that have ended or lost their node.</summary>
     public static void Restart(ServicePlan plan, Slot slot)
     {
+        if (VolumeHandover.HoldOf(plan, slot) is { } hold)
+        {
+            VolumeHandover.Hold(plan, slot, hold);
+            return;
+        }
+        VolumeHandover.Release(plan, slot);
         Handover.Continue(plan, slot);
         List<PlannedTask> wanted = [.. slot.Wanted];
         if (wanted is not [.., PlannedTask task])
@@ -40,6 +46,10 @@ internal static class RestartSupervisor
     /// <summary>Starts the tasks of a slot that have waited long enough.</summary>
     public static void Start(ServicePlan plan, Slot slot)
     {
+        if (VolumeHandover.HoldOf(plan, slot) is not null)
+        {
+            return;
+        }
         foreach (PlannedTask task in slot.Tasks)
         {
             // A node that is down has not seen the request to stop the predecessor, and would run both when it returns.

@@ -36,8 +36,13 @@ internal static class ReplicatedServices
         {
             RestartSupervisor.Restart(plan, slot);
         }
-        UpdateSupervisor.Update(plan, slots, filled);
-        MoveSupervisor.Move(plan, filled);
+
+        // Updates and drains continue after an operation on a volume.
+        if (plan.Snapshot.Holds.Count == 0)
+        {
+            UpdateSupervisor.Update(plan, slots, filled);
+            MoveSupervisor.Move(plan, filled);
+        }
         foreach (Slot slot in filled)
         {
             RestartSupervisor.Start(plan, slot);

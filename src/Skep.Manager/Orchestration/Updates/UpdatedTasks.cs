@@ -37,7 +37,7 @@ internal sealed class UpdatedTasks
         foreach ((string id, Watched watched) in _tasks.ToList())
         {
             PlannedTask? task = slots.GetValueOrDefault(watched.Key)?.Tasks.Find(t => t.Id == id);
-            if (task is null || (!task.IsWanted && !task.HasEnded))
+            if (task is null || (!task.IsWanted && (!task.HasEnded || task.Observed == TaskState.Shutdown)))
             {
                 // A manager has stopped the task, for example to drain its node, so its end is not a failure.
                 _tasks.Remove(id);

@@ -7,7 +7,7 @@ using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
-namespace Skep.Manager.Volumes;
+namespace Skep.Manager;
 
 /// <summary>The records of local volumes in the store.</summary>
 internal static class StoredVolumes
@@ -17,6 +17,10 @@ internal static class StoredVolumes
 
     /// <summary>The records, by a hash of their names.</summary>
     public static StoredKind<StoredVolume> Kind { get; } = new("skep.volume.v1", StoredVolume.Parser);
+
+    /// <summary>The moves, backups and restores that have not ended, by ID.</summary>
+    public static StoredKind<StoredVolumeOperation> Operations { get; } =
+        new(ConfidentialKinds.Prefix + "volume-operation.v1", StoredVolumeOperation.Parser);
 
     /// <summary>The record of a volume, or null.</summary>
     public static StoredVolume? Find(IStoreView view, string name) => Kind.Find(view, KeyOf(name));
@@ -49,6 +53,13 @@ internal static class StoredVolumes
     public static bool TryAssign(WriteTransaction tx, SwarmTask task, Node node, Timestamp now)
     {
         if (!LocalVolumes.MountsAny(task.Spec) || tx.Get<Service>(task.ServiceId) is not { Spec: { } spec } owner)
+        {
+            return true;
+        }
+
+        // The successor for a move waits on the target, and the move records the volume there.
+        if (task.DesiredState == TaskState.Ready && task.NodeId == node.Id
+            && LocalVolumes.MountedBy(task).Any(name => Find(tx, name)?.Hold?.SuccessorNodeId == node.Id))
         {
             return true;
         }
@@ -87,6 +98,6 @@ internal static class StoredVolumes
         }
     }
 
-    // Names in the store are case-insensitive, but volume names are not.
-    private static string KeyOf(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
+    /// <summary>Names in the store are case-insensitive, but volume names are not.</summary>
+    public static string KeyOf(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
 }

@@ -1,0 +1,122 @@
+using Skep.Agent.Executors;
+using Skep.Storage;
+using Skep.Storage.Restic;
+using Skep.Storage.Trees;
+using Skep.V1;
+using StepAction = Skep.V1.VolumeStep.Types.Action;
+
+namespace Skep.Agent.Connections;
+
+/// <summary>Carries out the steps of one session, as <see cref="VolumeStep"/> defines them.</summary>
+internal sealed class VolumeSteps(
+    VolumeSessionRequest session, IVolumeDirectories? volumes, DumpCommands commands, string cacheDirectory, TimeProvider time)
+{
+    private TreeSender? _sender;
+    private VolumeDirectory? _staged;
+
+    private IVolumeDirectories Engine => volumes ?? throw new IOException("this node has no container engine");
+
+    private VolumeDirectory Staged => _staged ?? throw new InvalidOperationException("nothing is staged");
+
+    public Task<VolumeStepResult> RunAsync(VolumeStep step, Stream input, Stream output, CancellationToken ct) => step.Action switch
+    {
+        StepAction.Measure => MeasureAsync(ct),
+        StepAction.Claim => WithoutResult(ClaimAsync(session.Volume, ct)),
+        StepAction.Stage => WithoutResult(StageAsync((long)step.SizeBytes, ct)),
+        StepAction.Send when step.Command.Length > 0 => WithoutResult(commands.DumpAsync(step, output, ct)),
+        StepAction.Send => WithoutResult(BlockingWork.RunAsync(() => _sender!.Send(output, ct))),
+        StepAction.Receive when step.Command.Length > 0 => WithoutResult(ReceiveDumpAsync(input, ct)),
+        StepAction.Receive => WithoutResult(ReceiveTreeAsync(input, ct)),
+        StepAction.Activate when step.Command.Length > 0 => WithoutResult(commands.LoadAsync(step, Staged.StagedDump, ct)),
+        StepAction.Activate => WithoutResult(ActivateAsync(step.ReplacedVolume, ct)),
+        StepAction.Discard => DiscardAsync(ct),
+        StepAction.CheckUnused => WithoutResult(Engine.CheckUnusedAsync(session.Volume, ct)),
+        StepAction.BackUp => BackUpAsync(step, ct),
+        StepAction.Fetch => FetchAsync(step, ct),
+        _ => RepositorySteps.RunAsync(RepositoryOf(step), step, ct),
+    };
+
+    public void DeleteStaging() => _staged?.DeleteStaging();
+
+    private static async Task<VolumeStepResult> WithoutResult(Task step)
+    {
+        await step;
+        return new();
+    }
+
+    private async Task<VolumeDirectory> ExistingAsync(CancellationToken ct) =>
+        await Engine.FindAsync(session.Volume, ct) ?? throw new IOException($"the engine has no volume {session.Volume}");
+
+    private async Task<VolumeStepResult> MeasureAsync(CancellationToken ct)
+    {
+        string directory = (await ExistingAsync(ct)).Data;
+        long size = 0;
+        await BlockingWork.RunAsync(() => size = TreeSender.Measure(directory, ct));
+        _sender = new(directory, size, time);
+        return new() { SizeBytes = (ulong)size };
+    }
+
+    private async Task<VolumeDirectory> ClaimAsync(string name, CancellationToken ct)
+    {
+        await Engine.CheckUnusedAsync(name, ct);
+        VolumeDirectory volume = await Engine.CreateAsync(name, ct);
+        return volume.TryClaim(session.OperationId) ? volume
+            : throw new IOException($"it already has data in volume {name}; to delete that: swarmctl volume rm {name} --node NODE");
+    }
+
+    private async Task StageAsync(long sizeBytes, CancellationToken ct)
+    {
+        _staged = await Engine.CreateAsync(session.Volume, ct);
+        await BlockingWork.RunAsync(() => _staged.Stage(sizeBytes));
+    }
+
+    private async Task ReceiveDumpAsync(Stream input, CancellationToken ct)
+    {
+        await using FileStream file = File.Create(Staged.StagedDump);
+        await input.CopyToAsync(file, ct);
+    }
+
+    private Task ReceiveTreeAsync(Stream input, CancellationToken ct) => Staged.WriteDurablyAsync(
+        () => BlockingWork.RunAsync(() => TreeReceiver.Receive(Directory.CreateDirectory(Staged.StagedTree).FullName, input, ct)));
+
+    private async Task ActivateAsync(string replacedVolume, CancellationToken ct)
+    {
+        VolumeDirectory? replaced = replacedVolume.Length > 0 ? await ClaimAsync(replacedVolume, ct)
+            : Staged.IsClaimedBy(session.OperationId) ? null
+            : throw new IOException($"volume {session.Volume} was removed or replaced during the operation");
+        await Engine.CheckUnusedAsync(session.Volume, ct);
+
+        // A leader that has given up lets tasks start.
+        ct.ThrowIfCancellationRequested();
+        Staged.Activate(replaced);
+    }
+
+    private async Task<VolumeStepResult> DiscardAsync(CancellationToken ct)
+    {
+        if (await Engine.FindAsync(session.Volume, ct) is not { } volume)
+        {
+            return new();
+        }
+        await BlockingWork.RunAsync(volume.DeleteStaging);
+        if (!volume.IsClaimedBy(session.OperationId))
+        {
+            return new() { VolumeRemains = true };
+        }
+        await Engine.RemoveAsync(session.Volume, ct);
+        return new();
+    }
+
+    private ResticRepository RepositoryOf(VolumeStep step) => new(step.Repository, step.ClusterId, cacheDirectory, time);
+
+    private async Task<VolumeStepResult> BackUpAsync(VolumeStep step, CancellationToken ct) => step.Command.Length > 0
+        ? await RepositoryOf(step).BackUpAsync((output, token) => commands.DumpAsync(step, output, token), ct)
+        : await RepositoryOf(step).BackUpAsync(await ExistingAsync(ct), ct);
+
+    private async Task<VolumeStepResult> FetchAsync(VolumeStep step, CancellationToken ct)
+    {
+        var result = new VolumeStepResult();
+        await Staged.WriteDurablyAsync(
+            async () => result.Snapshots.Add(await RepositoryOf(step).FetchAsync(step.Snapshot, step.Command.Length > 0, Staged, ct)));
+        return result;
+    }
+}

@@ -1,0 +1,55 @@
+using Docker.Swarmkit.V1;
+using Skep.V1;
+
+namespace Skep.Manager.Orchestration;
+
+/// <summary>
+/// Stops a slot for an operation on its volume. A successor is prepared first, on the node that will have the volume, and starts when the
+/// hold ends. This is no restart, so the restart policy does not apply. A job's task is left to finish.
+/// </summary>
+internal static class VolumeHandover
+{
+    public static VolumeHold? HoldOf(ServicePlan plan, Slot slot) => plan.Snapshot.Holds.Count == 0 ? null
+        : slot.Tasks.Select(t => plan.Snapshot.Holds.GetValueOrDefault(t.Id)).MaxBy(static hold => hold?.Stage);
+
+    /// <summary>Plans a slot that is held.</summary>
+    public static void Hold(ServicePlan plan, Slot slot, VolumeHold hold)
+    {
+        List<PlannedTask> wanted = [.. slot.Wanted];
+        if (plan.Goal == TaskState.Complete)
+        {
+            if (wanted is [{ Desired: TaskState.Complete, Observed: < TaskState.Assigned }])
+            {
+                plan.Replace(slot, wanted, TaskState.Ready);
+            }
+            return;
+        }
+        PlannedTask? successor = wanted.FindLast(
+            t => VolumeHolds.IsSuccessor(t.Task) && (hold.SuccessorNodeId.Length == 0 || t.Task.NodeId == hold.SuccessorNodeId));
+        if (successor is null && (wanted.Find(Handover.HasStarted) ?? wanted.LastOrDefault()) is { } old)
+        {
+            var succession = new Succession(old.Id, HandoverCause.Volume, StopsFirst: true);
+            plan.Replace(slot, wanted.Where(t => t != old), TaskState.Ready, succession, hold.SuccessorNodeId);
+        }
+        if (hold.Stage == VolumeHold.Types.Stage.Stopped)
+        {
+            wanted.FindAll(t => t != successor).ForEach(task => plan.Move(task, TaskState.Shutdown));
+        }
+    }
+
+    /// <summary>After a hold, removes a waiting task that is not needed or is on the wrong node.</summary>
+    public static void Release(ServicePlan plan, Slot slot)
+    {
+        while (slot.Tasks.FindLast(t => t.Desired == TaskState.Ready && IsUseless(plan, slot, t)) is { } task)
+        {
+            if (slot.Wanted.All(t => t == task))
+            {
+                plan.Replace(slot, [task], TaskState.Ready);
+            }
+            plan.Move(task, TaskState.Remove);
+        }
+    }
+
+    private static bool IsUseless(ServicePlan plan, Slot slot, PlannedTask task) => plan.Snapshot.Misplaced.Contains(task.Id)
+        || (VolumeHolds.IsSuccessor(task.Task) && slot.Wanted.Any(t => t != task));
+}

@@ -1,0 +1,33 @@
+using Docker.Swarmkit.V1;
+using Skep.Scheduling;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.Orchestration;
+
+/// <summary>What moves, backups and restores require of a task.</summary>
+internal static class VolumeHolds
+{
+    /// <summary>The strictest hold that keeps a task from starting, or null.</summary>
+    public static VolumeHold? Of(IStoreView view, SwarmTask task) =>
+        LocalVolumes.MountsAny(task.Spec) && StoredVolumes.Operations.Keys(view).Any()
+            ? VolumesOf(view, task).Select(name => StoredVolumes.Find(view, name)?.Hold)
+                .Where(static hold => hold?.Stage > VolumeHold.Types.Stage.Locked).MaxBy(static hold => hold!.Stage)
+            : null;
+
+    /// <summary>Whether a task waits to start on a node that its volumes have left, or have not reached.</summary>
+    public static bool IsMisplaced(IStoreView view, SwarmTask task) =>
+        task is { DesiredState: TaskState.Ready, NodeId.Length: > 0 } && LocalVolumes.MountsAny(task.Spec)
+        && VolumesOf(view, task) is var volumes
+        && (IsSuccessor(task) || volumes.Any(name => StoredVolumes.Find(view, name)?.CopyOn(task.NodeId)?.Released == true))
+        && !VolumeTies.Of(volumes, task.ServiceAnnotations?.Name ?? "", name => StoredVolumes.Find(view, name)).Allow(task.NodeId);
+
+    /// <summary>Whether a task was prepared for the end of an operation, and still waits.</summary>
+    public static bool IsSuccessor(SwarmTask task) =>
+        task.DesiredState == TaskState.Ready && Succession.Of(task)?.Cause == HandoverCause.Volume;
+
+    // A successor needs its predecessor's data even if the service has been scaled up since.
+    private static IReadOnlyList<string> VolumesOf(IStoreView view, SwarmTask task) => IsSuccessor(task) ? LocalVolumes.MountedBy(task)
+        : view.Get<Service>(task.ServiceId) is { } service ? LocalVolumes.TiedTo(service, task)
+        : [];
+}

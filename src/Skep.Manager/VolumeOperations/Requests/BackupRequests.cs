@@ -1,0 +1,139 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Api.Backups;
+using Skep.Store;
+using Skep.V1;
+using Kind = Skep.V1.VolumeOperation.Types.Kind;
+
+namespace Skep.Manager.VolumeOperations;
+
+/// <summary>Checks requests for backups and restores, and turns them into operations. Pure.</summary>
+internal static class BackupRequests
+{
+    private const int MaxTextChars = 4_096;
+    private const uint MaxKeep = 10_000;
+
+    public static StoredVolumeOperation Backup(IStoreView view, BackupVolumeRequest request, DateTimeOffset now)
+    {
+        request = request is { Repository: null, File: false } ? ScheduledBackup(view, request.Volume) : request;
+        Check(request);
+        VolumeOperation operation = VolumeChecks.NewOperation(view, [request.Volume], now);
+        (operation.Kind, operation.Description) = (Kind.Backup, $"backup of {VolumeBackups.Subject(request.Volume)}");
+        if (request.Volume != VolumeBackups.Cluster)
+        {
+            operation.NodeId = VolumeChecks.NodeOf(view, request.Volume).Id;
+            CheckTasks(new(view, operation), request.Command, request.Service);
+        }
+        return new() { Operation = operation, Backup = request };
+    }
+
+    public static StoredVolumeOperation Restore(IStoreView view, RestoreVolumeRequest request, DateTimeOffset now)
+    {
+        request = new(request) { Source = request.Source.Length > 0 ? request.Source : request.Volume };
+        VolumeChecks.CheckName(request.Volume);
+        VolumeChecks.CheckName(request.Source);
+        request.Repository ??= request.File ? null : ScheduledBackup(view, request.Source).Repository;
+        Check(request.Repository, request.File, request.Command, request.Service);
+        if (request.Snapshot.Length > 64 || !request.Snapshot.All(char.IsAsciiHexDigitLower))
+        {
+            throw Refusal.Invalid($"invalid snapshot {UserText.Short(request.Snapshot)}: expected an ID from swarmctl volume snapshots");
+        }
+        VolumeOperation operation = VolumeChecks.NewOperation(view, [request.Volume], now);
+        (operation.Kind, operation.Description) = (Kind.Restore, $"restore of volume {request.Volume}");
+        operation.NodeId = VolumeChecks.FindNode(view, request.Volume) ?? "";
+        CheckTasks(new(view, operation), request.Command, request.Service);
+        operation.TargetNodeId = TargetOf(view, request, operation.NodeId);
+        return new() { Operation = operation, Restore = request };
+    }
+
+    public static BackupVolumeRequest ScheduledBackup(IStoreView view, string volume) => BackupSchedules.Find(view, volume)?.Backup
+        ?? throw Refusal.Invalid($"{VolumeBackups.Subject(volume)} has no backup schedule; specify a repository or a file");
+
+    /// <summary>The restic repository of one volume.</summary>
+    public static BackupRepository Of(this BackupRepository repository, string volume) =>
+        new(repository) { Location = $"{repository.Location.TrimEnd('/')}/{volume}" };
+
+    public static void Check(BackupVolumeRequest request)
+    {
+        Check(request.Repository, request.File, request.Command, request.Service);
+        _ = VolumeChecks.DowntimeOf(request.MaxDowntime);
+        if (request.Volume != VolumeBackups.Cluster)
+        {
+            VolumeChecks.CheckName(request.Volume);
+        }
+        else if (request.File || request.Command.Length > 0)
+        {
+            throw Refusal.Invalid("the cluster's state is not a volume; use swarmctl cluster backup");
+        }
+        if (request.Keep > MaxKeep)
+        {
+            throw Refusal.Invalid($"cannot keep {request.Keep} snapshots: expected at most {MaxKeep}, or 0 for all");
+        }
+    }
+
+    private static void Check(BackupRepository? repository, bool isFile, string command, string service)
+    {
+        if (isFile == repository is not null)
+        {
+            throw Refusal.Invalid("specify either a repository or a file");
+        }
+        string?[] texts =
+        [
+            command, service, repository?.Location, repository?.Passphrase,
+            repository?.AccessKeyId, repository?.SecretAccessKey, repository?.Region,
+        ];
+        if (texts.Any(static text => text is not null && (text.Length > MaxTextChars || text.Contains('\0', StringComparison.Ordinal))))
+        {
+            throw Refusal.Invalid($"a command, location, passphrase or key has more than {MaxTextChars} characters, or a zero byte");
+        }
+        if (repository is not null && WhyInvalid(repository) is { } reason)
+        {
+            throw Refusal.Invalid(reason);
+        }
+    }
+
+    // restic's other backends run programs, and without keys it would ask the machine's metadata service for some.
+    private static string? WhyInvalid(BackupRepository repository) => repository switch
+    {
+        { Passphrase.Length: < BackupSecret.MinPassphraseCharacters } =>
+            $"the passphrase is too short; use at least {BackupSecret.MinPassphraseCharacters} characters",
+        { Location: ['/', ..] } when !repository.Location.Any(char.IsControl) => null,
+        { Location: ['s', '3', ':', .. var url] } when !url.Any(char.IsControl) && Uri.TryCreate(url, UriKind.Absolute, out Uri? uri)
+            && uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "", AbsolutePath.Length: > 1 } =>
+            repository is { AccessKeyId: "" } or { SecretAccessKey: "" }
+                ? "S3 storage needs an access key; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+                : null,
+        _ => "invalid repository: expected s3:https://HOST/BUCKET[/PATH], or the absolute path of a directory on the node",
+    };
+
+    private static void CheckTasks(VolumeTasks tasks, string command, string service)
+    {
+        if (command.Length > 0)
+        {
+            _ = tasks.ForCommand(service);
+        }
+        else
+        {
+            tasks.CheckPinned();
+        }
+    }
+
+    private static string TargetOf(IStoreView view, RestoreVolumeRequest request, string present)
+    {
+        if (request.Command.Length > 0 && (request.NodeId.Length > 0 || request.Replace))
+        {
+            throw Refusal.Invalid("a command restores into the running task, so --node and --replace do not apply");
+        }
+        if (present.Length > 0 && request is { Command: "", Replace: false })
+        {
+            throw Refusal.Precondition($"volume {request.Volume} exists; restore to a new name, or add --replace, which keeps its data");
+        }
+        Node target = VolumeChecks.Usable(view, request.NodeId.Length > 0 ? request.NodeId
+            : present.Length > 0 ? present
+            : view.List<Node>().Take(2).ToList() is [var only] ? only.Id
+            : throw Refusal.Invalid($"volume {request.Volume} is new; choose its node with --node"));
+        return target.Id != present && VolumeChecks.WhyNotTarget(view, target, [request.Volume]) is { } reason
+            ? throw Refusal.Precondition($"cannot restore volume {request.Volume} on {VolumeChecks.NameOf(view, target.Id)}: {reason}")
+            : target.Id;
+    }
+}

@@ -1,0 +1,91 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
+using Skep.Manager.Orchestration;
+using Skep.Scheduling;
+using Skep.Specs;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.VolumeOperations;
+
+/// <summary>The preconditions that moves, backups and restores share. Each throws a refusal.</summary>
+internal static class VolumeChecks
+{
+    public const int MaxOperations = 2_000;
+
+    private static readonly TimeSpan DefaultDowntime = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxDowntime = TimeSpan.FromHours(72);
+
+    public static string NameOf(IStoreView view, string nodeId) =>
+        view.Get<Node>(nodeId) is { } node ? UserText.Short(ObjectNames.Of(node)) : UserText.Short(nodeId);
+
+    public static TimeSpan DowntimeOf(Duration? limit) => limit is null ? DefaultDowntime
+        : limit.Seconds >= 1 && limit.Seconds <= MaxDowntime.TotalSeconds ? TimeSpan.FromSeconds(limit.Seconds)
+        : throw Refusal.Invalid($"the maximum downtime is out of range: expected 1s to {MaxDowntime.TotalHours}h");
+
+    public static void CheckName(string volume)
+    {
+        if (volume.Length < 2 || !NamedVolumes.IsValid(volume))
+        {
+            throw Refusal.Invalid(
+                $"invalid volume name {UserText.Quote(UserText.Short(volume))}: expected 2 to 255 letters, digits, '_', '.' and '-', "
+                + "starting with a letter or digit");
+        }
+    }
+
+    /// <summary>An operation with the fields that all kinds have.</summary>
+    public static VolumeOperation NewOperation(IStoreView view, IReadOnlyList<string> volumes, DateTimeOffset now)
+    {
+        // Such a leader would ignore holds, and start a successor on an empty volume.
+        if (view.List<Node>().FirstOrDefault(static n => n.Role == NodeRole.Manager && !CanOperate(n)) is { } old)
+        {
+            throw Refusal.Precondition(
+                $"manager {NameOf(view, old.Id)} runs an earlier release; upgrade it first: swarmctl cluster upgrade");
+        }
+        List<StoredVolumeOperation> active = StoredOperations.Active(view);
+        if (active.Find(s => s.Operation.Volumes.Any(volumes.Contains))?.Operation is { } other)
+        {
+            throw Refusal.Precondition(
+                $"the {other.Description} is in progress; wait for it, or cancel it: swarmctl volume cancel {other.Volumes[0]}");
+        }
+        return active.Count < MaxOperations
+            ? new() { Id = Ids.New(), Volumes = { volumes }, CreatedAt = now.ToTimestamp() }
+            : throw Refusal.Precondition($"{MaxOperations} operations on volumes are in progress; wait for some to end");
+    }
+
+    /// <summary>The node of the copy that is in use; null if there is none.</summary>
+    public static string? FindNode(IStoreView view, string volume) =>
+        StoredVolumes.Find(view, volume)?.Copies.Where(static c => !c.Released).ToList() switch
+        {
+            null or [] => null,
+            [var only] => only.NodeId,
+            _ => throw Refusal.Precondition(
+                $"services use different data under the name {volume} on several nodes; see swarmctl volume inspect {volume}"),
+        };
+
+    /// <summary>The node of the copy that is in use, which must be able to take part.</summary>
+    public static Node NodeOf(IStoreView view, string volume) => Usable(view, FindNode(view, volume)
+        ?? throw Refusal.NotFound($"volume {UserText.Short(volume)} not found, or released; see swarmctl volume ls"));
+
+    public static Node Usable(IStoreView view, string nodeId) => view.Get<Node>(nodeId) switch
+    {
+        null => throw Refusal.NotFound($"node {UserText.Short(nodeId)} not found"),
+        var node when TaskFacts.IsUnreachable(node) => throw Refusal.Precondition($"node {NameOf(view, nodeId)} is down; start its swarmd"),
+        var node when !CanOperate(node) => throw Refusal.Precondition(
+            $"node {NameOf(view, nodeId)} is a Docker Engine or runs an earlier release; this needs swarmd 0.3.0 or later"),
+        var node => node,
+    };
+
+    /// <summary>Why a node cannot get a copy of the volumes; null if it can.</summary>
+    public static string? WhyNotTarget(IStoreView view, Node node, IEnumerable<string> volumes) =>
+        !Feasibility.IsReady(node) ? $"it is {VolumeWait.StateOf(node)}"
+        : !CanOperate(node) ? "it is a Docker Engine or runs an earlier release"
+        : string.IsNullOrEmpty(node.Description.Engine.EngineVersion) ? "it has no container engine"
+        : volumes.FirstOrDefault(name => StoredVolumes.Find(view, name)?.CopyOn(node.Id) is not null) is { } old
+        ? $"it has an old copy; delete that first: swarmctl volume rm {old} --node {NameOf(view, node.Id)}"
+        : null;
+
+    private static bool CanOperate(Node node) =>
+        node.Description?.Engine?.Labels.GetValueOrDefault(SkepMark.EngineLabel) is not (null or ['0', '.', '1' or '2', '.', ..]);
+}

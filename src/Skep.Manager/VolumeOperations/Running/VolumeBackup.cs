@@ -1,0 +1,71 @@
+using Skep.Api;
+using Skep.V1;
+using StepAction = Skep.V1.VolumeStep.Types.Action;
+
+namespace Skep.Manager.VolumeOperations;
+
+/// <summary>Backs up a volume or the cluster's state. Tasks stop only once the destination has responded.</summary>
+internal sealed class VolumeBackup(OperationAttempt attempt, BackupVolumeRequest request)
+{
+    public async Task RunAsync(CancellationToken ct)
+    {
+        IVolumeSession session = await attempt.OpenAsync(attempt.Operation.NodeId, request.Volume, ct);
+        await (request.File ? ToClientAsync(session, ct) : ToRepositoryAsync(session, ct));
+    }
+
+    private async Task ToClientAsync(IVolumeSession session, CancellationToken ct)
+    {
+        await attempt.Client.UntilAttachedAsync(ct);
+        if (request.Command.Length == 0)
+        {
+            await session.RunAsync(StepAction.Measure, ct);
+        }
+        DataSink client = (data, token) => attempt.Client.WriteAsync(new() { Data = data }, token);
+        await CaptureAsync(session, new() { Action = StepAction.Send }, client.CountedBy(attempt), ct);
+        await attempt.Client.WriteAsync(new() { IsLast = true }, ct);
+        await attempt.CommitAsync(snapshot: "", ct);
+    }
+
+    private async Task ToRepositoryAsync(IVolumeSession session, CancellationToken ct)
+    {
+        VolumeStep step = attempt.Read(view => VolumeSessionSteps.InRepository(view, request.Repository, request.Volume));
+        attempt.Step = "opening the repository";
+        await session.RunAsync(new VolumeStep(step) { Action = StepAction.OpenRepository }, ct);
+
+        VolumeStepResult made = await CaptureAsync(session, new(step) { Action = StepAction.BackUp }, output: null, ct);
+        attempt.CountBytes((long)made.SizeBytes);
+
+        attempt.Step = "verifying the snapshot";
+        step.Snapshot = made.Snapshots.Single().Id;
+        step.Snapshot = (await session.RunAsync(new VolumeStep(step) { Action = StepAction.Verify }, ct)).Snapshots.Single().Id;
+
+        // A repository that is never pruned fills its storage, so that is a failure, too.
+        attempt.Step = "deleting old snapshots";
+        await session.RunAsync(new VolumeStep(step) { Action = StepAction.Prune, Keep = request.Keep }, ct);
+        await attempt.CommitAsync(step.Snapshot, ct);
+    }
+
+    // Runs the step that reads the data, while that is consistent.
+    private async Task<VolumeStepResult> CaptureAsync(IVolumeSession session, VolumeStep step, DataSink? output, CancellationToken ct)
+    {
+        step.Command = request.Command;
+        if (request.Command.Length > 0 || request.Volume == VolumeBackups.Cluster)
+        {
+            attempt.Step = "backing up";
+            return await session.RunAsync(step.InTask(attempt, request.Service), input: null, output, ct);
+        }
+        VolumeStepResult result = null!;
+        await attempt.PrepareTasksAsync(ct);
+        await attempt.WhileStoppedAsync(request.MaxDowntime, ReadAsync, ct);
+        await attempt.SetStageAsync(VolumeHold.Types.Stage.Locked, ct);
+        return result;
+
+        async Task ReadAsync(CancellationToken token)
+        {
+            attempt.Step = "backing up";
+            await session.RunAsync(StepAction.CheckUnused, token);
+            result = await session.RunAsync(step, input: null, output, token);
+            await session.RunAsync(StepAction.CheckUnused, token);
+        }
+    }
+}

@@ -1,0 +1,150 @@
+using Grpc.Core;
+using Skep.Api;
+using Skep.Manager.Scheduling;
+using Skep.Scheduling;
+using Skep.Store;
+using Skep.V1;
+using StepAction = Skep.V1.VolumeStep.Types.Action;
+
+namespace Skep.Manager.VolumeOperations;
+
+/// <summary>Starts, shows and cancels moves, backups and restores, and keeps the backup schedules.</summary>
+public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperationsBase
+{
+    private static readonly TimeSpan FirstMessageTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly ClusterStore _store;
+    private readonly SharedFleet _fleet;
+    private readonly VolumeOperator _operator;
+    private readonly OpenVolumeSession _open;
+    private readonly TimeProvider _time;
+
+    internal VolumeOperationsService(
+        ClusterStore store, SharedFleet fleet, VolumeOperator loop, OpenVolumeSession open, TimeProvider time) =>
+        (_store, _fleet, _operator, _open, _time) = (store, fleet, loop, open, time);
+
+    public override Task<VolumeOperation> Move(MoveVolumeRequest request, ServerCallContext context)
+    {
+        List<NodeState> target = _fleet.Read(f => f.Nodes.Where(n => n.Node.Id == request.NodeId).Select(static n => n.Copy()).ToList());
+        return WriteAsync(tx => new MoveRequests(tx, target, _time.GetUtcNow()).Move(request));
+    }
+
+    public override async Task<VolumeOperationList> Evacuate(EvacuateNodeRequest request, ServerCallContext context)
+    {
+        List<NodeState> nodes = _fleet.Read(static f => f.Nodes.Select(static n => n.Copy()).ToList());
+        return new() { Operations = { await WriteAsync(tx => new MoveRequests(tx, nodes, _time.GetUtcNow()).Evacuate(request)) } };
+    }
+
+    public override Task<VolumeOperation> Backup(BackupVolumeRequest request, ServerCallContext context) =>
+        WriteAsync(tx => StoredOperations.Add(tx, BackupRequests.Backup(tx, request, _time.GetUtcNow())));
+
+    public override Task<VolumeOperation> Restore(RestoreVolumeRequest request, ServerCallContext context) =>
+        WriteAsync(tx => StoredOperations.Add(tx, BackupRequests.Restore(tx, request, _time.GetUtcNow())));
+
+    public override Task<VolumeOperation> Get(GetVolumeOperationRequest request, ServerCallContext context) => Task.FromResult(WithProgress(
+        _store.Read(view => StoredVolumes.Operations.Find(view, request.Id)?.Operation ?? StoredOperations.Ended.Find(view, request.Id))
+        ?? throw Refusal.NotFound($"operation {UserText.Short(request.Id)} not found")));
+
+    public override Task<VolumeOperationList> List(ListVolumeOperationsRequest request, ServerCallContext context)
+    {
+        IEnumerable<VolumeOperation> all = _store.Read(static view => StoredOperations.Ended.All(view).Select(static ended => ended.Value)
+            .Concat(StoredOperations.Active(view).Select(static stored => stored.Operation)));
+        return Task.FromResult(new VolumeOperationList { Operations = { all.Select(WithProgress).OrderBy(static o => o.CreatedAt) } });
+    }
+
+    public override Task<VolumeOperation> Cancel(CancelVolumeOperationRequest request, ServerCallContext context) => WriteAsync(tx =>
+    {
+        StoredVolumeOperation stored = StoredOperations.ActiveOn(tx, request.Volume)
+            ?? throw Refusal.Precondition($"{VolumeBackups.Subject(request.Volume)} has no operation in progress");
+        if (stored.IsCommitted || stored.Operation.ReplacedVolume.Length > 0)
+        {
+            throw Refusal.Precondition($"the {stored.Operation.Description} has taken effect, and cannot be canceled");
+        }
+        if (stored.Operation.Error.Length == 0)
+        {
+            (stored.IsCanceled, stored.Operation.Error) = (true, "it was canceled");
+            StoredOperations.Put(tx, stored);
+        }
+        return stored.Operation;
+    });
+
+    public override Task Download(
+        GetVolumeOperationRequest request, IServerStreamWriter<VolumeData> responseStream, ServerCallContext context) =>
+        TransferOf(request.Id, static stored => stored.Backup?.File).ServeDownloadAsync(responseStream, context.CancellationToken);
+
+    public override async Task<UploadVolumeResponse> Upload(IAsyncStreamReader<VolumeData> requestStream, ServerCallContext context)
+    {
+        using var timeout = new CancellationTokenSource(FirstMessageTimeout, _time);
+        string id = await requestStream.MoveNext(timeout.Token) ? requestStream.Current.OperationId : "";
+        await TransferOf(id, static stored => stored.Restore?.File).ServeUploadAsync(requestStream, context.CancellationToken);
+        return new();
+    }
+
+    public override async Task<BackupSchedule> SetSchedule(SetBackupScheduleRequest request, ServerCallContext context)
+    {
+        BackupVolumeRequest backup = BackupSchedules.From(request, _time.GetUtcNow()).Backup;
+        await UseRepositoryAsync(StepAction.OpenRepository, backup.Repository, backup.Volume, nodeId: "", context.CancellationToken);
+        StoredBackupSchedule stored = BackupSchedules.From(request, _time.GetUtcNow());
+        return await WriteAsync(tx => BackupSchedules.Set(tx, stored));
+    }
+
+    public override Task<BackupSchedule> RemoveSchedule(RemoveBackupScheduleRequest request, ServerCallContext context) =>
+        WriteAsync(tx => BackupSchedules.Remove(tx, request.Volume));
+
+    public override Task<BackupScheduleList> ListSchedules(ListBackupSchedulesRequest request, ServerCallContext context) =>
+        Task.FromResult(new BackupScheduleList { Schedules = { _store.Read(BackupSchedules.All) } });
+
+    public override async Task<BackupSnapshotList> ListSnapshots(ListBackupSnapshotsRequest request, ServerCallContext context)
+    {
+        BackupRepository repository =
+            request.Repository ?? _store.Read(view => BackupRequests.ScheduledBackup(view, request.Volume)).Repository;
+        BackupRequests.Check(new() { Volume = request.Volume, Repository = repository });
+        VolumeStepResult listed =
+            await UseRepositoryAsync(StepAction.List, repository, request.Volume, request.NodeId, context.CancellationToken);
+        return new() { Snapshots = { listed.Snapshots } };
+    }
+
+    // The leader reads the repository of a volume that the cluster does not have.
+    private async Task<VolumeStepResult> UseRepositoryAsync(
+        StepAction action, BackupRepository repository, string volume, string nodeId, CancellationToken ct)
+    {
+        nodeId = nodeId.Length > 0 || volume == VolumeBackups.Cluster ? nodeId
+            : _store.Read(
+                view => action == StepAction.List ? VolumeChecks.FindNode(view, volume) ?? "" : VolumeChecks.NodeOf(view, volume).Id);
+        VolumeStep step = _store.Read(view => VolumeSessionSteps.InRepository(view, repository, volume));
+        step.Action = action;
+        try
+        {
+            using IVolumeSession session = await _open(nodeId, new() { Volume = volume }, ct);
+            return await session.RunAsync(step, ct);
+        }
+        catch (IOException e)
+        {
+            throw Refusal.Precondition(e.Message);
+        }
+    }
+
+    private ClientTransfer TransferOf(string id, Func<StoredVolumeOperation, bool?> hasFile) =>
+        _operator.Find(id) is { } attempt && hasFile(attempt.Stored) == true ? attempt.Client
+        : throw Refusal.Precondition($"operation {UserText.Short(id)} is not running, or does not transfer a file in this direction");
+
+    private VolumeOperation WithProgress(VolumeOperation operation) =>
+        operation.EndedAt is null && _operator.Find(operation.Id) is { } attempt
+        ? new(operation) { Step = attempt.Step, TransferredBytes = attempt.TransferredBytes }
+        : operation;
+
+    private async Task<T> WriteAsync<T>(Func<WriteTransaction, T> change)
+    {
+        T result = default!;
+        try
+        {
+            await _store.UpdateAsync(tx => result = change(tx));
+        }
+        catch (StoreException e)
+        {
+            throw Refusal.From(e);
+        }
+        _operator.Wake();
+        return result;
+    }
+}

@@ -1,0 +1,140 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Manager.Orchestration;
+using Skep.Scheduling;
+using Skep.Specs;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.VolumeOperations;
+
+/// <summary>
+/// The tasks that use an operation's volumes at one moment. Each <c>Why</c> method returns what the operation waits for, or null, and
+/// throws a refusal if waiting cannot help. Pure.
+/// </summary>
+internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
+{
+    // The node may still have tasks of a service that is removed, or has other mounts by now.
+    private List<SwarmTask> All => field ??=
+    [
+        .. ServicesWithVolumes(view).SelectMany(s => view.TasksByService(s.Id))
+            .Concat(operation.NodeId.Length > 0 ? view.TasksByNode(operation.NodeId) : [])
+            .Where(t => (t.IsWanted() || !t.HasEnded()) && LocalVolumes.MountedBy(t).Any(operation.Volumes.Contains))
+            .DistinctBy(static t => t.Id),
+    ];
+
+    /// <summary>The wanted tasks that are pinned to the volumes.</summary>
+    public IEnumerable<SwarmTask> Pinned => All.Where(t => t.IsWanted() && IsPinned(t));
+
+    // A restore elsewhere is how a lost node is replaced.
+    private bool IgnoresNode => operation.Kind == VolumeOperation.Types.Kind.Restore && operation.MakesCopy()
+        && TaskFacts.IsUnreachable(view.Get<Node>(operation.NodeId));
+
+    /// <summary>A volume, and all that must be on its node because a service mounts them together.</summary>
+    public static List<string> GroupOf(IStoreView view, string volume)
+    {
+        ILookup<string, IReadOnlyList<string>> mounts = ServicesWithVolumes(view)
+            .SelectMany(s => view.TasksByService(s.Id).Where(static t => t.IsWanted()).DefaultIfEmpty(LocalVolumes.NextTask(s, slot: 1))
+                .Select(t => LocalVolumes.TiedTo(s, t)))
+            .SelectMany(static names => names, static (names, name) => (Name: name, All: names))
+            .ToLookup(static mount => mount.Name, static mount => mount.All);
+        List<string> group = [volume];
+        for (int i = 0; i < group.Count; i++)
+        {
+            group.AddRange([.. mounts[group[i]].SelectMany(static names => names).Except(group)]);
+        }
+        return group;
+    }
+
+    /// <summary>Only pinned tasks can be stopped for an operation.</summary>
+    public void CheckPinned()
+    {
+        if (All.Find(t => t.NodeId == operation.NodeId && t.IsWanted() && !t.HasEnded() && !IsPinned(t)
+            && view.Get<Service>(t.ServiceId) is not null) is { } task)
+        {
+            throw Refusal.Precondition(
+                $"task {NameOf(task)} uses the volume but is not pinned to it: its service is global, has several replicas on one volume, "
+                + "or has the label skep.volumes; scale it down or remove it first");
+        }
+    }
+
+    /// <summary>The task in which a command runs.</summary>
+    public SwarmTask ForCommand(string service) =>
+        All.FindAll(t => t is { DesiredState: TaskState.Running, Status.State: TaskState.Running }
+        && t.NodeId == operation.NodeId && (service.Length == 0 || t.ServiceAnnotations?.Name == service)) switch
+    {
+        [] => throw Refusal.Precondition(
+            $"no task{(service.Length > 0 ? $" of service {UserText.Short(service)}" : "")} is running with volume "
+            + $"{operation.Volumes[0]}, so the command cannot run; start the service first"),
+        var tasks when tasks.Find(t => t.ServiceId != tasks[0].ServiceId) is { } other => throw Refusal.Invalid(
+            $"both {NameOf(tasks[0])} and {NameOf(other)} use volume {operation.Volumes[0]}; choose a service with --service"),
+        var tasks => tasks[0],
+    };
+
+    public string? WhyJobsRun() =>
+        !IgnoresNode && Pinned.FirstOrDefault(static t => t.DesiredState == TaskState.Complete && NodeState.Holds(t)) is { } job
+            ? $"waiting for job {NameOf(job)} to finish"
+            : null;
+
+    public string? WhyNotPrepared()
+    {
+        bool moves = operation.Kind == VolumeOperation.Types.Kind.Move;
+        CheckPinned();
+        if (moves && GroupOf(view, operation.Volumes[0]).Except(operation.Volumes).FirstOrDefault(HasCopyElsewhere) is { } added)
+        {
+            throw Refusal.Precondition($"a service has also mounted volume {added} meanwhile; start the move again");
+        }
+
+        // Otherwise the successor is not the task that will run, or nothing that runs is stopped.
+        return WhyJobsRun() ?? Pinned
+            .Where(t => t.JobIteration is null && (moves || (!operation.MakesCopy() && t.Observed() == TaskState.Running)))
+            .Select(WhyNoSuccessor).FirstOrDefault(static why => why is not null);
+    }
+
+    public string? WhyNotStopped()
+    {
+        CheckPinned();
+        return All.Find(t => !t.HasEnded() && (t.IsWanted()
+            ? t.DesiredState > TaskState.Ready && IsPinned(t) && !(IgnoresNode && t.JobIteration is not null)
+            : t.NodeId == operation.NodeId && NodeState.Holds(t) && !IgnoresNode)) switch
+        {
+            null => null,
+            _ when !IgnoresNode && TaskFacts.IsUnreachable(view.Get<Node>(operation.NodeId)) =>
+                throw Refusal.Precondition($"node {VolumeChecks.NameOf(view, operation.NodeId)} is down"),
+            var task => $"waiting for task {NameOf(task)} to stop",
+        };
+    }
+
+    public string? WhyNotRunning() =>
+        Pinned.FirstOrDefault(static t => t.JobIteration is null && t.Observed() != TaskState.Running) is { } task
+        && view.Get<Node>(operation.MakesCopy() ? operation.TargetNodeId : operation.NodeId) is { } node && Feasibility.IsReady(node)
+        ? $"waiting for task {NameOf(task)} to start"
+        : null;
+
+    /// <summary>A successor that is still being prepared would create the volume again.</summary>
+    public string? WhyTargetIsBusy() => operation.Kind == VolumeOperation.Types.Kind.Move
+        && !TaskFacts.IsUnreachable(view.Get<Node>(operation.TargetNodeId))
+        && All.Exists(t => t.NodeId == operation.TargetNodeId && !t.HasEnded()) ? "removing the prepared tasks" : null;
+
+    private static IEnumerable<Service> ServicesWithVolumes(IStoreView view) =>
+        view.List<Service>().Where(static s => LocalVolumes.MountsAny(s.Spec?.Task) && !s.Spec!.IsGlobal());
+
+    private static string NameOf(SwarmTask task) => ObjectNames.ServiceAndSlot(task);
+
+    private bool HasCopyElsewhere(string volume) =>
+        StoredVolumes.Find(view, volume)?.CopyFor("") is { } copy && copy.NodeId != operation.TargetNodeId;
+
+    private bool IsPinned(SwarmTask task) =>
+        view.Get<Service>(task.ServiceId) is { } service && LocalVolumes.TiedTo(service, task).Any(operation.Volumes.Contains);
+
+    private string? WhyNoSuccessor(SwarmTask task) => view.TasksBySlot(task.ServiceId, task.Slot)
+        .FirstOrDefault(t => VolumeHolds.IsSuccessor(t) && (!operation.MakesCopy() || t.NodeId == operation.TargetNodeId)) switch
+    {
+        { Status: { State: > TaskState.Running } or { State: TaskState.Pending, Err.Length: > 0 } } next =>
+            throw Refusal.Precondition($"task {NameOf(task)} could not start again, so it was not stopped: {next.Status.Err}"),
+        { NodeId.Length: > 0 } next when TaskFacts.IsLost(view.Get<Node>(next.NodeId)) => throw Refusal.Precondition(
+            $"node {VolumeChecks.NameOf(view, next.NodeId)} is {VolumeWait.StateOf(view.Get<Node>(next.NodeId))}"),
+        { Status.State: TaskState.Ready } => null,
+        var next => $"preparing the successor of task {NameOf(task)}{(next?.Status?.Err is { Length: > 0 } error ? $" ({error})" : "")}",
+    };
+}

@@ -1,0 +1,85 @@
+using Google.Protobuf;
+using Skep.Manager.VolumeOperations;
+using Skep.V1;
+using StepAction = Skep.V1.VolumeStep.Types.Action;
+
+namespace Skep.Manager.Tests.Volumes;
+
+/// <summary>The nodes' side of operations. A volume's content is the number of writes to it, and each step takes simulated time.</summary>
+internal sealed class SimulatedDisks(TimeProvider time)
+{
+    private readonly Dictionary<(string Node, string Volume), string> _claims = [];
+    private readonly Dictionary<(string Node, string Volume), Session> _latest = [];
+
+    public Dictionary<(string Node, string Volume), long> Data { get; } = [];
+
+    /// <summary>The contents of the verified snapshots; -1 for one whose volume changed while it was read.</summary>
+    public List<long> Snapshots { get; } = [];
+
+    /// <summary>Runs before each step, to fail or delay it.</summary>
+    public Func<StepAction, CancellationToken, Task> BeforeStep { get; set; } = static (_, _) => Task.CompletedTask;
+
+    public IVolumeSession Open(string node, VolumeSessionRequest request) =>
+        _latest[(node, request.Volume)] = new(this, (node, request.Volume), request.OperationId, time);
+
+    private sealed class Session(SimulatedDisks disks, (string Node, string Volume) key, string operation, TimeProvider time)
+        : IVolumeSession
+    {
+        private long _staged;
+
+        private long Content => disks.Data.GetValueOrDefault(key);
+
+        public async Task<VolumeStepResult> RunAsync(VolumeStep step, DataSource? input, DataSink? output, CancellationToken ct)
+        {
+            long read = Content;
+            await disks.BeforeStep(step.Action, ct);
+            await (input?.Invoke(ReceiveAsync, ct) ?? Task.Delay(TimeSpan.FromMilliseconds(200), time, ct));
+            if (disks._latest[key] != this)
+            {
+                throw new IOException("another session has begun");
+            }
+            await (output?.Invoke(ByteString.CopyFrom(BitConverter.GetBytes(read)), ct) ?? ValueTask.CompletedTask);
+            Apply(step, read);
+
+            // The response takes time, too.
+            await Task.Delay(TimeSpan.FromMilliseconds(100), time, ct);
+            return new() { Snapshots = { new BackupSnapshot { Id = "0123456789" } }, VolumeRemains = disks.Data.ContainsKey(key) };
+        }
+
+        public void Dispose()
+        {
+        }
+
+        private ValueTask ReceiveAsync(ByteString data, CancellationToken ct)
+        {
+            _staged = BitConverter.ToInt64(data.Span);
+            return ValueTask.CompletedTask;
+        }
+
+        private void Apply(VolumeStep step, long read)
+        {
+            switch (step.Action)
+            {
+                case StepAction.Claim:
+                    (disks._claims[key], disks.Data[key]) = Content == 0 ? (operation, 0) : throw new IOException("it already has data");
+                    break;
+                case StepAction.Activate:
+                    disks._claims.Remove(key);
+                    (disks.Data[(key.Node, step.ReplacedVolume)], disks.Data[key]) = (Content, _staged);
+                    break;
+                case StepAction.Discard when disks._claims.GetValueOrDefault(key) == operation:
+                    disks.Data.Remove(key);
+                    break;
+                case StepAction.BackUp:
+                    _staged = read == Content ? read : -1;
+                    break;
+                case StepAction.Verify:
+                    disks.Snapshots.Add(_staged);
+                    break;
+                case StepAction.Fetch:
+                    _staged = disks.Snapshots[^1];
+                    break;
+            }
+        }
+    }
+}

@@ -27,6 +27,8 @@ internal static class EndingExplainer
         "unauthorized: authentication required", "not found: manifest", "invalid reference format",
     ];
 
+    private static readonly string[] LoginErrors = ["unauthorized:", "no basic auth credentials"];
+
     /// <summary>Why a task failed; null if it succeeded, was stopped, or has not ended.</summary>
     public static Reason? Explain(SwarmTask task, Node? node, string serviceName)
     {
@@ -39,14 +41,16 @@ internal static class EndingExplainer
             {
                 Kind = Reason.Types.Kind.Image,
                 Summary = $"{where} cannot pull image {task.Spec?.Container?.Image}: {text}",
-                Mend = $"Check the image's name and tag, and that {where} can reach the registry, or load the image on that node.",
+                Mend = LoginErrors.Any(e => text.Contains(e, StringComparison.OrdinalIgnoreCase))
+                    ? "Check the image's name, and give valid credentials with swarmctl registry login or --with-registry-auth."
+                    : $"Check the image's name and tag, and that {where} can reach the registry, or load the image on that node.",
             },
             TaskState.Rejected => new()
             {
                 Kind = Reason.Types.Kind.Rejected,
                 Summary = $"{where} rejected it: {text}",
                 Mend = text.Contains("restart the engine", StringComparison.Ordinal) ? $"Restart the container engine on {where}."
-                    : text.Contains("No space left on device", StringComparison.Ordinal) ? $"Free disk space on {where}."
+                    : text.Contains("No space left on device", StringComparison.OrdinalIgnoreCase) ? $"Free disk space on {where}."
                     : "Correct the service spec with swarmctl service update.",
             },
             TaskState.Failed when NeverStarted(status) => new()

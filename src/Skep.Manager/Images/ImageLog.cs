@@ -37,4 +37,7 @@ internal static partial class ImageLog
 
     [LoggerMessage(EventId = 8809, Level = LogLevel.Warning, Message = "Failed to verify blob {Digest}: {Reason}")]
     public static partial void NotScrubbed(ILogger logger, string digest, string reason);
+
+    [LoggerMessage(EventId = 8810, Level = LogLevel.Warning, Message = "Blob {Digest} is readable again: check this manager's disk")]
+    public static partial void Reinstated(ILogger logger, string digest);
 }

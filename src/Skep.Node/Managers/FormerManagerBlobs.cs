@@ -10,8 +10,8 @@ using Skep.V1;
 namespace Skep.Node.Managers;
 
 /// <summary>
-/// Deletes the image blobs of a demoted manager, as soon as the leader confirms that they are not the last copies. A manager that was
-/// demoted while it was down may have those, and a promotion returns them to the cluster.
+/// Deletes the image blobs of a demoted manager, as soon as the leader confirms enough other copies. A manager that was
+/// demoted while it was down may have the last ones, and a promotion returns them to the cluster.
 /// </summary>
 /// <param name="findLastCopies">Asks the leader.</param>
 internal sealed partial class FormerManagerBlobs(
@@ -68,7 +68,7 @@ internal sealed partial class FormerManagerBlobs(
             }
             if (files.List().Count > 0)
             {
-                return "no manager has them. Promote this node again, or push or remove the images that swarmctl image ls reports";
+                return "too few managers have them. Promote this node again, or push or remove the images that swarmctl image ls reports";
             }
             if (Directory.Exists(files.Root))
             {

@@ -103,6 +103,42 @@ public sealed class Copies_of_an_image : IDisposable
     }
 
     [Fact]
+    public async Task Stay_on_a_former_manager_until_two_others_have_them()
+    {
+        Third.IsDown = true;
+        await _cluster.PushAsync(Web);
+        (Second.IsStaying, Third.IsDown) = (false, false);
+        var blobs = new BlobDigests { Digests = { Web.Digest } };
+
+        Assert.Equal(blobs, await _cluster.Leader.Parts.ReplicasService.FindLastCopies(blobs, ImageCluster.Call));
+
+        await _cluster.ReplicateAsync();
+        Assert.Empty((await _cluster.Leader.Parts.ReplicasService.FindLastCopies(blobs, ImageCluster.Call)).Digests);
+    }
+
+    [Fact]
+    public async Task That_were_set_aside_return_with_the_scrub_only_if_they_are_sound()
+    {
+        using var single = new ImageCluster(managers: 1);
+        ImageCluster.Member only = single.Leader;
+        await single.PushAsync(Web);
+        string path = only.Parts.Blobs.Files.PathOf(Web.Digest);
+        byte[] sound = await File.ReadAllBytesAsync(path, TestContext.Current.CancellationToken);
+        only.Corrupt(Web.Config);
+        await ScrubAsync();
+        await ScrubAsync();
+        Assert.False(only.Has(Web));
+
+        await File.WriteAllBytesAsync(Path.ChangeExtension(path, "corrupt"), sound, TestContext.Current.CancellationToken);
+        await ScrubAsync();
+
+        Assert.Empty(await single.ProblemsAsync());
+        Assert.Single(single.Log, static line => line.Contains("is readable again", StringComparison.Ordinal));
+
+        Task ScrubAsync() => only.Parts.Upkeep.ScrubAsync(TestContext.Current.CancellationToken);
+    }
+
+    [Fact]
     public async Task Are_sent_only_to_a_worker_whose_task_may_use_the_image()
     {
         var other = TestImage.Of("other");

@@ -33,7 +33,9 @@ public sealed class BlobDirectory(string path, TimeProvider time)
 
     internal string PathOf(string digest, string extension = Sound) => Path.Combine(path, Digests.HexOf(digest) + extension);
 
-    internal int CountCorrupt() => DigestsOf(Corrupt).Count;
+    internal List<string> ListCorrupt() => DigestsOf(Corrupt);
+
+    internal int CountCorrupt() => ListCorrupt().Count;
 
     /// <summary>Renews the lease of a blob; false if there is no such blob.</summary>
     internal bool TryLease(string digest)
@@ -84,6 +86,19 @@ public sealed class BlobDirectory(string path, TimeProvider time)
             }
             return isSame;
         }
+    }
+
+    /// <summary>Verifies a blob that was set aside, and returns it to service.</summary>
+    /// <exception cref="InvalidDataException">It is still corrupt.</exception>
+    internal void Reinstate(string digest, CancellationToken ct)
+    {
+        using var file = BlobFile.Open(PathOf(digest, Corrupt), digest);
+        while (!file.IsAtEnd)
+        {
+            ct.ThrowIfCancellationRequested();
+            _ = file.Read();
+        }
+        Commit(PathOf(digest, Corrupt), digest);
     }
 
     /// <summary>Deletes the temporary files that earlier processes left.</summary>

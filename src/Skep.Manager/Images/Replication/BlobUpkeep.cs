@@ -25,6 +25,7 @@ internal sealed class BlobUpkeep(ClusterStore store, BlobStore blobs, IImagePeer
     /// <summary>Reads all blobs slowly, which finds the corrupt ones.</summary>
     public async Task ScrubAsync(CancellationToken ct)
     {
+        await Task.Run(() => RecheckCorrupt(ct), ct);
         long unpacedBytes = 0;
 
         // In random order, so that a manager that restarts often still reaches all of them.
@@ -48,6 +49,23 @@ internal sealed class BlobUpkeep(ClusterStore store, BlobStore blobs, IImagePeer
             catch (RpcException e)
             {
                 ImageLog.NotScrubbed(logger, digest, e.Status.Detail);
+            }
+        }
+    }
+
+    // A transient read error also sets a blob aside, and that may be the only copy.
+    private void RecheckCorrupt(CancellationToken ct)
+    {
+        foreach (string digest in blobs.Files.ListCorrupt())
+        {
+            try
+            {
+                blobs.Files.Reinstate(digest, ct);
+                ImageLog.Reinstated(logger, digest);
+            }
+            catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
+            {
+                ImageLog.NotScrubbed(logger, digest, e.Message);
             }
         }
     }

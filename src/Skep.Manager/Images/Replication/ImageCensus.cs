@@ -68,6 +68,10 @@ internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string
     public HashSet<string> BlobsWithoutStayingCopy() =>
         [.. images.Values.SelectMany(StoredImages.BlobsOf).Where(blob => !managers.Any(m => m.Manager.IsStaying && m.Has(blob)))];
 
+    /// <summary>The needed blobs of which the staying managers are known to have fewer copies than a push makes.</summary>
+    public IEnumerable<string> UnderReplicatedBlobs() => images.Values.SelectMany(StoredImages.BlobsOf)
+        .Where(blob => managers.Count(m => m.Manager.IsStaying && m.Has(blob)) < WantedCopies);
+
     /// <summary>Why a manager that is being demoted must stay for now; null if it may leave.</summary>
     public string? WhyNeeded(string nodeId) =>
         managers.FirstOrDefault(m => m.Manager.NodeId == nodeId) is { } leaver && BlobsWithoutStayingCopy().Any(leaver.Has)

@@ -34,7 +34,7 @@ public sealed class ImageReplicasService : ImageReplicas.ImageReplicasBase
             throw new RpcException(new Status(StatusCode.Unavailable, "this manager has no leader: try again"));
         }
         ImageCensus census = await _parts.CensusAsync(context.CancellationToken);
-        return new() { Digests = { request.Digests.Intersect(census.BlobsWithoutStayingCopy()) } };
+        return new() { Digests = { request.Digests.Intersect(census.UnderReplicatedBlobs()) } };
     }
 
     private void RequireSelf(string nodeId)

@@ -5,7 +5,7 @@ COPY skep_*_amd64.deb /skep.deb
 RUN dpkg -x /skep.deb /skep
 
 FROM $DEBIAN
-RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates iptables libssl3 nftables tzdata \
+RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates iptables libssl3 nftables restic tzdata \
   && rm -rf /var/lib/apt/lists/*
 COPY --from=extracted /skep/usr/bin /usr/bin
 COPY --from=extracted /skep/usr/share/doc/skep /usr/share/doc/skep

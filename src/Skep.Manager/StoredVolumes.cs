@@ -22,6 +22,26 @@ internal static class StoredVolumes
     public static StoredKind<StoredVolumeOperation> Operations { get; } =
         new(ConfidentialKinds.Prefix + "volume-operation.v1", StoredVolumeOperation.Parser);
 
+    /// <summary>The backup schedules, by a hash of their volumes' names.</summary>
+    public static StoredKind<StoredBackupSchedule> Schedules { get; } =
+        new(ConfidentialKinds.Prefix + "backup-schedule.v1", StoredBackupSchedule.Parser);
+
+    /// <summary>The hold that outlasts an operation. The description is a clause, such as "restore of volume data has failed".</summary>
+    public static VolumeHold Blocked(string description) => new() { Description = description, Stage = VolumeHold.Types.Stage.Preparing };
+
+    public static StoredBackupSchedule Suspended(StoredBackupSchedule stored, string because) =>
+        new(stored) { Schedule = new(stored.Schedule) { SuspendedBecause = because } };
+
+    /// <summary>Stores a record. If the volume will start empty, its backups must not displace the good ones.</summary>
+    public static void PutAndSuspendIfEmpty(WriteTransaction tx, StoredVolume volume, string because)
+    {
+        Put(tx, volume);
+        if (volume.CopyFor("") is null && Schedules.Find(tx, KeyOf(volume.Name)) is { } schedule)
+        {
+            Schedules.Put(tx, KeyOf(volume.Name), Suspended(schedule, because));
+        }
+    }
+
     /// <summary>The record of a volume, or null.</summary>
     public static StoredVolume? Find(IStoreView view, string name) => Kind.Find(view, KeyOf(name));
 

@@ -14,8 +14,11 @@ public sealed class VolumeDirectory
 {
     public const string DataName = "_data";
 
+    private const string ExposedDumpName = ".skep-restore";
     private const uint RenameExchange = 2;
     private const long MaxReserveBytes = 1L << 30;
+
+    private static readonly TimeSpan SpaceCheckInterval = TimeSpan.FromMilliseconds(100);
 
     /// <exception cref="IOException">The path is not such a directory.</exception>
     public VolumeDirectory(string data) => Data = Path.GetFileName(data) == DataName && IsDirectory(data) ? data
@@ -54,26 +57,43 @@ public sealed class VolumeDirectory
     public void Stage(long sizeBytes)
     {
         DeleteStaging();
-        var disk = new DriveInfo(Parent);
-        long needed = sizeBytes + Math.Min(disk.TotalSize / 20, MaxReserveBytes);
-        if (disk.AvailableFreeSpace < needed)
-        {
-            throw new IOException(
-                $"not enough disk space for {Parent}: {ByteSizes.Format(needed)} needed with a reserve, "
-                + $"{ByteSizes.Format(disk.AvailableFreeSpace)} free. Free some space, or choose another node");
-        }
+        CheckSpace(sizeBytes);
         Directory.CreateDirectory(Staging, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
-    /// <summary>Makes all that an action writes on the volume's file system durable.</summary>
-    public async Task WriteDurablyAsync(Func<Task> write)
+    /// <summary>Writes to the staging directory, and syncs. It gives up before the disk is full, since running tasks need it.</summary>
+    public async Task WriteAsync(Func<CancellationToken, Task> write, TimeProvider time, CancellationToken ct)
     {
         // A sync reports only the errors since its descriptor was opened.
         using var parent = Inode.OpenRoot(Parent);
         using SafeFileHandle handle = parent.Open(FileCalls.ReadOnly);
-        await write();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task writing = write(ending.Token);
+        try
+        {
+            while (await Task.WhenAny(writing, Task.Delay(SpaceCheckInterval, time, CancellationToken.None)) != writing)
+            {
+                CheckSpace(0);
+            }
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        await writing;
         await BlockingWork.RunAsync(() => parent.Check(FileCalls.SyncFileSystem(handle), "sync"));
     }
+
+    /// <summary>Moves the staged dump into the volume, so that a task can open it.</summary>
+    /// <returns>Its name there.</returns>
+    public string ExposeDump()
+    {
+        File.SetUnixFileMode(StagedDump, UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+        return Libc.Rename(StagedDump, Path.Combine(Data, ExposedDumpName)) == 0 ? ExposedDumpName : throw Libc.Failed("moving the dump");
+    }
+
+    public void HideDump() => File.Delete(Path.Combine(Data, ExposedDumpName));
 
     /// <summary>Makes the staged tree the volume's data.</summary>
     /// <param name="replaced">An empty volume that gets the present data; null if that is to be deleted with the staging directory.</param>
@@ -91,6 +111,10 @@ public sealed class VolumeDirectory
             Exchange(StagedTree, replaced.Data);
         }
         Exchange(replaced?.Data ?? StagedTree, Data);
+
+        // Only now, because a stalled sync must not delay the exchange until tasks run again.
+        WholeFile.SyncDirectory(replaced?.Parent ?? Staging);
+        WholeFile.SyncDirectory(Parent);
     }
 
     public void DeleteStaging()
@@ -99,6 +123,7 @@ public sealed class VolumeDirectory
         {
             return;
         }
+        HideDump();
 
         // The tree may have the maximum depth by itself.
         foreach (string directory in ((string[])[StagedTree, Staging]).Where(IsDirectory))
@@ -117,7 +142,18 @@ public sealed class VolumeDirectory
         {
             throw Libc.Failed($"exchanging {first} and {second}");
         }
-        WholeFile.SyncDirectory(Path.GetDirectoryName(first)!);
-        WholeFile.SyncDirectory(Path.GetDirectoryName(second)!);
+    }
+
+    private void CheckSpace(long sizeBytes)
+    {
+        var disk = new DriveInfo(Parent);
+        long reserve = Math.Min(disk.TotalSize / 20, MaxReserveBytes);
+        if (disk.AvailableFreeSpace - reserve < sizeBytes)
+        {
+            throw new IOException(
+                $"not enough disk space for {(sizeBytes > 0 ? ByteSizes.Format(sizeBytes) : "the data")} in {Parent}: "
+                + $"{ByteSizes.Format(disk.AvailableFreeSpace)} is free, and {ByteSizes.Format(reserve)} must remain. Free some space, "
+                + "or choose another node");
+        }
     }
 }

@@ -46,6 +46,7 @@ public sealed record RestoredCluster(
                 givenUp++;
             }
         }
+        RestoredVolumes.Reset(store, isClone: false);
         int kept = store.Nodes.Count;
         AddManager(content, cluster, nodeId, index, now);
         return new RestoredCluster(content, cluster, root, nodeId, dropped, kept, givenUp);
@@ -69,6 +70,7 @@ public sealed record RestoredCluster(
         int givenUp = store.Tasks.Count(LostManagers.IsActive);
         store.Nodes.Clear();
         store.Tasks.Clear();
+        RestoredVolumes.Reset(store, isClone: true);
         cluster.Id = Ids.New();
         cluster.BlacklistedCertificates.Clear();
         cluster.RootCa = new RootCA

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Manager.Moves;
+using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
@@ -50,7 +51,9 @@ internal static class StoredOperations
             volume.CopyOn(operation.NodeId)?.OnlyTaskId = "";
             if (operation.MakesCopy())
             {
-                // The tasks of a new volume wait on its node.
+                // This replaces the copy of a restore that has failed. The tasks of a new volume wait on its node.
+                volume.Copies.Remove(volume.CopyOn(operation.TargetNodeId) ?? new());
+                volume.Copies.FirstOrDefault(static copy => copy is { Incomplete: true, Released: false })?.Released = true;
                 volume.Copies.Add(
                     new StoredVolumeCopy(NewCopy(tx, operation)) { Released = operation.NodeId.Length > 0, Incomplete = true });
             }
@@ -72,6 +75,10 @@ internal static class StoredOperations
     public static void Commit(WriteTransaction tx, StoredVolumeOperation stored, Timestamp now)
     {
         VolumeOperation operation = stored.Operation;
+        if (stored.Move is not null && tx.Get<Node>(operation.TargetNodeId) is var node && TaskFacts.IsLost(node))
+        {
+            throw Refusal.Precondition($"node {VolumeChecks.NameOf(tx, operation.TargetNodeId)} is {VolumeWait.StateOf(node)}");
+        }
         stored.IsCommitted = true;
         Change(tx, operation, volume =>
         {
@@ -96,10 +103,14 @@ internal static class StoredOperations
         VolumeOperation operation = stored.Operation;
         operation.State = stored.IsCommitted ? State.Succeeded : stored.IsCanceled ? State.Canceled : State.Failed;
         operation.EndedAt = now.ToTimestamp();
+
+        // Services that were waiting for a new volume's data would start without it.
+        bool blocks =
+            stored is { Restore: not null, IsCommitted: false, Operation.NodeId: "" } && new VolumeTasks(tx, operation).Next.Any();
         Change(tx, operation, volume =>
         {
-            volume.Hold = null;
-            if (volume.CopyOn(operation.TargetNodeId) is { Incomplete: true } copy)
+            volume.Hold = blocks ? StoredVolumes.Blocked($"{operation.Description} has failed") : null;
+            if (!blocks && volume.CopyOn(operation.TargetNodeId) is { Incomplete: true } copy)
             {
                 (copy.Released, copy.Incomplete) = (true, !remains.ContainsKey(volume.Name));
                 if (!remains.GetValueOrDefault(volume.Name, true))
@@ -143,9 +154,9 @@ internal static class StoredOperations
         }
     }
 
-    // No task may start on a new volume before it has its data.
+    // No task may start on a new volume before it has its data, nor while its node may be replacing the data.
     private static Stage MinStageOf(StoredVolumeOperation stored) =>
-        stored is { Operation.NodeId: "", IsCommitted: false } ? Stage.Stopped : Stage.Locked;
+        stored is { IsCommitted: false, Operation: { NodeId: "" } or { ReplacedVolume.Length: > 0 } } ? Stage.Stopped : Stage.Locked;
 
     private static StoredVolumeCopy NewCopy(IStoreView view, VolumeOperation operation) => new()
     {

@@ -1,5 +1,7 @@
+using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Scheduling;
 using Skep.Store;
@@ -104,13 +106,13 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
         return new() { Snapshots = { listed.Snapshots } };
     }
 
-    // The leader reads the repository of a volume that the cluster does not have.
+    // The leader lists the snapshots of a volume that is lost.
     private async Task<VolumeStepResult> UseRepositoryAsync(
         StepAction action, BackupRepository repository, string volume, string nodeId, CancellationToken ct)
     {
-        nodeId = nodeId.Length > 0 || volume == VolumeBackups.Cluster ? nodeId
-            : _store.Read(
-                view => action == StepAction.List ? VolumeChecks.FindNode(view, volume) ?? "" : VolumeChecks.NodeOf(view, volume).Id);
+        nodeId = nodeId.Length > 0 || volume == VolumeBackups.Cluster ? nodeId : _store.Read(view =>
+            action == StepAction.List && TaskFacts.IsUnreachable(view.Get<Node>(VolumeChecks.FindNode(view, volume) ?? "")) ? ""
+            : VolumeChecks.NodeOf(view, volume).Id);
         VolumeStep step = _store.Read(view => VolumeSessionSteps.InRepository(view, repository, volume));
         step.Action = action;
         try

@@ -19,12 +19,10 @@ internal static class VolumeProblems
         HashSet<(string, string)> named = [.. schedules.Select(static s => (s.Volume, s.Error))];
         List<string> problems =
         [
-            .. from stored in StoredOperations.Active(view)
-               let volume = stored.Operation.Volumes[0]
-               where StoredVolumes.Find(view, volume)?.Hold?.Stage == VolumeHold.Types.Stage.Stopped
-               select $"the {stored.Operation.Description} keeps its tasks stopped. To end it: swarmctl volume cancel {volume}",
+            .. StoredVolumes.Kind.All(view).Select(static record => Of(record.Value)).OfType<string>(),
             .. schedules.Select(schedule => Of(schedule, now)).OfType<string>(),
             .. from ended in StoredOperations.Ended.All(view)
+               where ended.Value.State != State.Canceled
                group ended.Value by (ended.Value.Kind, ended.Value.Volumes[0]) into same
                let last = same.MaxBy(static operation => operation.EndedAt)
                where last.State == State.Failed && now - last.EndedAt.ToDateTimeOffset() < ShownFor
@@ -36,14 +34,23 @@ internal static class VolumeProblems
             : [.. problems.Take(MaxShown - 1), $"and {problems.Count - MaxShown + 1} more: see swarmctl volume schedules"];
     }
 
+    private static string? Of(StoredVolume volume) => volume.Hold switch
+    {
+        { OperationId: "" } hold => $"the {hold.Description}, so no task starts on it. See swarmctl volume release --help, or restore it",
+        { Stage: VolumeHold.Types.Stage.Stopped } hold =>
+            $"the {hold.Description} keeps its tasks stopped. To end it: swarmctl volume cancel {volume.Name}",
+        _ => null,
+    };
+
     /// <summary>Null if the latest backup has succeeded, and the next is not overdue.</summary>
     public static string? Of(BackupSchedule schedule, DateTimeOffset now)
     {
-        string? problem = schedule.Error.Length > 0 ? $"failed: {schedule.Error.TrimEnd('.')}"
+        string? problem = schedule.SuspendedBecause.Length > 0 ? $"is suspended, because {schedule.SuspendedBecause}; check its data"
+            : schedule.Error.Length > 0 ? $"failed: {schedule.Error.TrimEnd('.')}"
             : schedule.OverdueAt.ToDateTimeOffset() <= now ? "is overdue; see swarmctl volume operations"
             : null;
         string command = schedule.Volume == VolumeBackups.Cluster ? "cluster backup --now" : $"volume backup {schedule.Volume}";
         return problem is null ? null : $"the backup of {VolumeBackups.Subject(schedule.Volume)} {problem}. "
-            + $"Last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}. To retry: swarmctl {command}";
+            + $"Last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}. To run it: swarmctl {command}";
     }
 }

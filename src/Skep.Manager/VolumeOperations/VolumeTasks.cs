@@ -23,8 +23,10 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
             .DistinctBy(static t => t.Id),
     ];
 
-    /// <summary>The wanted tasks that are pinned to the volumes.</summary>
-    public IEnumerable<SwarmTask> Pinned => All.Where(t => t.IsWanted() && IsPinned(t));
+    /// <summary>Stand-ins for the next tasks that are pinned to the volumes, also of services that have none now.</summary>
+    public IEnumerable<SwarmTask> Next => ServicesWithVolumes(view).SelectMany(s => NextTasks(view, s)).Where(IsPinned);
+
+    private IEnumerable<SwarmTask> Pinned => All.Where(t => t.IsWanted() && IsPinned(t));
 
     // A restore elsewhere is how a lost node is replaced.
     private bool IgnoresNode => operation.Kind == VolumeOperation.Types.Kind.Restore && operation.MakesCopy()
@@ -34,8 +36,9 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
     public static List<string> GroupOf(IStoreView view, string volume)
     {
         ILookup<string, IReadOnlyList<string>> mounts = ServicesWithVolumes(view)
-            .SelectMany(s => view.TasksByService(s.Id).Where(static t => t.IsWanted()).DefaultIfEmpty(LocalVolumes.NextTask(s, slot: 1))
-                .Select(t => LocalVolumes.TiedTo(s, t)))
+            .SelectMany(
+                s => view.TasksByService(s.Id).Where(static t => t.IsWanted() && !t.HasEnded()).Concat(NextTasks(view, s)),
+                LocalVolumes.TiedTo)
             .SelectMany(static names => names, static (names, name) => (Name: name, All: names))
             .ToLookup(static mount => mount.Name, static mount => mount.All);
         List<string> group = [volume];
@@ -49,12 +52,15 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
     /// <summary>Only pinned tasks can be stopped for an operation.</summary>
     public void CheckPinned()
     {
-        if (All.Find(t => t.NodeId == operation.NodeId && t.IsWanted() && !t.HasEnded() && !IsPinned(t)
-            && view.Get<Service>(t.ServiceId) is not null) is { } task)
+        // A job's next run could write between two checks.
+        IEnumerable<SwarmTask> writers = view.List<Service>().Where(IsJob).Select(static job => LocalVolumes.NextTask(job, slot: 1))
+            .Where(t => LocalVolumes.MountedBy(t).Any(operation.Volumes.Contains))
+            .Concat(All.Where(t => t.NodeId == operation.NodeId && t.IsWanted() && !t.HasEnded()));
+        if (writers.FirstOrDefault(t => !IsPinned(t) && view.Get<Service>(t.ServiceId) is not null) is { } task)
         {
             throw Refusal.Precondition(
-                $"task {NameOf(task)} uses the volume but is not pinned to it: its service is global, has several replicas on one volume, "
-                + "or has the label skep.volumes; scale it down or remove it first");
+                $"service {task.ServiceAnnotations?.Name} uses the volume but is not pinned to it: it is global, has several tasks on one "
+                + "volume, or has the label skep.volumes; scale it down or remove it first");
         }
     }
 
@@ -107,7 +113,7 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
 
     public string? WhyNotRunning() =>
         Pinned.FirstOrDefault(static t => t.JobIteration is null && t.Observed() != TaskState.Running) is { } task
-        && view.Get<Node>(operation.MakesCopy() ? operation.TargetNodeId : operation.NodeId) is { } node && Feasibility.IsReady(node)
+        && (operation.MakesCopy() || !StoredMoves.IsDrained(view.Get<Node>(operation.NodeId)))
         ? $"waiting for task {NameOf(task)} to start"
         : null;
 
@@ -118,6 +124,12 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
 
     private static IEnumerable<Service> ServicesWithVolumes(IStoreView view) =>
         view.List<Service>().Where(static s => LocalVolumes.MountsAny(s.Spec?.Task) && !s.Spec!.IsGlobal());
+
+    private static IEnumerable<SwarmTask> NextTasks(IStoreView view, Service service) => view.TasksByService(service.Id)
+        .Where(static t => t.IsWanted()).Select(static t => t.Slot).DefaultIfEmpty(1UL).Distinct()
+        .Select(slot => LocalVolumes.NextTask(service, slot));
+
+    private static bool IsJob(Service service) => service.Spec is { ReplicatedJob: not null } or { GlobalJob: not null };
 
     private static string NameOf(SwarmTask task) => ObjectNames.ServiceAndSlot(task);
 

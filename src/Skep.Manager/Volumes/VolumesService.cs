@@ -68,7 +68,7 @@ public sealed partial class VolumesService(
                 IEnumerable<string> services = released?.Services ?? volume.Copies.SelectMany(static c => c.Services);
                 volume = services.DefaultIfEmpty("").Aggregate(volume, (record, service) => record.Tie(service, target, now));
             }
-            StoredVolumes.Put(tx, volume);
+            StoredVolumes.PutAndSuspendIfEmpty(tx, volume = new(volume) { Hold = null }, "the volume was released");
         });
         LogReleased(logger, volume.Name, request.To.Length > 0 ? $"node {volume.CopyOn(request.To)?.NodeName}" : "any other node");
         return Show(volume, new(store.CaptureLists()));
@@ -84,11 +84,12 @@ public sealed partial class VolumesService(
         await WriteAsync(tx =>
         {
             // A task that was assigned in the meantime has created the volume again.
-            if (StoredVolumes.Find(tx, volume.Name) is { Hold: null } current)
+            if (StoredVolumes.Find(tx, volume.Name) is { Hold: null or { OperationId: "" } } current)
             {
-                StoredVolumes.Put(tx, copies
+                StoredVolume rest = copies
                     .Where((copy, i) => (failures[i] is null || request.Force) && !HasTask(tx, volume.Name, copy.NodeId))
-                    .Aggregate(current, static (record, copy) => record.Without(copy.NodeId)));
+                    .Aggregate(current, static (record, copy) => record.Without(copy.NodeId));
+                StoredVolumes.PutAndSuspendIfEmpty(tx, rest, "the volume was removed");
             }
         });
         List<string> left = [.. failures.OfType<string>()];
@@ -104,7 +105,7 @@ public sealed partial class VolumesService(
 
     private static StoredVolume FindUnlocked(IStoreView view, string name) => Find(view, name) switch
     {
-        { Hold: { } hold } =>
+        { Hold: { OperationId.Length: > 0 } hold } =>
             throw Refusal.Precondition($"the {hold.Description} is in progress; wait for it, or cancel it: swarmctl volume cancel {name}"),
         var volume => volume,
     };
@@ -140,7 +141,8 @@ public sealed partial class VolumesService(
                 + "scale the service to 0 first");
         }
 
-        bool Stays(SwarmTask t) => VolumeAdoption.IsLive(t) && view.Get<Service>(t.ServiceId) is { } service
+        bool Stays(SwarmTask t) => VolumeAdoption.IsLive(t) && VolumeHolds.Of(view, t) is null
+            && view.Get<Service>(t.ServiceId) is { } service
             && LocalVolumes.TiedTo(service, t).Contains(volume)
             && !VolumeAdoption.HasSuccessor(t, view.TasksBySlot(t.ServiceId, t.Slot).Where(static next => next.NodeId.Length == 0));
     }

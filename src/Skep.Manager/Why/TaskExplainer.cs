@@ -85,8 +85,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         }
         if (task.DesiredState < TaskState.Running && cluster.HoldOf(task) is { } hold)
         {
-            const string Advice = "swarmctl volume operations shows its progress, and swarmctl volume cancel ends it.";
-            return [new() { Kind = Kind.VolumeOperation, Summary = $"it starts after the {hold.Description}", Mend = Advice }];
+            return [OnHold(hold)];
         }
         if (task.DesiredState < TaskState.Running && Predecessor(task) is { } old)
         {
@@ -158,6 +157,14 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
                 + GoDuration.Format(TimeSpan.FromSeconds(Math.Max(0, Math.Ceiling((deadline - cluster.Now).TotalSeconds))))
             : "the previous task keeps running until a replacement is ready",
         TaskId = old.Id,
+    };
+
+    private static Reason OnHold(VolumeHold hold) => new()
+    {
+        Kind = hold.OperationId.Length > 0 ? Kind.VolumeOperation : Kind.NoNode,
+        Summary = $"{(hold.OperationId.Length > 0 ? "it starts after" : "it waits, because")} the {hold.Description}",
+        Mend = hold.OperationId.Length > 0 ? "swarmctl volume operations shows its progress, and swarmctl volume cancel ends it."
+            : "Restore the volume, or release it: with --to NODE for the copy that has the data, or without to start empty.",
     };
 
     private static Reason Impaired(SwarmTask task, Node node) => new()

@@ -82,7 +82,7 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
         [.. (await SnapshotsAsync(ct)).Where(static s => s.Tag == Verified).Select(static s => s.Snapshot)];
 
     /// <summary>Restores a verified snapshot to a volume's staging directory.</summary>
-    /// <param name="id">An ID or its prefix; empty for the latest.</param>
+    /// <param name="id">An ID or its prefix; empty for the latest, of this cluster if it has one.</param>
     /// <param name="isDump">The kind of snapshot that the caller expects.</param>
     public async Task<BackupSnapshot> FetchAsync(string id, bool isDump, VolumeDirectory volume, CancellationToken ct)
     {
@@ -90,7 +90,7 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
         {
             [] => throw new IOException($"{repository.Location} has no snapshot{$" {id}".TrimEnd()}; see swarmctl volume snapshots"),
             [_, _, ..] when id.Length > 0 => throw new IOException($"several snapshots start with {id}; specify more of the ID"),
-            [.., var last] => last,
+            var all => all.FindLast(s => s.ClusterId == clusterId) ?? all[^1],
         };
         if (snapshot.IsDump != isDump)
         {

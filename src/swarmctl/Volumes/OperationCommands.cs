@@ -69,7 +69,8 @@ internal static class OperationCommands
         [
             b.Volume, b.Location, $"{b.Schedule} {b.TimeZone}".TrimEnd(), b.Keep == 0 ? "all" : $"{b.Keep}",
             b.SucceededAt is null ? "never" : HumanTime.Ago(b.SucceededAt, s.Now), HumanTime.Ago(b.NextAt, s.Now),
-            b.Error.Length > 0 ? $"failed: {b.Error}" : b.OverdueAt.ToDateTimeOffset() <= s.Now ? "overdue" : "ok",
+            b.SuspendedBecause.Length > 0 ? $"suspended: {b.SuspendedBecause}"
+                : b.Error.Length > 0 ? $"failed: {b.Error}" : b.OverdueAt.ToDateTimeOffset() <= s.Now ? "overdue" : "ok",
         ]);
 
     private static async Task SnapshotsAsync(Session s, CancellationToken ct)

@@ -72,7 +72,7 @@ public sealed class A_volume_that_moves(A_volume_that_moves.ThreeManagers fixtur
         await service.WhileStoppingAsync(
             source, () => MoveAsync("--detach"), () => File.WriteAllBytesAsync(service.FileOn(source, "more"), new byte[5_000_000]));
 
-        await CountingService.NamesFailureAsync(c, "volume full .* failed.*No space left on device");
+        await CountingService.NamesFailureAsync(c, "volume full .* failed.*(No space left on device|not enough disk space)");
         await service.HasLostNothingOnAsync(source);
         await target.Machine.RunAsync($"umount {disk}");
         await c.RemoveAsync("full");

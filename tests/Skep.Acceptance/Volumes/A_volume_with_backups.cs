@@ -41,6 +41,11 @@ public sealed class A_volume_with_backups : IAsyncLifetime
         Assert.False(File.Exists(PathOf("dump")));
         _ = (await RunAsync("volume backup db -o dump --passphrase-file right --command 'cat /data/filler'")).Ok;
         _ = (await RunAsync("volume restore db -i dump --passphrase-file right --command 'cat >/data/loaded'")).Ok;
+        Task<Said> hanging = RunAsync("volume restore db -i dump --passphrase-file right --command 'sleep 4242; echo'");
+        await _c.UntilPrintsAsync("sleep 4242\n", "exec", "db.1", "busybox", "ps");
+        await _c.Skep.OkAsync("volume", "cancel", "db");
+        Assert.Matches("it was canceled", (await hanging).Errors);
+        Assert.DoesNotMatch("sleep 4242|skep-restore", await _c.Skep.OkAsync("exec", "db.1", "sh", "-c", "busybox ps; ls -a /data"));
         Assert.Equal(task.Id, (await _service.CountsOnAsync(_c[1])).Id);
 
         string replaced = (await RunAsync("volume restore db --replace --input sound --passphrase-file right")).Ok.Split()[^2];

@@ -1,7 +1,9 @@
 using System.Text;
+using Docker.Swarmkit.V1;
 using Skep.Agent.Executors;
 using Skep.Agent.Tasks;
-using Skep.Api;
+using Skep.Specs;
+using Skep.Storage;
 using Skep.V1;
 
 namespace Skep.Agent.Connections;
@@ -11,68 +13,65 @@ internal sealed class DumpCommands(Worker worker)
 {
     private const int MaxErrorBytes = 500;
 
+    // Opens the file $1, says so, and runs the command $2.
+    private const string LoadScript = """exec <"$1" && echo && exec /bin/sh -c "$2" """;
+
     /// <exception cref="IOException">The command has failed, or has no output.</exception>
     public async Task DumpAsync(VolumeStep step, Stream output, CancellationToken ct)
     {
-        if (await RunAsync(step, Stream.Null, output, ct) == 0)
+        bool isEmpty = true;
+        await RunAsync(step.TaskId, [step.Command], WriteAsync, ct);
+        if (isEmpty)
         {
             throw new IOException("the command wrote nothing; it must write the backup to its standard output");
         }
-    }
 
-    /// <exception cref="IOException">The command has failed.</exception>
-    public async Task LoadAsync(VolumeStep step, string file, CancellationToken ct)
-    {
-        await using FileStream input = File.OpenRead(file);
-        await RunAsync(step, input, Stream.Null, ct);
-    }
-
-    private static async Task FeedAsync(IExecProcess process, Stream input, CancellationToken ct)
-    {
-        byte[] buffer = new byte[VolumeBackups.ChunkBytes];
-        while (await input.ReadAsync(buffer, ct) is > 0 and var read)
+        ValueTask WriteAsync(ReadOnlyMemory<byte> data)
         {
-            await process.WriteAsync(buffer.AsMemory(0, read), ct);
-        }
-        await process.EndInputAsync(ct);
-    }
-
-    // Returns the size of the output.
-    private async Task<long> RunAsync(VolumeStep step, Stream input, Stream output, CancellationToken ct)
-    {
-        if (worker.Managers.FirstOrDefault(m => m.Current.Id == step.TaskId)?.Controller is not IExecController task)
-        {
-            throw new IOException("the task for the command has stopped");
-        }
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        await using IExecProcess process = await task.ExecAsync(new() { Command = { "/bin/sh", "-c", step.Command } }, ct);
-        Task feeding = FeedAsync(process, input, ending.Token);
-        List<byte> errors = [];
-        long size = 0;
-        try
-        {
-            int exitCode = await process.ReadAsync(TakeAsync, ct);
-            return exitCode != 0 ? throw new IOException($"the command exited with code {exitCode}: {Encoding.UTF8.GetString([.. errors])}")
-                : input.Position < input.Length ? throw new IOException("the command exited before it had read the whole backup")
-                : size;
-        }
-        finally
-        {
-            // A command that has exited breaks its input, and its exit code is the better reason.
-            await ending.CancelAsync();
-            await feeding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        ValueTask TakeAsync(bool isError, ReadOnlyMemory<byte> data)
-        {
-            if (isError)
-            {
-                errors.AddRange(data.Span);
-                errors.RemoveRange(0, Math.Max(0, errors.Count - MaxErrorBytes));
-                return ValueTask.CompletedTask;
-            }
-            size += data.Length;
+            isEmpty = false;
             return output.WriteAsync(data, ct);
+        }
+    }
+
+    /// <summary>
+    /// The command's input is the staged file itself. A pipe would end if this daemon died, and <c>psql</c> would commit what it had read.
+    /// </summary>
+    /// <exception cref="IOException">The command has failed.</exception>
+    public async Task LoadAsync(VolumeStep step, string name, VolumeDirectory volume, CancellationToken ct)
+    {
+        SwarmTask task = Find(step.TaskId).Current;
+        Mount mount = task.Spec.Container.Mounts.FirstOrDefault(m => NamedVolumes.IsLocal(m)
+            && string.IsNullOrEmpty(m.VolumeOptions?.Subpath) && NamedVolumes.NameInSlot(m, task, task.Slot) == name)
+            ?? throw new IOException("the task mounts only a subpath of the volume; restore through a service that mounts all of it");
+        await RunAsync(step.TaskId, [LoadScript, "sh", $"{mount.Target}/{volume.ExposeDump()}", step.Command], HideAsync, ct);
+
+        ValueTask HideAsync(ReadOnlyMemory<byte> output)
+        {
+            volume.HideDump();
+            return ValueTask.CompletedTask;
+        }
+    }
+
+    private TaskManager Find(string taskId) =>
+        worker.Managers.FirstOrDefault(m => m.Current.Id == taskId && m.Controller is IExecController)
+        ?? throw new IOException("the task for the command has stopped");
+
+    private async Task RunAsync(string taskId, string[] script, Func<ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct)
+    {
+        var task = (IExecController)Find(taskId).Controller!;
+        await using IExecProcess process = await task.ExecAsync(new() { Command = { "/bin/sh", "-c", script } }, ct);
+        await process.EndInputAsync(ct);
+        List<byte> errors = [];
+        if (await process.ReadAsync((isError, data) => isError ? KeepAsync(data) : write(data), ct) is not 0 and var exitCode)
+        {
+            throw new IOException($"the command exited with code {exitCode}: {Encoding.UTF8.GetString([.. errors])}");
+        }
+
+        ValueTask KeepAsync(ReadOnlyMemory<byte> data)
+        {
+            errors.AddRange(data.Span);
+            errors.RemoveRange(0, Math.Max(0, errors.Count - MaxErrorBytes));
+            return ValueTask.CompletedTask;
         }
     }
 }

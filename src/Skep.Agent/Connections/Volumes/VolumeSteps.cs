@@ -25,9 +25,8 @@ internal sealed class VolumeSteps(
         StepAction.Stage => WithoutResult(StageAsync((long)step.SizeBytes, ct)),
         StepAction.Send when step.Command.Length > 0 => WithoutResult(commands.DumpAsync(step, output, ct)),
         StepAction.Send => WithoutResult(BlockingWork.RunAsync(() => _sender!.Send(output, ct))),
-        StepAction.Receive when step.Command.Length > 0 => WithoutResult(ReceiveDumpAsync(input, ct)),
-        StepAction.Receive => WithoutResult(ReceiveTreeAsync(input, ct)),
-        StepAction.Activate when step.Command.Length > 0 => WithoutResult(commands.LoadAsync(step, Staged.StagedDump, ct)),
+        StepAction.Receive => WithoutResult(Staged.WriteAsync(token => ReceiveAsync(step, input, token), time, ct)),
+        StepAction.Activate when step.Command.Length > 0 => WithoutResult(commands.LoadAsync(step, session.Volume, Staged, ct)),
         StepAction.Activate => WithoutResult(ActivateAsync(step.ReplacedVolume, ct)),
         StepAction.Discard => DiscardAsync(ct),
         StepAction.CheckUnused => WithoutResult(Engine.CheckUnusedAsync(session.Volume, ct)),
@@ -61,7 +60,8 @@ internal sealed class VolumeSteps(
         await Engine.CheckUnusedAsync(name, ct);
         VolumeDirectory volume = await Engine.CreateAsync(name, ct);
         return volume.TryClaim(session.OperationId) ? volume
-            : throw new IOException($"it already has data in volume {name}; to delete that: swarmctl volume rm {name} --node NODE");
+            : throw new IOException(
+                $"it already has data in volume {name}; if that is not needed, delete it with swarmctl volume rm --node");
     }
 
     private async Task StageAsync(long sizeBytes, CancellationToken ct)
@@ -70,14 +70,16 @@ internal sealed class VolumeSteps(
         await BlockingWork.RunAsync(() => _staged.Stage(sizeBytes));
     }
 
-    private async Task ReceiveDumpAsync(Stream input, CancellationToken ct)
+    private async Task ReceiveAsync(VolumeStep step, Stream input, CancellationToken ct)
     {
+        if (step.Command.Length == 0)
+        {
+            await BlockingWork.RunAsync(() => TreeReceiver.Receive(Directory.CreateDirectory(Staged.StagedTree).FullName, input, ct));
+            return;
+        }
         await using FileStream file = File.Create(Staged.StagedDump);
         await input.CopyToAsync(file, ct);
     }
-
-    private Task ReceiveTreeAsync(Stream input, CancellationToken ct) => Staged.WriteDurablyAsync(
-        () => BlockingWork.RunAsync(() => TreeReceiver.Receive(Directory.CreateDirectory(Staged.StagedTree).FullName, input, ct)));
 
     private async Task ActivateAsync(string replacedVolume, CancellationToken ct)
     {
@@ -114,9 +116,9 @@ internal sealed class VolumeSteps(
 
     private async Task<VolumeStepResult> FetchAsync(VolumeStep step, CancellationToken ct)
     {
-        var result = new VolumeStepResult();
-        await Staged.WriteDurablyAsync(
-            async () => result.Snapshots.Add(await RepositoryOf(step).FetchAsync(step.Snapshot, step.Command.Length > 0, Staged, ct)));
-        return result;
+        Task<BackupSnapshot> fetched = null!;
+        await Staged.WriteAsync(
+            token => fetched = RepositoryOf(step).FetchAsync(step.Snapshot, step.Command.Length > 0, Staged, token), time, ct);
+        return new() { Snapshots = { await fetched } };
     }
 }

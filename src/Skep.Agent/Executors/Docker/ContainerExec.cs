@@ -129,12 +129,19 @@ internal sealed class ContainerExec : IExecProcess
         }
     }
 
-    // The engine has no API for this, so signal the process by its host pid.
-    public async Task SignalAsync(string signal, CancellationToken ct)
+    public Task SignalAsync(string signal, CancellationToken ct) => SignalAsync(signal, withChildren: false, ct);
+
+    // The engine has no API for this, so signal the process by its host pid. It leads its own process group.
+    private async Task SignalAsync(string signal, bool withChildren, CancellationToken ct)
     {
         JsonObject state = await _engine.SendAsync(HttpMethod.Get, $"/exec/{_id}/json", null, ct);
-        if (state["Running"]?.GetValue<bool>() == true && state["Pid"]?.GetValue<int>() is > 0 and { } pid)
+        if (state["Running"]?.GetValue<bool>() == true && state["Pid"]?.GetValue<int>() is > 1 and { } pid)
         {
+            if (withChildren)
+            {
+                HostProcess.Signal(-pid, signal);
+            }
+
             HostProcess.Signal(pid, signal);
         }
     }
@@ -145,7 +152,7 @@ internal sealed class ContainerExec : IExecProcess
         try
         {
             using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(5));
-            await SignalAsync("SIGKILL", timeout.Token);
+            await SignalAsync("SIGKILL", withChildren: true, timeout.Token);
         }
         catch (Exception e) when (e is EngineException or TaskTemporaryException or OperationCanceledException or JsonException)
         {

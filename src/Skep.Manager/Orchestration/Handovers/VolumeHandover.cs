@@ -29,7 +29,13 @@ internal static class VolumeHandover
         if (successor is null && (wanted.Find(Handover.HasStarted) ?? wanted.LastOrDefault()) is { } old)
         {
             var succession = new Succession(old.Id, HandoverCause.Volume, StopsFirst: true);
-            plan.Replace(slot, wanted.Where(t => t != old), TaskState.Ready, succession, hold.SuccessorNodeId);
+            PlannedTask next = plan.Replace(slot, wanted.Where(t => t != old), TaskState.Ready, succession, hold.SuccessorNodeId);
+
+            // An update in progress that has reached this slot may be waiting for the move, such as for a changed constraint.
+            if (Handover.HasStarted(old) && (wanted.Count == 1 || IsUpdatePaused(plan)))
+            {
+                KeepSpec(plan, old, next.Task);
+            }
         }
         if (hold.Stage == VolumeHold.Types.Stage.Stopped)
         {
@@ -44,9 +50,22 @@ internal static class VolumeHandover
         {
             if (slot.Wanted.All(t => t == task))
             {
-                plan.Replace(slot, [task], TaskState.Ready);
+                KeepSpec(plan, task, plan.Replace(slot, [task], TaskState.Ready).Task);
             }
             plan.Move(task, TaskState.Remove);
+        }
+    }
+
+    private static bool IsUpdatePaused(ServicePlan plan) =>
+        plan.Service.UpdateStatus?.State is UpdateStatus.Types.UpdateState.Paused or UpdateStatus.Types.UpdateState.RollbackPaused;
+
+    // Only an update rolls out a new spec, because only that watches for failures.
+    private static void KeepSpec(ServicePlan plan, PlannedTask old, SwarmTask next)
+    {
+        if (plan.IsDirty(old) && old.Task is var task)
+        {
+            (next.Spec, next.SpecVersion, next.LogDriver) = (task.Spec, task.SpecVersion, task.LogDriver);
+            (next.ServiceAnnotations, next.Endpoint) = (task.ServiceAnnotations, new() { Spec = task.Endpoint?.Spec });
         }
     }
 

@@ -9,18 +9,27 @@ namespace Skep.Manager.Orchestration;
 internal static class VolumeHolds
 {
     /// <summary>The strictest hold that keeps a task from starting, or null.</summary>
-    public static VolumeHold? Of(IStoreView view, SwarmTask task) =>
-        LocalVolumes.MountsAny(task.Spec) && StoredVolumes.Operations.Keys(view).Any()
+    public static VolumeHold? Of(IStoreView view, SwarmTask task)
+    {
+        // A hold without an operation concerns only tasks that have not been told to start.
+        bool isWaiting = task.DesiredState == TaskState.Ready || task.Observed() == TaskState.New;
+        return LocalVolumes.MountsAny(task.Spec) && (isWaiting || StoredVolumes.Operations.Keys(view).Any())
             ? VolumesOf(view, task).Select(name => StoredVolumes.Find(view, name)?.Hold)
-                .Where(static hold => hold?.Stage > VolumeHold.Types.Stage.Locked).MaxBy(static hold => hold!.Stage)
+                .Where(hold => hold?.Stage > VolumeHold.Types.Stage.Locked && (isWaiting || hold.OperationId.Length > 0))
+                .MaxBy(static hold => hold!.Stage)
             : null;
+    }
+
+    /// <summary>Whether one of a task's volumes is released on its node.</summary>
+    public static bool IsLeftBehind(IStoreView view, SwarmTask task) =>
+        VolumesOf(view, task).Any(name => StoredVolumes.Find(view, name)?.CopyOn(task.NodeId)?.Released == true);
 
     /// <summary>Whether a task waits to start on a node that its volumes have left, or have not reached.</summary>
     public static bool IsMisplaced(IStoreView view, SwarmTask task) =>
         task is { DesiredState: TaskState.Ready, NodeId.Length: > 0 } && LocalVolumes.MountsAny(task.Spec)
-        && VolumesOf(view, task) is var volumes
-        && (IsSuccessor(task) || volumes.Any(name => StoredVolumes.Find(view, name)?.CopyOn(task.NodeId)?.Released == true))
-        && !VolumeTies.Of(volumes, task.ServiceAnnotations?.Name ?? "", name => StoredVolumes.Find(view, name)).Allow(task.NodeId);
+        && (IsSuccessor(task) || IsLeftBehind(view, task))
+        && !VolumeTies.Of(VolumesOf(view, task), task.ServiceAnnotations?.Name ?? "", name => StoredVolumes.Find(view, name))
+            .Allow(task.NodeId);
 
     /// <summary>Whether a task was prepared for the end of an operation, and still waits.</summary>
     public static bool IsSuccessor(SwarmTask task) =>

@@ -64,6 +64,9 @@ internal sealed class ServiceSnapshot
                 Misplaced.Add(task.Id);
             }
         }
+        LeftBehind.UnionWith(Tasks
+            .Where(t => NodeState.Holds(t) && TaskFacts.IsUnreachable(NodeOf(t.NodeId)) && VolumeHolds.IsLeftBehind(view, t))
+            .Select(static t => t.Id));
         Rebalance = StoredMoves.Rebalances.Find(view, serviceId);
         HasMoves = Rebalance is not null || (_drains.Count > 0 && Tasks.Any(t => t.IsWanted() && _drains.ContainsKey(t.NodeId)));
     }
@@ -90,6 +93,9 @@ internal sealed class ServiceSnapshot
 
     /// <summary>The IDs of the tasks that wait to start on a node without their volumes.</summary>
     public HashSet<string> Misplaced { get; } = [];
+
+    /// <summary>The IDs of the lost tasks whose volumes were released or restored elsewhere.</summary>
+    public HashSet<string> LeftBehind { get; } = [];
 
     /// <summary>The service's rebalance, or null.</summary>
     public StoredRebalance? Rebalance { get; }

@@ -113,7 +113,10 @@ internal static class ScheduledJobs
         {
             ReplicatedJobs.Plan(plan);
         }
-        return plan.WakeAt is not null || tasks.Exists(task => IsActive(plan, task)) ? Activity.Busy
+
+        // A task that has failed is not restarted while its volume is held.
+        bool awaitsRestart = tasks.Exists(t => t.Observed() > TaskState.Complete && plan.Snapshot.Holds.ContainsKey(t.Id));
+        return plan.WakeAt is not null || awaitsRestart || tasks.Exists(task => IsActive(plan, task)) ? Activity.Busy
             : plan.Steps.Count > 0 ? Activity.Changing
             : tasks.Exists(static t => t.IsWanted() && !t.HasEnded()) ? Activity.Lost
             : Activity.Idle;
@@ -125,7 +128,7 @@ internal static class ScheduledJobs
         Node? node = plan.Snapshot.NodeOf(task.NodeId);
         return !task.HasEnded() && (task.IsWanted() || task.Observed() >= TaskState.Assigned)
             && (task.NodeId.Length == 0 || !TaskFacts.IsUnreachable(node)
-                || (node is not null && LocalVolumes.TiedTo(plan.Service, task).Count > 0));
+                || (node is not null && LocalVolumes.TiedTo(plan.Service, task).Count > 0 && !plan.Snapshot.LeftBehind.Contains(task.Id)));
     }
 
     // Null if the run is complete.

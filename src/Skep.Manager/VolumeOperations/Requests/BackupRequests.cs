@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Api.Backups;
+using Skep.Manager.Orchestration;
 using Skep.Store;
 using Skep.V1;
 using Kind = Skep.V1.VolumeOperation.Types.Kind;
@@ -97,6 +98,8 @@ internal static class BackupRequests
     {
         { Passphrase.Length: < BackupSecret.MinPassphraseCharacters } =>
             $"the passphrase is too short; use at least {BackupSecret.MinPassphraseCharacters} characters",
+        { Passphrase: var text } when text != text.Trim() || text.Contains('\uFFFD', StringComparison.Ordinal) =>
+            "the passphrase starts or ends with white space, or is not UTF-8, so restic would read its file differently; correct the file",
         { Location: ['/', ..] } when !repository.Location.Any(char.IsControl) => null,
         { Location: ['s', '3', ':', .. var url] } when !url.Any(char.IsControl) && Uri.TryCreate(url, UriKind.Absolute, out Uri? uri)
             && uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "", AbsolutePath.Length: > 1 } =>
@@ -132,6 +135,14 @@ internal static class BackupRequests
             : present.Length > 0 ? present
             : view.List<Node>().Take(2).ToList() is [var only] ? only.Id
             : throw Refusal.Invalid($"volume {request.Volume} is new; choose its node with --node"));
+
+        // Only a move checks that the tasks can follow, and takes their other volumes along.
+        if (target.Id != present && !TaskFacts.IsLost(view.Get<Node>(present)))
+        {
+            throw Refusal.Precondition(
+                $"volume {request.Volume} is on node {VolumeChecks.NameOf(view, present)}, which is neither down nor drained; restore it "
+                + "there, and then move it");
+        }
         return target.Id != present && VolumeChecks.WhyNotTarget(view, target, [request.Volume]) is { } reason
             ? throw Refusal.Precondition($"cannot restore volume {request.Volume} on {VolumeChecks.NameOf(view, target.Id)}: {reason}")
             : target.Id;

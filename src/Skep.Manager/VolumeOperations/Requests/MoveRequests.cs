@@ -19,7 +19,8 @@ internal sealed class MoveRequests(WriteTransaction tx, IReadOnlyList<NodeState>
     /// <summary>The volumes whose copy on a node is not released.</summary>
     public static List<string> VolumesOn(IStoreView view, string nodeId) =>
     [
-        .. StoredVolumes.Kind.All(view).Select(static stored => stored.Value).Where(v => v.CopyOn(nodeId) is { Released: false })
+        .. StoredVolumes.Kind.All(view).Select(static stored => stored.Value)
+            .Where(v => v.CopyOn(nodeId) is { Released: false, Incomplete: false })
             .Select(static v => v.Name).Order(StringComparer.Ordinal),
     ];
 
@@ -68,8 +69,7 @@ internal sealed class MoveRequests(WriteTransaction tx, IReadOnlyList<NodeState>
         var tasks = new VolumeTasks(tx, operation);
         tasks.CheckPinned();
         string subject = $"{(volumes.Count == 1 ? "volume" : "volumes")} {string.Join(", ", volumes)}";
-        operation.TargetNodeId = Choose(
-            operation, subject, [.. tasks.Pinned.Where(static t => !t.HasEnded()).DistinctBy(static t => (t.ServiceId, t.Slot))]);
+        operation.TargetNodeId = Choose(operation, subject, [.. tasks.Next]);
         operation.Description = $"move of {subject} to {VolumeChecks.NameOf(tx, operation.TargetNodeId)}";
         return StoredOperations.Add(
             tx, new() { Operation = operation, Move = new(request) { NodeId = operation.TargetNodeId }, Drain = drain });
@@ -102,7 +102,7 @@ internal sealed class MoveRequests(WriteTransaction tx, IReadOnlyList<NodeState>
             {
                 return $"it cannot run task {ObjectNames.ServiceAndSlot(task)} ({NoSuitableNode.Of(failure)})";
             }
-            node.Put(task.Id, required, node.ChooseGeneric(required));
+            node.Put(ObjectNames.ServiceAndSlot(task), required, node.ChooseGeneric(required));
         }
         return null;
     }

@@ -49,6 +49,11 @@ internal static class VolumeChecks
             throw Refusal.Precondition(
                 $"the {other.Description} is in progress; wait for it, or cancel it: swarmctl volume cancel {other.Volumes[0]}");
         }
+        if (volumes.Select(name => StoredVolumes.Find(view, name))
+            .FirstOrDefault(v => v?.Hold is not null && FindNode(view, v.Name) is not null) is { } unsure)
+        {
+            throw Refusal.Precondition($"the {unsure.Hold.Description}; choose its copy: swarmctl volume release {unsure.Name} --to NODE");
+        }
         return active.Count < MaxOperations
             ? new() { Id = Ids.New(), Volumes = { volumes }, CreatedAt = now.ToTimestamp() }
             : throw Refusal.Precondition($"{MaxOperations} operations on volumes are in progress; wait for some to end");
@@ -56,7 +61,7 @@ internal static class VolumeChecks
 
     /// <summary>The node of the copy that is in use; null if there is none.</summary>
     public static string? FindNode(IStoreView view, string volume) =>
-        StoredVolumes.Find(view, volume)?.Copies.Where(static c => !c.Released).ToList() switch
+        StoredVolumes.Find(view, volume)?.Copies.Where(static c => !c.Released && !c.Incomplete).ToList() switch
         {
             null or [] => null,
             [var only] => only.NodeId,
@@ -82,7 +87,7 @@ internal static class VolumeChecks
         !Feasibility.IsReady(node) ? $"it is {VolumeWait.StateOf(node)}"
         : !CanOperate(node) ? "it is a Docker Engine or runs an earlier release"
         : string.IsNullOrEmpty(node.Description.Engine.EngineVersion) ? "it has no container engine"
-        : volumes.FirstOrDefault(name => StoredVolumes.Find(view, name)?.CopyOn(node.Id) is not null) is { } old
+        : volumes.FirstOrDefault(name => StoredVolumes.Find(view, name)?.CopyOn(node.Id) is { Released: true }) is { } old
         ? $"it has an old copy; delete that first: swarmctl volume rm {old} --node {NameOf(view, node.Id)}"
         : null;
 

@@ -15,8 +15,7 @@ internal static class BackupSchedules
     // A backup is overdue this long after its time, plus twice the duration of the last one.
     private static readonly TimeSpan Grace = TimeSpan.FromHours(1);
 
-    private static readonly StoredKind<StoredBackupSchedule> Kind =
-        new(ConfidentialKinds.Prefix + "backup-schedule.v1", StoredBackupSchedule.Parser);
+    private static StoredKind<StoredBackupSchedule> Kind => StoredVolumes.Schedules;
 
     public static StoredBackupSchedule? Find(IStoreView view, string volume) => Kind.Find(view, StoredVolumes.KeyOf(volume));
 
@@ -54,7 +53,7 @@ internal static class BackupSchedules
         // A script that sets the schedule on each deployment must not hide a failure.
         if (old?.Location == schedule.Location)
         {
-            (schedule.SucceededAt, schedule.Error) = (old.SucceededAt, old.Error);
+            (schedule.SucceededAt, schedule.Error, schedule.SuspendedBecause) = (old.SucceededAt, old.Error, old.SuspendedBecause);
             if ((old.Schedule, old.TimeZone) == (schedule.Schedule, schedule.TimeZone))
             {
                 (schedule.NextAt, schedule.OverdueAt) = (old.NextAt, old.OverdueAt);
@@ -74,7 +73,7 @@ internal static class BackupSchedules
     /// <summary>The volumes whose time has come. One that has another operation waits for its end.</summary>
     public static List<string> Due(IStoreView view, DateTimeOffset now) =>
     [
-        .. All(view).Where(s => s.NextAt.ToDateTimeOffset() <= now).Select(static s => s.Volume)
+        .. All(view).Where(s => IsDue(s, now)).Select(static s => s.Volume)
             .Except(StoredOperations.Active(view).SelectMany(static stored => stored.Operation.Volumes)),
     ];
 
@@ -82,8 +81,7 @@ internal static class BackupSchedules
     /// <returns>The backup if it cannot start, or null.</returns>
     public static VolumeOperation? Trigger(WriteTransaction tx, string volume, DateTimeOffset now)
     {
-        if (Find(tx, volume) is not { } stored || stored.Schedule.NextAt.ToDateTimeOffset() > now
-            || StoredOperations.ActiveOn(tx, volume) is not null)
+        if (Find(tx, volume) is not { } stored || !IsDue(stored.Schedule, now) || StoredOperations.ActiveOn(tx, volume) is not null)
         {
             return null;
         }
@@ -111,11 +109,11 @@ internal static class BackupSchedules
         return refused;
     }
 
-    /// <summary>Records the end of a backup to a schedule's repository, whoever started it.</summary>
+    /// <summary>Records the end of a backup with a schedule's settings, whoever started it. A success resumes it.</summary>
     public static void RecordResult(WriteTransaction tx, StoredVolumeOperation ended, DateTimeOffset now)
     {
         if (ended.Backup is not { } backup || Find(tx, backup.Volume) is not { Schedule: var schedule } stored
-            || !stored.Backup.Repository.Equals(backup.Repository))
+            || !stored.Backup.Repository.Equals(backup.Repository) || stored.Backup.Command != backup.Command)
         {
             return;
         }
@@ -131,11 +129,14 @@ internal static class BackupSchedules
         }
         if (ended.IsCommitted)
         {
-            schedule.SucceededAt = now.ToTimestamp();
+            (schedule.SucceededAt, schedule.SuspendedBecause) = (now.ToTimestamp(), "");
             schedule.OverdueAt = schedule.NextAt + (Grace + (2 * (now - ended.Operation.CreatedAt.ToDateTimeOffset()))).ToDuration();
         }
         Put(tx, stored);
     }
+
+    private static bool IsDue(BackupSchedule schedule, DateTimeOffset now) =>
+        schedule.SuspendedBecause.Length == 0 && schedule.NextAt.ToDateTimeOffset() <= now;
 
     private static void Put(WriteTransaction tx, StoredBackupSchedule stored) =>
         Kind.Put(tx, StoredVolumes.KeyOf(stored.Schedule.Volume), stored);

@@ -127,6 +127,41 @@ public sealed class A_volume_move : OperationCluster
         Assert.StartsWith("manager n3 runs an earlier release", Refused(() => Move("n2")), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Fits_a_service_that_has_no_task_at_the_moment()
+    {
+        StartDatabase();
+        Create("idle", replicas: 0, change: On("n1"));
+
+        Assert.Matches("cannot run task idle.1", Refused(() => Move()));
+    }
+
+    [Fact]
+    public void Completes_an_update_that_waits_for_it()
+    {
+        StartDatabase(On("n1"));
+        Cluster.Update(On("n2"), Db);
+        Run(5);
+
+        Assert.Equal("", Finish(Move()));
+
+        AssertWritesOn("n2");
+        RunUntil(() => Cluster.Service(Db).UpdateStatus.State == UpdateStatus.Types.UpdateState.Completed);
+    }
+
+    [Fact]
+    public void Fails_if_the_target_is_drained_during_the_last_pass()
+    {
+        StartDatabase();
+        VolumeOperation move = Move();
+        RunUntil(() => IsStopped);
+
+        Cluster.Drain("n2");
+
+        Assert.Equal("node n2 is drained", Finish(move));
+        AssertWritesOn("n1");
+    }
+
     [Theory]
     [InlineData(false, Availability.Drain)]
     [InlineData(true, Availability.Active)]

@@ -1,4 +1,6 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Recovery;
+using Skep.Manager.Tests.Orchestration;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
 
@@ -90,6 +92,103 @@ public sealed class Backups_and_restores : OperationCluster
         AssertWritesOn("n3");
     }
 
+    [Theory]
+    [InlineData("n3")]
+    [InlineData("n2")]
+    [InlineData(null)]
+    public async Task Keep_a_new_service_waiting_after_a_failed_restore_until_another_one_or_a_release(string? node)
+    {
+        Disks.Snapshots.Add(Written["data"] = 500);
+        Fail(StepAction.Fetch, "wrong passphrase");
+        VolumeOperation restore = Restore(new() { Volume = "data", NodeId = "n3" });
+        Create();
+
+        Assert.Equal("wrong passphrase", Finish(restore));
+        Run(30);
+        Assert.StartsWith("the restore of volume data has failed, so no task starts", Problems[0], StringComparison.Ordinal);
+
+        Fail(StepAction.None, "");
+        Written["data"] = node is null ? 0 : 500;
+        Assert.Equal("", node is null ? (await ReleaseAsync()).Operation : Finish(Restore(new() { Volume = "data", NodeId = node })));
+        AssertWritesOn(node ?? "n1");
+    }
+
+    [Fact]
+    public void Do_not_roll_out_an_update_that_is_paused()
+    {
+        StartDatabase();
+        Cluster.FateOf = static t => t.Spec.Container.Image == "broken" ? Fate.Rejected : Fate.Runs;
+        Cluster.Update(LittleManager.Image("broken"), Db);
+        RunUntil(() => Cluster.Service(Db).UpdateStatus?.State == UpdateStatus.Types.UpdateState.Paused);
+
+        Assert.Equal("", Finish(Backup()));
+
+        AssertWritesOn("n1");
+    }
+
+    [Fact]
+    public void Are_refused_if_they_could_not_stop_a_writer_or_would_strand_a_running_service()
+    {
+        StartDatabase();
+        Assert.Matches("neither down nor drained", Refused(() => Restore(new() { Volume = "data", Replace = true, NodeId = "n2" })));
+
+        Create("report", change: static s => (s.GlobalJob, s.Annotations.Labels["skep.schedule"]) = (new(), "@daily"));
+
+        Assert.Matches("^service report uses the volume but is not pinned", Refused(Backup));
+    }
+
+    [Fact]
+    public async Task Do_not_displace_good_snapshots_after_the_volume_was_released()
+    {
+        StartDatabase();
+        Schedule("@daily");
+        Cluster.Set("n1", NodeStatus.Types.State.Down);
+        await ReleaseAsync();
+        Written["data"] = 0;
+        AssertWritesOn("n2");
+
+        Skip(TimeSpan.FromDays(2));
+        Run(30);
+
+        Assert.Empty(Disks.Snapshots);
+        Assert.Matches("is suspended, because the volume was released", Assert.Single(Problems));
+        Assert.Equal("", Finish(Backup()));
+        Assert.Empty(Problems);
+    }
+
+    [Theory]
+    [InlineData(false, "the cluster was restored")]
+    [InlineData(true, null)]
+    public void Do_not_continue_in_a_restored_cluster(bool isClone, string? suspendedBecause)
+    {
+        StartDatabase();
+        Schedule("@daily");
+        Move();
+        StoreSnapshot backup = Cluster.Store.TakeSnapshot().Store.Clone();
+
+        RestoredVolumes.Reset(backup, isClone);
+
+        Assert.DoesNotContain(backup.Resources, static r => StoredVolumes.Operations.KeyOf(r) is not null);
+        Assert.Equal(suspendedBecause, backup.Resources.Max(static r => StoredVolumes.Schedules.Read(r)?.Value.Schedule.SuspendedBecause));
+        Assert.Contains(backup.Resources, static r => StoredVolumes.Kind.Read(r)?.Value.Hold is { OperationId: "" });
+    }
+
+    [Fact]
+    public void Let_a_scheduled_job_continue_although_its_last_run_is_on_the_lost_node()
+    {
+        Create(change: static s =>
+            (s.ReplicatedJob, s.Annotations.Labels["skep.schedule"]) = (new() { TotalCompletions = 1 }, "* * * * *"));
+        RunUntil(() => Written.Count > 0);
+        Cluster.Set("n1", NodeStatus.Types.State.Down);
+        Cluster.FateOf = static _ => Fate.CompletesAfter(1);
+        Disks.Snapshots.Add(Written["data"]);
+
+        Assert.Equal("", Finish(Restore(new() { Volume = "data", Replace = true, NodeId = "n3" })));
+
+        // It takes several runs.
+        AssertWritesOn("n3");
+    }
+
     [Fact]
     public void Run_once_for_each_scheduled_time_across_leaders_and_once_after_an_outage()
     {
@@ -122,7 +221,7 @@ public sealed class Backups_and_restores : OperationCluster
         Skip(TimeSpan.FromDays(2));
         Schedule("@weekly");
 
-        Assert.Matches("failed: node n1 is down.* Last success: never. To retry: swarmctl volume backup data$", Assert.Single(Problems));
+        Assert.Matches("failed: node n1 is down.* Last success: never. To run it: swarmctl volume backup data$", Assert.Single(Problems));
 
         Assert.Equal("", Finish(Request(static (api, call) => api.Backup(new() { Volume = "data" }, call))));
         Assert.Empty(Problems);

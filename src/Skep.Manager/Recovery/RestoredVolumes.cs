@@ -1,0 +1,44 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf;
+using Skep.V1;
+
+namespace Skep.Manager.Recovery;
+
+/// <summary>A backup's operations and schedules are out of date, and must not act on today's volumes and repositories.</summary>
+internal static class RestoredVolumes
+{
+    /// <param name="isClone">Whether the original cluster may still use the repositories.</param>
+    public static void Reset(StoreSnapshot store, bool isClone)
+    {
+        List<Resource> kept =
+        [
+            .. store.Resources.Where(static r => StoredVolumes.Operations.KeyOf(r) is null)
+                .Where(r => !(isClone && StoredVolumes.Schedules.KeyOf(r) is not null)),
+        ];
+        foreach (Resource resource in kept)
+        {
+            if (StoredVolumes.Schedules.Read(resource) is (_, StoredBackupSchedule schedule))
+            {
+                resource.Payload.Value = StoredVolumes.Suspended(schedule, "the cluster was restored").ToByteString();
+            }
+            else if (StoredVolumes.Kind.Read(resource) is (_, { Hold.OperationId.Length: > 0 } volume))
+            {
+                resource.Payload.Value = Unlocked(volume).ToByteString();
+            }
+        }
+        store.Resources.Clear();
+        store.Resources.Add(kept);
+    }
+
+    // Whether the operation took effect is unknown, so the user chooses the copy.
+    private static StoredVolume Unlocked(StoredVolume volume)
+    {
+        string description = $"{volume.Hold.Description} was in progress when the cluster was backed up";
+        volume.Hold = volume.Copies.Any(static copy => copy.Incomplete) ? StoredVolumes.Blocked(description) : null;
+        foreach (StoredVolumeCopy copy in volume.Copies)
+        {
+            copy.Incomplete = false;
+        }
+        return volume;
+    }
+}

@@ -51,7 +51,13 @@ internal sealed class RoutingTable(TaskTable tasks, TimeProvider time, RouterMet
             }
         }
 
-        Hosts.Change(added, [.. replaced.SelectMany(static old => old.Routes)]);
+        HashSet<Route> removed = [.. replaced.SelectMany(static old => old.Routes)];
+        added.ForEach(static route => route.Backends.Routes++);
+        Hosts.Change(added, removed);
+        foreach (Route route in removed)
+        {
+            route.Backends.Routes--;
+        }
         replaced.ForEach(old => tasks.Release(old.Entry.ServiceId));
     }
 

@@ -42,6 +42,25 @@ public sealed class BalancingTests
     }
 
     [Fact]
+    public async Task A_wrong_port_is_named_until_its_route_is_corrected()
+    {
+        await using RouterFixture router = await RouterFixture.StartAsync();
+        router.AddTask("a", RouterFixture.Refuse);
+        Task<RawResponse> request = router.GetAsync();
+        await router.Clock.UntilTimersAsync(RouterLimits.HoldTimeout);
+        router.SetRoutes(RouteOf(), RouteOf(Site, "/api"));
+        router.Clock.Advance(RouterLimits.HoldTimeout);
+        Assert.Equal(502, (await request).Status);
+        Assert.Single(router.Router.TakeReport().FailingTasks);
+
+        router.SetRoutes(new HttpRoute(RouteOf()) { Port = 81 });
+        router.Clock.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Empty(router.Router.TakeReport().FailingTasks);
+        Assert.Equal(0, router.Observed.Value("failing_tasks"));
+    }
+
+    [Fact]
     public async Task A_request_moves_to_another_task_when_connecting_times_out()
     {
         await using RouterFixture router = await RouterFixture.StartAsync();

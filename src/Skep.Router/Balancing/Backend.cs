@@ -8,9 +8,11 @@ namespace Skep.Router.Balancing;
 /// A slow request does not prove that a task is frozen, so silence only starts a probe. One timer, which runs only while there is
 /// something to watch, starts the probes and enforces the timeouts of all requests.
 /// </remarks>
+/// <param name="isRouted">Whether a route still leads to the port. Without one, its failure is neither probed nor reported.</param>
 /// <param name="recovered">Called when a task that was unreachable accepts connections.</param>
 [SuppressMessage("Design", "CA1001", Justification = "Withdrawing the task closes its connections, once its requests allow it.")]
-internal sealed class Backend(RouteTaskEntry task, int port, RouterOptions options, TaskHealthBoard board, Action recovered)
+internal sealed class Backend(
+    RouteTaskEntry task, int port, RouterOptions options, TaskHealthBoard board, Func<bool> isRouted, Action recovered)
 {
     private const int MaxTicksBetweenProbes = 4;
 
@@ -47,8 +49,7 @@ internal sealed class Backend(RouteTaskEntry task, int port, RouterOptions optio
             Entry = entry;
             if (!entry.Serving)
             {
-                (Health, _silentSince, _failedProbes) = (TaskHealth.Healthy, null, 0);
-                board.Set(entry, port, null);
+                ResetHealth();
                 CloseIfWithdrawn();
             }
         }
@@ -158,6 +159,12 @@ internal sealed class Backend(RouteTaskEntry task, int port, RouterOptions optio
         }
     }
 
+    private void ResetHealth()
+    {
+        (Health, _silentSince, _failedProbes) = (TaskHealth.Healthy, null, 0);
+        board.Set(Entry, port, null);
+    }
+
     private void SetHealth(TaskHealth health, string problem)
     {
         TaskHealth previous = Health;
@@ -198,6 +205,10 @@ internal sealed class Backend(RouteTaskEntry task, int port, RouterOptions optio
                 {
                     attempt.TimeOut();
                 }
+            }
+            if (!isRouted())
+            {
+                ResetHealth();
             }
             if (Health == TaskHealth.Healthy && _silentSince is null && _waiting.Count == 0)
             {

@@ -5,6 +5,9 @@ internal sealed class BackendPool(ServiceTasks service, int port)
 {
     public ServiceTasks Service => service;
 
+    /// <summary>The number of routes to this port.</summary>
+    public int Routes { get; set; }
+
     /// <summary>Set by the service: null after a change, until the next request needs them.</summary>
     public Backend[]? Serving { get; set; }
 

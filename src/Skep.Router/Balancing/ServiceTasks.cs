@@ -88,7 +88,7 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
                 .. from task in _tasks.Values
                    where task.Entry.Serving
                    select task.ByPort.GetValueOrDefault(port)
-                       ?? (task.ByPort[port] = new Backend(task.Entry, port, options, board, Signal)),
+                       ?? (task.ByPort[port] = new Backend(task.Entry, port, options, board, () => pool.Routes > 0, Signal)),
             ];
         }
     }

@@ -85,6 +85,29 @@ public sealed class Explanations_of_routes
     }
 
     [Theory]
+    [InlineData(81, 1)]
+    [InlineData(82, 0)]
+    public void Name_a_failing_port_only_for_the_routes_that_use_it(int port, int problems)
+    {
+        _c.StartRouter();
+        _c.Add("web", null, "skep.route=a.test:80,b.test:81,b.test/api:80");
+        _c.Settle();
+        string taskId = Assert.Single(_c.Explain("a.test").Tasks).Id;
+
+        _c.Routers[0].Latest.FailingTasks.Add(new RouterReport.Types.FailingTask { TaskId = taskId, Port = (uint)port, Problem = "no" });
+
+        Assert.True(_c.Explain("a.test").Healthy);
+        Assert.Equal(problems > 0, Assert.Single(_c.Explain("b.test").Tasks).Problem.Length > 0);
+        Assert.All(
+            [_c.Reasons("web"), _c.StatusProblems(), _c.Explain("b.test").Problems],
+            (IList<string> texts) => Assert.Equal(problems, texts.Count));
+    }
+
+    [Fact]
+    public void Name_the_flag_that_adds_a_missing_route() =>
+        Assert.EndsWith("service update SERVICE --route-add a.test:PORT", _c.Explain("a.test").Problems[0]);
+
+    [Theory]
     [InlineData("the authority is down", 60, "the authority is down")]
     [InlineData("", 3, "it expires at")]
     public void Name_failing_and_expiring_certificates(string problem, int days, string expected)

@@ -37,9 +37,11 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
         var response = new ExplainRouteResponse
         {
             Routes = { RowsOf(services, route => route.Host == host || route.Host == served) },
-            Tasks = { services.SelectMany(facts.TasksOf).OrderBy(static t => t.Problem.Length == 0).Take(MaxTasks) },
             Routers = { facts.Routers.Select(RowOf) },
         };
+        response.Tasks.Add(response.Routes.DistinctBy(static row => (row.ServiceId, row.Route.Port))
+            .SelectMany(row => facts.TasksOf(facts.Index.Services[row.ServiceId], row.Route.Port))
+            .OrderBy(static t => t.Problem.Length == 0).DistinctBy(static t => t.Id).Take(MaxTasks));
         string name = Claim.NameOf(host);
         IEnumerable<string> problems = response.Routes.Count == 0 ? WhyNoRoute(host) : ProblemsOf(response.Routes);
         response.Problems.Add(problems.Concat(RouterProblems()).Distinct().Take(MaxProblems));
@@ -96,7 +98,7 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
         ServiceId = service.Id,
         ServiceName = service.Spec.Annotations.Name,
         Route = WithoutUsers(route),
-        ServingTasks = (uint)facts.TasksOf(service).Count(static t => t.Serving),
+        ServingTasks = (uint)facts.TasksOf(service, route.Port).Count(static t => t.Serving),
         Certificate = facts.CertificateOf(service, route),
         Traffic = trafficOf(service.Id, route.Name),
         Problem = facts.WhyNotServed(service, route, IsVisible) ?? facts.WhyNoRouter ?? TaskProblem(service, route)
@@ -104,7 +106,8 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
     };
 
     private string? TaskProblem(Service service, HttpRoute route) => route.Port == 0 ? null
-        : facts.TasksOf(service).Exists(static t => t.Serving) ? (facts.WhyNoRouter is null ? facts.WhyUnreachable(service) : null)
+        : facts.TasksOf(service, route.Port).Exists(static t => t.Serving)
+            ? (facts.WhyNoRouter is null ? facts.WhyUnreachable(service, route.Port) : null)
         : $"no task is running: see swarmctl service why {service.Spec.Annotations.Name}";
 
     private IEnumerable<string> ProblemsOf(IEnumerable<RouteRow> rows) => rows.SelectMany(row =>
@@ -148,7 +151,7 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
         return ofLabels.Append(
             $"no service{(scope.AllowsAll ? "" : " that you can see")} has a route for {name}"
             + (near.Length > 0 ? $" (similar: {string.Join(", ", near)})" : "")
-            + $": add one with swarmctl service update SERVICE --route {name}:PORT");
+            + $": add one with swarmctl service update SERVICE --route-add {name}:PORT");
 
         static bool IsBelow(string one, string other) => one.EndsWith($".{other}", StringComparison.Ordinal);
     }

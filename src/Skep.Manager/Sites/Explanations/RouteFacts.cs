@@ -36,7 +36,7 @@ internal sealed class RouteFacts(
 {
     private static readonly TimeSpan ExpiryWarning = TimeSpan.FromDays(7);
 
-    private readonly Dictionary<string, List<ExplainRouteResponse.Types.Task>> _tasks = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string ServiceId, uint Port), List<ExplainRouteResponse.Types.Task>> _tasks = [];
 
     public RouteIndex Index => field ??= new(view);
 
@@ -53,11 +53,14 @@ internal sealed class RouteFacts(
         : Routers is [var first, ..] ? $"no router is allowed: run swarmctl node update {first.Name} --allow-router"
         : "the cluster has no router: start swarmd on a node with --router-http and --router-https";
 
+    public bool HasFailingTasks => Failing.Count > 0;
+
     private Dictionary<string, Node> Nodes => field ??= view.List<Node>().ToDictionary(static n => n.Id, StringComparer.Ordinal);
 
-    private ILookup<string, string> Failing => field ??= Routers
+    private ILookup<(string TaskId, uint Port), string> Failing => field ??= Routers
         .SelectMany(static r => r.Report?.FailingTasks ?? [], static (router, task) => (router.Name, Task: task))
-        .ToLookup(static f => f.Task.TaskId, static f => $"router {f.Name} cannot reach port {f.Task.Port}: {f.Task.Problem}");
+        .ToLookup(
+            static f => (f.Task.TaskId, f.Task.Port), static f => $"router {f.Name} cannot reach port {f.Task.Port}: {f.Task.Problem}");
 
     /// <summary>The routes that can cause findings. Without routers, Traefik's labels are meant for the user's own Traefik.</summary>
     public ServiceRoutes ReportedRoutesOf(Service service)
@@ -100,8 +103,20 @@ internal sealed class RouteFacts(
         _ => null,
     };
 
-    /// <summary>The tasks of a service that should run, each with the reason why it gets no requests.</summary>
-    public List<ExplainRouteResponse.Types.Task> TasksOf(Service service) => _tasks.GetValueOrDefault(service.Id) ?? (_tasks[service.Id] =
+    /// <summary>The tasks of a service that should run, each with the reason why it gets no requests on a port.</summary>
+    public List<ExplainRouteResponse.Types.Task> TasksOf(Service service, uint port) =>
+        _tasks.GetValueOrDefault((service.Id, port)) ?? (_tasks[(service.Id, port)] = FindTasks(service, port));
+
+    /// <summary>Why routers cannot reach a port of a service's running tasks; null if they can.</summary>
+    public string? WhyUnreachable(Service service, uint port) =>
+        TasksOf(service, port).FindAll(static t => t.Serving && t.Problem.Length > 0) switch
+        {
+            [] => null,
+            [var only] => $"task {only.Name}: {only.Problem}",
+            var all => $"routers cannot reach {all.Count} tasks, such as {all[0].Name}: {all[0].Problem}",
+        };
+
+    private List<ExplainRouteResponse.Types.Task> FindTasks(Service service, uint port) =>
     [
         .. from task in tasksOf(service.Id)
            where task.IsWanted() && !task.HasEnded()
@@ -115,19 +130,11 @@ internal sealed class RouteFacts(
                ServiceId = service.Id,
                Hostname = node is null ? "" : NodeNames.Of(node),
                Serving = isServing,
-               Problem = isServing ? WhyUnreachable(task, node!) ?? Failing[task.Id].FirstOrDefault() ?? ""
+               Problem = isServing ? WhyUnreachable(task, node!) ?? Failing[(task.Id, port)].FirstOrDefault() ?? ""
                    : task.Observed() == TaskState.Running ? "its node is down"
                    : $"it is {task.Observed().ToString().ToLowerInvariant()}",
            },
-    ]);
-
-    /// <summary>Why routers cannot reach a service's running tasks; null if they can.</summary>
-    public string? WhyUnreachable(Service service) => TasksOf(service).FindAll(static t => t.Serving && t.Problem.Length > 0) switch
-    {
-        [] => null,
-        [var only] => $"task {only.Name}: {only.Problem}",
-        var all => $"routers cannot reach {all.Count} tasks, such as {all[0].Name}: {all[0].Problem}",
-    };
+    ];
 
     private string? WhyUnreachable(SwarmTask task, Node node)
     {

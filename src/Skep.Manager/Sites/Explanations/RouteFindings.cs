@@ -22,7 +22,7 @@ internal static class RouteFindings
         HttpRoute[] routes = [.. declared.Routes.Select(static r => r.Route)];
         IEnumerable<string?> problems = Unserved(facts, service, declared, static _ => false).Distinct()
             .Append(routes.Length > 0 && facts.WhyNoRouter is { } why ? $"its routes are not served: {why}" : null)
-            .Append(routes.Any(static r => r.Port > 0) && facts.WhyNoRouter is null ? facts.WhyUnreachable(service) : null);
+            .Concat(facts.WhyNoRouter is null ? PortsOf(declared).Select(port => facts.WhyUnreachable(service, port)) : []);
         IEnumerable<string?> certificates =
             facts.Routers.Count == 0 ? [] : routes.Select(r => facts.ProblemOf(facts.CertificateOf(service, r)));
         return ReasonsOf(Kind.Route, problems).Concat(ReasonsOf(Kind.SiteCertificate, certificates));
@@ -37,7 +37,8 @@ internal static class RouteFindings
             : facts.Routers.Where(static r => r.Problem is not null).Select(static r => $"router {r.Name}: {r.Problem}");
         IEnumerable<string> routes =
             from each in all
-            from problem in Unserved(facts, each.Service, each.Declared, static _ => true).Distinct()
+            from problem in Unserved(facts, each.Service, each.Declared, static _ => true)
+                .Concat(Outages(facts, each.Service, each.Declared)).Distinct()
             select $"service {each.Service.Spec.Annotations.Name}: {problem}";
         IEnumerable<string> certificates = facts.Certificates.Values
             .Where(c => facts.Routers.Count > 0 || c.Host == facts.Index.Settings.ConsoleHost)
@@ -58,6 +59,14 @@ internal static class RouteFindings
             let why = facts.WhyNotServed(service, route, isVisible) ?? whyNoRouter
             where why is not null
             select $"route {Claim.Of(route)} is not served: {why}");
+
+    // The ports on which all running tasks fail. No tasks are listed while routers report no failure.
+    private static IEnumerable<string> Outages(RouteFacts facts, Service service, ServiceRoutes declared) => PortsOf(declared)
+        .Where(port => facts.HasFailingTasks && facts.TasksOf(service, port).TrueForAll(static t => t.Problem.Length > 0))
+        .Select(port => facts.WhyUnreachable(service, port)).OfType<string>();
+
+    private static IEnumerable<uint> PortsOf(ServiceRoutes declared) =>
+        declared.Routes.Select(static r => r.Route.Port).Where(static port => port > 0).Distinct();
 
     private static IEnumerable<Reason> ReasonsOf(Kind kind, IEnumerable<string?> problems) =>
         problems.OfType<string>().Distinct().Take(MaxReasons).Select(text => new Reason { Kind = kind, Summary = text });

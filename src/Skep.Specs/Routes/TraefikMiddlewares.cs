@@ -162,6 +162,9 @@ internal sealed class TraefikMiddlewares(TraefikLabels labels, Func<string, Shar
             case "chain":
                 AllowOnly(section, "chain.middlewares");
                 return NamedBy(Required(section, "chain.middlewares"));
+            case "compress" or "retry":
+                // Neither protects a service, and clients work without them.
+                return [];
             default:
                 throw first.Unsupported("the middlewares are basicauth, headers, redirectscheme, redirectregex, stripprefix and chain; "
                     + "remove this one from the router if the service is safe without it");

@@ -56,6 +56,16 @@ public sealed class A_middleware_in_Traefiks_labels
     }
 
     [Theory]
+    [InlineData("compress=true")]
+    [InlineData("compress.excludedContentTypes=text/event-stream")]
+    [InlineData("retry.attempts=3")]
+    public void Is_ignored_if_it_only_compresses_or_retries(string label)
+    {
+        Assert.Equal(Only([Rule, Port]), With(label));
+        Assert.Contains("has one type", With(label, "forwardauth.address=http://sso").Problem);
+    }
+
+    [Theory]
     [InlineData("forwardauth.address=http://sso", "m.forwardauth.address is not supported")]
     [InlineData("basicauth.usersfile=/users", "list the users")]
     [InlineData("basicauth.users=", "missing or empty")]

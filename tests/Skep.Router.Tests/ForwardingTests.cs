@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Security.Cryptography;
 using Grpc.Core;
@@ -59,6 +60,23 @@ public sealed class ForwardingTests
         Assert.Equal(["a=1", "b=2"], first.Headers["Set-Cookie"]);
         RawResponse second = await router.GetAsync("/", Site, "Content-Type: application/json");
         Assert.Equal((null, "application/json"), (second.Seen("Cookie"), second.Seen("Content-Type")));
+    }
+
+    [Theory]
+    [InlineData("205 Reset Content", 205, "")]
+    [InlineData("200 OK\r\nContent-Length: 2", 200, "{}")]
+    [InlineData("200 OK\r\nContent-Length: 1", 502, "The service did not send a valid response.\n")]
+    public async Task A_malformed_response_passes_if_it_is_unambiguous(string head, int status, string body)
+    {
+        using var task = new TcpListener(IPAddress.Loopback, 0);
+        task.Start();
+        await using RouterFixture router = await RouterFixture.StartAsync();
+        router.AddTask("a", task.LocalEndpoint);
+        Task<RawResponse> request = router.GetAsync();
+        using var accepted = new RawClient(new NetworkStream(await task.AcceptSocketAsync(), ownsSocket: true));
+        await accepted.ReadHeadAsync();
+        await accepted.WriteAsync($"HTTP/1.1 {head}\r\nContent-Length: 2\r\n\r\n{{}}");
+        Assert.Equal((status, body), ((await request).Status, (await request).Body));
     }
 
     [Fact]

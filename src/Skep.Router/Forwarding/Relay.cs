@@ -70,6 +70,12 @@ internal sealed class Relay : HttpTransformer
         TaskStatus = (int)proxyResponse.StatusCode;
         _route!.Counters.AddResponse(TaskStatus, _time.GetElapsedTime(Exchange.StartedAt));
 
+        // Some frameworks send a body with 205, for which Kestrel would reset the connection.
+        if (proxyResponse.StatusCode == HttpStatusCode.ResetContent)
+        {
+            return new(false);
+        }
+
         // YARP sends the headers with the first bytes of the body, for which a stream's client may wait a long time. A gRPC status in
         // the headers must end the stream in the same frame.
         return isEventStream || (IsGrpc(contentType) && !headers.ContainsKey("grpc-status"))

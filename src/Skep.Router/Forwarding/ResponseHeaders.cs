@@ -28,8 +28,12 @@ internal static class ResponseHeaders
         {
             if (!HeaderText.IsHopByHop(name) && (connection.Length == 0 || !HeaderText.Lists(connection, name)))
             {
-                target[name] = values.Count == 1 ? values.ToString() : new StringValues([.. values]);
+                target[name] = values.Count == 1 ? values.ToString() : Repeated(name, values);
             }
         }
     }
+
+    // RFC 9110, section 8.6: equal lengths count as one. Kestrel rejects different ones.
+    private static StringValues Repeated(string name, HeaderStringValues values) =>
+        name == "Content-Length" ? new StringValues([.. values.Distinct()]) : new StringValues([.. values]);
 }

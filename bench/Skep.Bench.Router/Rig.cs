@@ -68,6 +68,9 @@ internal sealed class Rig : IDisposable
              bind :{BackendPort}
              http-request return status 200 content-type text/plain string "{new string('x', 100)}"
             """);
+
+        // The task runs as a user of its own.
+        await Machine.RunAsync("chmod", ["o+rX", _directory, backend]);
         await UntilSucceedsAsync("the manager", LocalCluster.Swarmctl, "-s", socket, "cluster", "inspect", "default");
         await Machine.RunAsync(
             LocalCluster.Swarmctl,

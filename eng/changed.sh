@@ -13,8 +13,8 @@ inputs_of() {
   echo "$directory"
   sed -nE 's/.* (Include|Project)="(\.\.[^"]*)\/[^/"]*".*/\2/p' "$1" | (cd "$directory" && xargs -r realpath -m --relative-to="$OLDPWD")
   ! grep -q '<NeedsSupervisor>' "$1" || echo src/Skep.Supervisor
-  # The acceptance tests run the binaries and the packaging scripts.
-  [ "$directory" != tests/Skep.Acceptance ] || printf '%s\n' src/swarmd src/swarmctl packaging
+  # The acceptance tests run the binaries, the packaging scripts and the examples.
+  [ "$directory" != tests/Skep.Acceptance ] || printf '%s\n' src/swarmd src/swarmctl packaging examples
 }
 
 # Reads changed files, one per line, and prints the affected project files.

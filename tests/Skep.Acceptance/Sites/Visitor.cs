@@ -14,7 +14,6 @@ internal sealed class Visitor : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> _failures = [];
     private readonly PeriodicTimer _timer = new(TimeSpan.FromMilliseconds(20));
-    private readonly X509Certificate2 _root;
     private readonly HttpClient _http;
     private readonly Task _sending;
     private volatile string _page = "", _serial = "";
@@ -22,30 +21,13 @@ internal sealed class Visitor : IAsyncDisposable
 
     public Visitor(NetworkStack from, IPAddress router, Uri url, string rootFile)
     {
-        _root = X509CertificateLoader.LoadCertificateFromFile(rootFile);
-        _http = new(new SocketsHttpHandler
+        SocketsHttpHandler handler = HandlerFor(from, router, rootFile);
+        handler.PlaintextStreamFilter = (context, _) =>
         {
-            UseProxy = false,
-            ConnectCallback = async (_, ct) => new NetworkStream(
-                await from.ConnectAsync(new(router, url.Port), SocketType.Stream, ct), ownsSocket: true),
-            SslOptions = new()
-            {
-                AllowTlsResume = false,
-                CertificateChainPolicy = new()
-                {
-                    TrustMode = X509ChainTrustMode.CustomRootTrust,
-                    CustomTrustStore = { _root },
-                    RevocationMode = X509RevocationMode.NoCheck,
-                    DisableCertificateDownloads = true,
-                },
-            },
-            PlaintextStreamFilter = (context, _) =>
-            {
-                _serial = ((System.Net.Security.SslStream)context.PlaintextStream).RemoteCertificate!.GetSerialNumberString();
-                return new(context.PlaintextStream);
-            },
-        });
-        _http.Timeout = TimeSpan.FromSeconds(30);
+            _serial = ((System.Net.Security.SslStream)context.PlaintextStream).RemoteCertificate!.GetSerialNumberString();
+            return new(context.PlaintextStream);
+        };
+        _http = new(handler) { Timeout = TimeSpan.FromSeconds(30) };
         _sending = SendAsync(url);
     }
 
@@ -59,12 +41,30 @@ internal sealed class Visitor : IAsyncDisposable
     /// <summary>That of the latest connection's certificate, as in <see cref="Authority.Issued"/>.</summary>
     public string Serial => _serial.TrimStart('0').ToLowerInvariant();
 
+    /// <summary>Connects to one router for every host, and trusts one root certificate.</summary>
+    public static SocketsHttpHandler HandlerFor(NetworkStack from, IPAddress router, string rootFile) => new()
+    {
+        UseProxy = false,
+        ConnectCallback = async (context, ct) => new NetworkStream(
+            await from.ConnectAsync(new(router, context.DnsEndPoint.Port), SocketType.Stream, ct), ownsSocket: true),
+        SslOptions = new()
+        {
+            AllowTlsResume = false,
+            CertificateChainPolicy = new()
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile(rootFile) },
+                RevocationMode = X509RevocationMode.NoCheck,
+                DisableCertificateDownloads = true,
+            },
+        },
+    };
+
     public async ValueTask DisposeAsync()
     {
         _timer.Dispose();
         await _sending;
         _http.Dispose();
-        _root.Dispose();
     }
 
     private async Task SendAsync(Uri url)

@@ -1,0 +1,34 @@
+using Skep.Acceptance.Harness;
+using Skep.TestEngine;
+
+namespace Skep.Acceptance.Examples;
+
+/// <summary>The directory examples/shop, and stand-ins for the two images that it takes from Docker Hub.</summary>
+internal static class ShopFiles
+{
+    private static readonly string[] Modules = ["confluent_kafka", "flask", "kazoo", "psycopg2", "waitress"];
+
+    public static void Need()
+    {
+        Assert.SkipWhen(ImageTar.PostgresHome is null, "there is no PostgreSQL server (Debian: postgresql)");
+        foreach (string module in Modules)
+        {
+            Assert.SkipUnless(
+                Directory.Exists($"/usr/lib/python3/dist-packages/{module}"), $"python3-{module.Replace('_', '-')} is not installed");
+        }
+    }
+
+    /// <summary>Copies the example, and adds the password that its README asks for.</summary>
+    public static async Task CopyAsync(string target)
+    {
+        await Tool.RunAsync("cp", "-r", Path.Combine(Programs.Repository, "examples/shop"), target);
+        await File.WriteAllTextAsync(Path.Combine(target, "db-password.txt"), $"{Guid.NewGuid():N}\n");
+    }
+
+    public static Task ImportBaseImagesAsync(DockerEngine builder, params IEnumerable<DockerEngine> nodes)
+    {
+        string script = Path.Combine(Programs.Repository, "tests/Skep.Acceptance/Examples/base-images.sh");
+        return Task.WhenAll(
+            Tool.RunAsync(script, "debian", builder.Socket), Tool.RunAsync(script, ["postgres", .. nodes.Select(static n => n.Socket)]));
+    }
+}

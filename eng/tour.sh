@@ -8,11 +8,14 @@ declare -A daemons ports
 if [ -t 1 ] && [ -z "${NO_COLOR:-}" ]; then bold=$'\e[1m' dim=$'\e[2m' plain=$'\e[0m'; else bold='' dim='' plain=''; fi
 tell() { printf '\n%s%s%s\n' "$bold" "$*" "$plain"; }
 socket_of() { echo "$state/$1.d/swarm.sock"; }
-show() { printf '%s$ %s%s\n' "$dim" "$*" "$plain"; "$@"; }
+prompt() { printf '%s$ %s%s\n' "$dim" "$*" "$plain"; }
+show() { prompt "$@"; "$@"; }
+. eng/tour-shop.sh
 
 clean_up() {
   trap - EXIT INT TERM
   printf '\nCleaning up.\n'
+  remove_shop
   for service in $(swarmctl service ls -q 2>/dev/null); do swarmctl service remove "$service" >/dev/null 2>&1 || true; done
   until_true 20 no_tasks || true
   for pid in "${daemons[@]}"; do kill "$pid" 2>/dev/null || true; done
@@ -22,10 +25,9 @@ clean_up() {
 
 # Retries a command every 250 ms, for the given number of seconds.
 until_true() {
-  local tries=$(($1 * 4)); shift
+  local deadline=$((SECONDS + $1)); shift
   while ! "$@" >/dev/null 2>&1; do
-    tries=$((tries - 1))
-    [ $tries -gt 0 ] || return 1
+    [ $SECONDS -lt $deadline ] || return 1
     sleep 0.25
   done
 }
@@ -37,11 +39,16 @@ leader() { swarmctl node ls | awk '/REACHABLE \*/ { print $2 }'; }
 
 # Each node is a manager, with its own control socket and ports.
 start() {
-  local name=$1; shift
+  local name=$1 port; shift
   ports[$name]=${ports[$name]:-$(free_port)}
   ports[$name-streams]=${ports[$name-streams]:-$(free_port)}
   ports[$name-peers]=${ports[$name-peers]:-$(free_port)}
   ports[$name-console]=${ports[$name-console]:-$(free_port)}
+  if [ "$name" = node-1 ] && [ -z "$no_shop" ]; then
+    for port in coordination http https; do ports[$port]=${ports[$port]:-$(free_port)}; done
+    set -- "$@" --data-path-addr 127.0.0.1 --coordination "${ports[coordination]}" --router-http "${ports[http]}" --router-https "${ports[https]}"
+  fi
+  [[ $engine_socket != unix://* ]] || set -- "$@" --engine-addr "$engine_socket"
   swarmd -d "$state/$name" --hostname "$name" --listen-control-api "$(socket_of "$name")" --listen-remote-api "127.0.0.1:${ports[$name]}" \
     --streams "${ports[$name-streams]}" --streams-peers "127.0.0.1:${ports[$name-peers]}" --console "${ports[$name-console]}" "$@" >>"$state/$name.log" 2>&1 &
   daemons[$name]=$!
@@ -74,6 +81,7 @@ console_link() {
 
 trap clean_up EXIT
 trap 'exit 130' INT TERM
+no_shop=$(shop_obstacle)
 
 tell "Start a manager, and join two more with its token"
 export SWARM_SOCKET=$(socket_of node-1)
@@ -87,14 +95,14 @@ until_true 60 nodes_ready || { tail -n 20 "$state"/node-?.log; die "The managers
 show swarmctl node ls
 console_link
 
-if docker version >/dev/null 2>&1 && redis_images; then
+if [ -n "$no_shop" ] && on_engine 10 docker version >/dev/null 2>&1 && redis_images; then
   service=redis
   tell "Run Redis on this machine's container engine"
   show swarmctl service create --name redis --update-monitor 1s --detach=false redis:3.0.5
   change=(--image redis:3.0.6)
 else
   service=clock
-  tell "No container engine is running, so tasks are host processes, each in its own cgroup"
+  tell "Run a service whose tasks are host processes, each in its own cgroup"
   show swarmctl service create --name clock --update-monitor 1s --runtime process --command /bin/sh --args "-c,\"while :; do date; sleep 1; done\"" --detach=false
   change=(--args "-c,\"while :; do date --utc; sleep 1; done\"")
 fi
@@ -107,14 +115,14 @@ show swarmctl service inspect $service
 tell "Run a rolling update, two tasks at a time"
 show swarmctl service update $service "${change[@]}" --update-parallelism 2 --update-delay 1s --detach=false
 show swarmctl service inspect $service
-printf '%s$ swarmctl service logs --tail 1 %s%s\n' "$dim" $service "$plain"
+prompt "swarmctl service logs --tail 1 $service"
 swarmctl service logs --tail 1 $service 2>&1 | head -n 12 || true
 
 tell "Create a topic for Kafka clients, with a replica on each node"
 export SWARM_STREAMS="127.0.0.1:${ports[node-1-streams]},127.0.0.1:${ports[node-2-streams]},127.0.0.1:${ports[node-3-streams]}"
-until_true 20 swarmctl streams create orders --replication-factor 3 || die "The topic was not created within 20 s."
-printf '%s$ echo before | swarmctl streams produce orders%s\n' "$dim" "$plain"
-echo before | swarmctl streams produce orders
+until_true 20 swarmctl streams create greetings --replication-factor 3 || die "The topic was not created within 20 s."
+prompt "echo before | swarmctl streams produce greetings"
+echo before | swarmctl streams produce greetings
 show swarmctl streams ls
 
 tell "Kill the leader, and another manager takes over"
@@ -129,10 +137,10 @@ until_true 30 sh -c 'echo hello | swarmctl config create greeting || swarmctl co
 printf 'The next write was accepted %s ms after the kill.\n' $((($(date +%s%N) - began) / 1000000))
 until_true 10 managers_reachable 2 || true
 show swarmctl node ls
-printf '%s$ echo after | swarmctl streams produce orders%s\n' "$dim" "$plain"
-echo after | swarmctl streams produce orders
-show swarmctl streams consume orders
-show swarmctl streams why orders
+prompt "echo after | swarmctl streams produce greetings"
+echo after | swarmctl streams produce greetings
+show swarmctl streams consume greetings
+show swarmctl streams why greetings
 start "$killed"
 until_true 60 nodes_ready || { tail -n 20 "$state/$killed.log"; die "$killed did not come back; its log is above."; }
 printf '%s$ swarmd -d %s …   # started again%s\n' "$dim" "$state/$killed" "$plain"
@@ -145,6 +153,7 @@ until_true 10 sh -c 'swarmctl service why greedy | grep -q "512 GiB"' || true
 show swarmctl service why greedy
 show swarmctl service remove greedy
 
+show_shop
 console_link
 
 if [ -n "$once" ]; then

@@ -69,6 +69,9 @@ public sealed class BackupSecret
             : new(BackupHeader.Types.KeyKind.Passphrase, Encoding.UTF8.GetBytes(text));
     }
 
+    /// <summary>Whether bytes of a passphrase were not UTF-8. They all count as the same character, which weakens it.</summary>
+    public static bool HasInvalidText(string passphrase) => passphrase.Contains('\uFFFD', StringComparison.Ordinal);
+
     /// <summary>Reads a passphrase from a file, without the line break that editors add at the end.</summary>
     /// <exception cref="BackupException">The file cannot be read.</exception>
     public static string ReadPassphraseFile(string path)

@@ -94,7 +94,8 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
         };
         if (snapshot.IsDump != isDump)
         {
-            throw new IOException($"snapshot {snapshot.Id[..8]} {VolumeBackups.HowToRestore(snapshot.IsDump)}");
+            throw new IOException(
+                $"snapshot {snapshot.Id[..8]} {VolumeBackups.HowToRestore(snapshot.IsDump)}, or choose another with --snapshot");
         }
         if (isDump)
         {

@@ -65,6 +65,10 @@ internal static class ClusterBackupCommand
         BackupRequest request = s.Flags.GetValue(WithUnlockKey)
             ? new BackupRequest { UnlockKey = true }
             : new BackupRequest { Passphrase = BackupFlags.Passphrase(s, isNew: true) };
+        if (BackupSecret.HasInvalidText(request.Passphrase))
+        {
+            s.Around.Warn(BackupFile.NotUtf8);
+        }
         using AsyncServerStreamingCall<BackupPiece> call = new Managers.ManagersClient(s.Connection.Invoker).Backup(
             request, cancellationToken: ct);
         using var head = new MemoryStream();

@@ -15,13 +15,16 @@ namespace Swarmctl.Volumes;
 /// <summary>A volume's backup on the user's machine. It is compressed and encrypted here, so its passphrase stays here.</summary>
 internal sealed class BackupFile(Session s, string path)
 {
+    public const string NotUtf8 = "the passphrase is not UTF-8, so some of its characters do not count; save its file as UTF-8";
+
     // Tasks are stopped meanwhile.
     private const int FastestLevel = 1;
 
     public async Task SaveAsync(BackupVolumeRequest request, bool overwrite, CancellationToken ct)
     {
         OutputFile.CheckFree(path, overwrite);
-        var secret = BackupSecret.Passphrase(BackupFlags.Passphrase(s, isNew: true));
+        string passphrase = BackupFlags.Passphrase(s, isNew: true);
+        var secret = BackupSecret.Passphrase(BackupSecret.HasInvalidText(passphrase) ? throw new UserException(NotUtf8) : passphrase);
         var header = new BackupHeader
         {
             Volume = request.Volume,

@@ -33,7 +33,9 @@ public sealed class A_volume_with_backups : IAsyncLifetime
         await File.WriteAllBytesAsync(PathOf("truncated"), backup[..^1]);
         backup[backup.Length / 2] ^= 1;
         await File.WriteAllBytesAsync(PathOf("corrupt"), backup);
+        await File.WriteAllTextAsync(PathOf("latin"), "pässwörter", System.Text.Encoding.Latin1);
 
+        await FailsAsync("not UTF-8", "volume backup db --output weak --passphrase-file latin");
         await FailsAsync("this is not the passphrase", "volume restore db --replace --input sound --passphrase-file wrong");
         await FailsAsync("it is truncated", "volume restore db --replace --input truncated --passphrase-file right");
         await FailsAsync(@"chunk \d+ was changed", "volume restore db --replace --input corrupt --passphrase-file right");

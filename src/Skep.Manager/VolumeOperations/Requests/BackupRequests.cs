@@ -98,7 +98,7 @@ internal static class BackupRequests
     {
         { Passphrase.Length: < BackupSecret.MinPassphraseCharacters } =>
             $"the passphrase is too short; use at least {BackupSecret.MinPassphraseCharacters} characters",
-        { Passphrase: var text } when text != text.Trim() || text.Contains('\uFFFD', StringComparison.Ordinal) =>
+        { Passphrase: var text } when text != text.Trim() || BackupSecret.HasInvalidText(text) =>
             "the passphrase starts or ends with white space, or is not UTF-8, so restic would read its file differently; correct the file",
         { Location: ['/', ..] } when !repository.Location.Any(char.IsControl) => null,
         { Location: ['s', '3', ':', .. var url] } when !url.Any(char.IsControl) && Uri.TryCreate(url, UriKind.Absolute, out Uri? uri)

@@ -68,14 +68,14 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
     public SwarmTask ForCommand(string service) =>
         All.FindAll(t => t is { DesiredState: TaskState.Running, Status.State: TaskState.Running }
         && t.NodeId == operation.NodeId && (service.Length == 0 || t.ServiceAnnotations?.Name == service)) switch
-    {
-        [] => throw Refusal.Precondition(
-            $"no task{(service.Length > 0 ? $" of service {UserText.Short(service)}" : "")} is running with volume "
-            + $"{operation.Volumes[0]}, so the command cannot run; start the service first"),
-        var tasks when tasks.Find(t => t.ServiceId != tasks[0].ServiceId) is { } other => throw Refusal.Invalid(
-            $"both {NameOf(tasks[0])} and {NameOf(other)} use volume {operation.Volumes[0]}; choose a service with --service"),
-        var tasks => tasks[0],
-    };
+        {
+            [] => throw Refusal.Precondition(
+                $"no task{(service.Length > 0 ? $" of service {UserText.Short(service)}" : "")} is running with volume "
+                + $"{operation.Volumes[0]}, so the command cannot run; start the service first"),
+            var tasks when tasks.Find(t => t.ServiceId != tasks[0].ServiceId) is { } other => throw Refusal.Invalid(
+                $"both {NameOf(tasks[0])} and {NameOf(other)} use volume {operation.Volumes[0]}; choose a service with --service"),
+            var tasks => tasks[0],
+        };
 
     public string? WhyJobsRun() =>
         !IgnoresNode && Pinned.FirstOrDefault(static t => t.DesiredState == TaskState.Complete && NodeState.Holds(t)) is { } job

@@ -1,12 +1,13 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Skep.Api;
 using Skep.V1;
 
 namespace Skep.Storage.Restic;
 
 /// <summary>One run of restic. Secrets reach it through its environment, never its arguments.</summary>
-internal sealed record ResticCommand(BackupRepository Repository, string[] Arguments, TimeSpan Timeout, TimeProvider Time)
+internal sealed partial record ResticCommand(BackupRepository Repository, string[] Arguments, TimeSpan Timeout, TimeProvider Time)
 {
     private const int MaxErrorLines = 3, MaxErrorChars = 300;
 
@@ -83,6 +84,8 @@ internal sealed record ResticCommand(BackupRepository Repository, string[] Argum
         Queue<string> lines = [];
         while (await errors.ReadLineAsync() is { } line)
         {
+            line = JsonMessage().Match(line) is { Success: true } json ? json.Groups[1].Value : line;
+
             // Stack traces have lines without a space.
             if (line.Contains(' ', StringComparison.Ordinal) && !line.StartsWith("Is there a repository", StringComparison.Ordinal))
             {
@@ -95,6 +98,10 @@ internal sealed record ResticCommand(BackupRepository Repository, string[] Argum
         }
         return string.Join("; ", lines);
     }
+
+    // The first line of an error that is reported as JSON.
+    [GeneratedRegex("""^\{.*?"message":"((?:[^"\\]|\\[^n])*)""")]
+    private static partial Regex JsonMessage();
 
     private Process Start()
     {

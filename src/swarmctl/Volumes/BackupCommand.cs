@@ -33,7 +33,8 @@ internal static class BackupCommand
             s.Output.WriteLine(s.Json ? JsonText.Of(removed) : $"Removed the backup schedule of {subject}; its snapshots remain");
             return;
         }
-        Refuse(s, "without --repository", s.Has(Repository) ? [] : [Schedule, Keep, Dump, MaxDowntime]);
+        Refuse(s, "without --repository", s.Has(Repository) ? [] : [Schedule, Keep]);
+        Refuse(s, "without --repository or --output", s.Has(Repository) ? [] : [Dump, MaxDowntime]);
         Refuse(s, "without --schedule", s.Has(Schedule) ? [] : [BackupFlags.TimeZone]);
         request.Repository = RepositoryOf(s, mayBeNew: true);
         request.Keep = uint.CreateSaturating(s.Flags.GetValue(Keep));

@@ -57,7 +57,7 @@ internal static class OperationCommands
         o =>
         [
             o.Id, o.Description, HumanTime.Ago(o.CreatedAt, s.Now), $"{o.State}".ToLowerInvariant(),
-            ByteSizes.Format((long)o.TransferredBytes),
+            o.TransferredBytes == 0 ? "-" : ByteSizes.Format((long)o.TransferredBytes),
             string.Join("; ", o.Warnings.Prepend(o.Step).Prepend(o.Error).Where(static text => text.Length > 0)),
         ]);
 

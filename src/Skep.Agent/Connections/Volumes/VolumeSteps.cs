@@ -108,7 +108,10 @@ internal sealed class VolumeSteps(
         return new();
     }
 
-    private ResticRepository RepositoryOf(VolumeStep step) => new(step.Repository, step.ClusterId, cacheDirectory, time);
+    private ResticRepository RepositoryOf(VolumeStep step) =>
+        step.Repository?.Location.Contains($"/volumes/{session.Volume}/{VolumeDirectory.DataName}/", StringComparison.Ordinal) == true
+            ? throw new IOException("the repository is inside the volume, and would be lost with it; choose another directory")
+            : new(step.Repository ?? new(), step.ClusterId, cacheDirectory, time);
 
     private async Task<VolumeStepResult> BackUpAsync(VolumeStep step, CancellationToken ct) => step.Command.Length > 0
         ? await RepositoryOf(step).BackUpAsync((output, token) => commands.DumpAsync(step, output, token), ct)

@@ -56,6 +56,12 @@ internal static class VolumeHandover
         }
     }
 
+    /// <summary>Whether a task was prepared for a failed move. Its node may be the cause, so the next task does not wait.</summary>
+    public static bool IsAbandoned(PlannedTask task, PlannedTask? next) =>
+        task is { Desired: TaskState.Remove, Observed: <= TaskState.Ready }
+        && next is { Task.NodeId.Length: > 0 } && next.Task.NodeId != task.Task.NodeId
+        && Succession.Of(task.Task)?.Cause == HandoverCause.Volume;
+
     private static bool IsUpdatePaused(ServicePlan plan) =>
         plan.Service.UpdateStatus?.State is UpdateStatus.Types.UpdateState.Paused or UpdateStatus.Types.UpdateState.RollbackPaused;
 

@@ -88,7 +88,7 @@ internal static class RestartSupervisor
             {
                 return false;
             }
-            if (!task.IsWanted && !TaskFacts.NoLongerBlocks(task.Task, plan.NodeOf(task)))
+            if (!task.IsWanted && !TaskFacts.NoLongerBlocks(task.Task, plan.NodeOf(task)) && !VolumeHandover.IsAbandoned(task, newer))
             {
                 return true;
             }

@@ -8,7 +8,7 @@ namespace Skep.Manager.VolumeOperations;
 /// <summary>Passes a backup file's data between an operation and its client's call. Only a last message proves it complete.</summary>
 internal sealed class ClientTransfer(TimeProvider time)
 {
-    private const string Lost = "the client has disconnected, or could not read or write the file";
+    private const string Lost = "the client has disconnected, or its file is corrupt or cannot be written";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 

@@ -124,6 +124,10 @@ internal sealed class OperationRunner(OperationAttempt attempt, TimeProvider tim
         VolumeOperation operation = attempt.Operation;
         List<string> warnings = operation.ReplacedVolume.Length == 0 ? []
             : [$"the restore may have taken effect; if so, the earlier data is in volume {operation.ReplacedVolume}"];
+        if (attempt.Stored.Restore is { Command.Length: > 0 })
+        {
+            warnings.Add("if the command had started, it may have changed the data, or may still be running");
+        }
         if (operation.TargetNodeId.Length == 0)
         {
             return warnings;

@@ -162,6 +162,20 @@ public sealed class A_volume_move : OperationCluster
         AssertWritesOn("n1");
     }
 
+    [Fact]
+    public void Resumes_on_the_source_without_waiting_for_a_frozen_engine_on_the_target()
+    {
+        StartDatabase();
+        Fail(StepAction.Activate, "the engine does not respond");
+        Move();
+        RunUntil(() => IsStopped);
+        Cluster.StopsFor = TimeSpan.FromHours(1);
+
+        Run(5);
+
+        Assert.Equal("n1", Assert.Single(Cluster.Running(Db)).NodeId);
+    }
+
     [Theory]
     [InlineData(false, Availability.Drain)]
     [InlineData(true, Availability.Active)]

@@ -28,7 +28,8 @@ internal static class VolumeProblems
                where last.State == State.Failed && now - last.EndedAt.ToDateTimeOffset() < ShownFor
                    && !named.Contains((last.Volumes[0], last.Error))
                orderby last.EndedAt descending
-               select $"the {last.Description} failed at {last.EndedAt.ToDateTimeOffset():u}: {last.Error}",
+               select $"the {last.Description} failed at {last.EndedAt.ToDateTimeOffset():u}: "
+                   + string.Join("; ", last.Warnings.Prepend(last.Error)),
         ];
         return problems.Count <= MaxShown ? problems
             : [.. problems.Take(MaxShown - 1), $"and {problems.Count - MaxShown + 1} more: see swarmctl volume schedules"];

@@ -118,6 +118,19 @@ public sealed class A_scheduled_job
     }
 
     [Fact]
+    public void Completes_a_pending_run_once_its_constraint_is_corrected()
+    {
+        _job.Create("@yearly", static s => s.Task.Placement = new() { Constraints = { "node.hostname==none" } });
+        _job.RunNow();
+        Manager.Run(5);
+
+        _job.Update(static s => s.Task.Placement = null);
+        Manager.Run(30);
+
+        Assert.Equal([Result.Complete], Results);
+    }
+
+    [Fact]
     public void Repeats_no_time_after_the_clock_steps_back()
     {
         _job.Create(EveryMinute);

@@ -96,6 +96,12 @@ internal static class ScheduledJobs
 
     private static Activity Continue(ServicePlan plan, List<SwarmTask> tasks)
     {
+        // A task that no node can run would block all later runs, even after its spec is corrected.
+        if (tasks.FindAll(t => t.IsWanted() && t.Observed() < TaskState.Assigned && plan.IsDirty(new(t))) is [_, ..] outdated)
+        {
+            outdated.ForEach(task => plan.Move(new(task), TaskState.Remove));
+            return Activity.Changing;
+        }
         if (tasks.Count == 0)
         {
             // Each run has its own restart attempts, and waits until the tasks of a replaced run have stopped.

@@ -75,7 +75,8 @@ internal static class VolumeChecks
 
     public static Node Usable(IStoreView view, string nodeId) => view.Get<Node>(nodeId) switch
     {
-        null => throw Refusal.NotFound($"node {UserText.Short(nodeId)} not found"),
+        null => throw Refusal.NotFound(
+            $"node {UserText.Short(nodeId)} not found; if its machine has a new ID: swarmctl volume release VOLUME --to NODE"),
         var node when TaskFacts.IsUnreachable(node) => throw Refusal.Precondition($"node {NameOf(view, nodeId)} is down; start its swarmd"),
         var node when !CanOperate(node) => throw Refusal.Precondition(
             $"node {NameOf(view, nodeId)} is a Docker Engine or runs an earlier release; this needs swarmd 0.3.0 or later"),

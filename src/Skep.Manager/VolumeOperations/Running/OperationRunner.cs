@@ -70,7 +70,7 @@ internal sealed class OperationRunner(OperationAttempt attempt, TimeProvider tim
     {
         if (IsUndecided(stored) && stored.Attempt > 0 && !MayRepeat(stored))
         {
-            stored.Operation.Error = "it was interrupted by a change of leader; start it again";
+            stored.Operation.Error = "it was interrupted by a restart or change of the leader";
         }
         stored.Attempt++;
         stored.Operation.State = VolumeOperation.Types.State.Running;

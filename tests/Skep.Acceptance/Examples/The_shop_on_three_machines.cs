@@ -58,7 +58,7 @@ public sealed class The_shop_on_three_machines(ITestOutputHelper output)
             return;
         }
 
-        Dictionary<Daemon, List<Footprint>> samples = c.Nodes.ToDictionary(static n => n.Daemon, static _ => new List<Footprint>());
+        var samples = c.Nodes.ToDictionary(static n => n.Daemon, static _ => new List<Footprint>());
         var elapsed = Stopwatch.StartNew();
         for (int number = 1; number <= Footprint.MinSamples || elapsed.Elapsed < Soak; number++)
         {

@@ -97,7 +97,8 @@ internal static class ScheduledJobs
     private static Activity Continue(ServicePlan plan, List<SwarmTask> tasks)
     {
         // A task that no node can run would block all later runs, even after its spec is corrected.
-        if (tasks.FindAll(t => t.IsWanted() && t.Observed() < TaskState.Assigned && plan.IsDirty(new(t))) is [_, ..] outdated)
+        if (tasks.FindAll(t => t.IsWanted() && t.Status is { State: <= TaskState.Pending, Err.Length: > 0 } && plan.IsDirty(new(t)))
+            is [_, ..] outdated)
         {
             outdated.ForEach(task => plan.Move(new(task), TaskState.Remove));
             return Activity.Changing;

@@ -77,19 +77,29 @@ build_binaries() {
   end_compiler
 }
 
-# Publishes the production binaries to bin/, compiled ahead of time.
+# publish FLAG...: publishes the production binaries to bin/, compiled ahead of time.
 publish() {
   need_packages clang:clang zlib1g-dev:/usr/include/zlib.h
-  local flags=() project
+  local flags=()
   if ! command -v clang >/dev/null && ! command -v gcc >/dev/null; then
     flags=(-p:PublishAot=false)
     say "No C linker (clang or gcc) found: without ahead-of-time compilation, the binaries start slower, use more memory and need the .NET runtime."
   fi
   mkdir -p "$root/bin"
-  for project in swarmd Skep.Supervisor swarmctl; do
-    say "Publishing $project."
-    quietly "publish-$project" dotnet publish "$root/src/$project" -c Release -o "$root/bin" -v q \
-      -p:UseSharedCompilation=true -p:RunAnalyzers=false "${flags[@]}"
-  done
+  flags+=(-p:RunAnalyzers=false "$@")
+
+  # The native compiler keeps little more than one core busy, so two run at once. What they share is built first.
+  build src/swarmd/swarmd.csproj src/swarmctl/swarmctl.csproj -- "${flags[@]}"
+  publish_built swarmctl "${flags[@]}" &
+  local client=$!
+  publish_built swarmd "${flags[@]}"
+  publish_built Skep.Supervisor "${flags[@]}"
+  wait "$client" || exit 1
   end_compiler
+}
+
+publish_built() {
+  say "Publishing $1."
+  quietly "publish-$1" dotnet publish "$root/src/$1" -c Release -o "$root/bin" -v q --no-restore -p:BuildProjectReferences=false \
+    -p:UseSharedCompilation=true "${@:2}"
 }

@@ -28,6 +28,9 @@ public sealed class TreeExport(CoordinationClient client, Action<int> progress)
     /// <summary>Transactions of any kind that were committed during the export.</summary>
     public long TransactionsMeanwhile { get; private set; }
 
+    /// <summary>Whether a saved znode changed after it was read. If none did, the export is the tree as of its last zxid.</summary>
+    public bool IsOutdated { get; private set; }
+
     /// <param name="from">The znode to export, with its descendants and its ancestors.</param>
     public async Task RunAsync(string from, CancellationToken ct)
     {
@@ -46,6 +49,25 @@ public sealed class TreeExport(CoordinationClient client, Action<int> progress)
         await client.SyncAsync("/", ct);
         Tree.LastZxid = client.LastZxid;
         TransactionsMeanwhile = Tree.LastZxid - _startZxid;
+
+        // Sessions that open, close or expire are transactions too, so the count alone does not show a change.
+        IsOutdated = TransactionsMeanwhile > 0 && await HasAnyChangedAsync(ct);
+    }
+
+    private async Task<bool> HasAnyChangedAsync(CancellationToken ct)
+    {
+        async Task<bool> HasChangedAsync(KeyValuePair<string, StoredNode> saved) => await client.ExistsAsync(saved.Key, ct) is not { } now
+            || (now.Mzxid, now.Pzxid, now.Aversion) != (saved.Value.Mzxid, saved.Value.Pzxid, saved.Value.Aversion);
+
+        foreach (KeyValuePair<string, StoredNode>[] chunk in
+            Tree.Nodes.Where(static n => !ReservedZnodes.Holds(n.Key)).Chunk(TreeWalk.MaxInFlight))
+        {
+            if ((await Task.WhenAll(chunk.Select(HasChangedAsync))).Contains(true))
+            {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void Take(TreeWalk.Found<StoredNode> found)

@@ -7,7 +7,7 @@ namespace Skep.Coordination.Migration;
 /// <summary>Reads a tree level by level, with many requests in flight.</summary>
 public static class TreeWalk
 {
-    private const int MaxInFlight = 128;
+    internal const int MaxInFlight = 128;
 
     /// <summary>A znode that was read, with the names of its children.</summary>
     public readonly record struct Found<T>(string Path, T Value, IReadOnlyList<string> Children);

@@ -77,11 +77,11 @@ internal static class ExportCommand
     {
         const int kept = 3;
         int nodes = export.Tree.Nodes.Count - kept;
-        if (export.TransactionsMeanwhile > 0)
+        if (export.IsOutdated)
         {
             run.Warn(
-                $"clients changed the tree during the export ({export.TransactionsMeanwhile:N0} transactions; {export.Changed:N0} of "
-                + "the saved znodes changed): this is not a point-in-time snapshot");
+                $"clients changed the tree during the export ({export.TransactionsMeanwhile:N0} transactions): "
+                + "this is not a point-in-time snapshot");
         }
         if (run.Json)
         {

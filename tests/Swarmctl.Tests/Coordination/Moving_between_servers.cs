@@ -95,6 +95,26 @@ public sealed class Moving_between_servers
         Assert.Contains("hides the password digests", refused, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_export_is_outdated_by_a_change_to_a_saved_znode_and_not_by_a_session_that_ends()
+    {
+        using var server = RealZooKeeper.StartOrSkip();
+        await using CoordinationClient client = await ConnectAsync(server);
+        await using CoordinationClient other = await ConnectAsync(server);
+        async Task<bool> IsOutdatedByAsync(Func<Task> change)
+        {
+            // The tree has only its root, so progress is reported once, after the root was read.
+            var export = new TreeExport(client, _ => Task.Run(change).GetAwaiter().GetResult());
+            await export.RunAsync("/", default);
+            Assert.True(export.TransactionsMeanwhile > 0);
+            return export.IsOutdated;
+        }
+
+        Assert.False(await IsOutdatedByAsync(() => other.DisposeAsync().AsTask()));
+        Assert.True(await IsOutdatedByAsync(() => client.SetDataAsync("/", "new"u8.ToArray())));
+        Assert.True(await IsOutdatedByAsync(() => client.CreateAsync("/new")));
+    }
+
     // What the protocol does not tell, the files do.
     private static List<string> Kinds(RealZooKeeper server) =>
         [.. ZooKeeperDirectory.Read([server.DataDirectory], Assert.Fail).Tree.Nodes

@@ -79,8 +79,10 @@ internal sealed class Worker : IAsyncDisposable
         _removingOrphans = Begin(() => RemoveOrphansAsync(known));
     }
 
-    /// <summary>Applies a message from a manager. Calls must not overlap.</summary>
-    /// <exception cref="IOException">The tasks could not be stored; nothing was done.</exception>
+    /// <summary>
+    /// Applies a message from a manager. Calls must not overlap. If the message cannot be stored, new tasks are rejected, because a
+    /// restarted agent would not know them. Other changes still apply, so that a node with a full disk can be drained.
+    /// </summary>
     public async Task ApplyAsync(AssignmentsMessage message, CancellationToken ct)
     {
         _objects.Apply(message);
@@ -109,7 +111,15 @@ internal sealed class Worker : IAsyncDisposable
             removed = _managers.Keys.Where(id => !given.ContainsKey(id)).ToHashSet(StringComparer.Ordinal);
         }
 
-        await _store.PutAsync(given.Values, removed, ct);
+        string? rejection = null;
+        try
+        {
+            await _store.PutAsync(given.Values, removed, ct);
+        }
+        catch (IOException e)
+        {
+            rejection = $"the node cannot write to its state directory: {e.Message}";
+        }
 
         // Tasks that stop come first, so that a task that starts finds them stopping.
         foreach (string id in removed)
@@ -124,7 +134,7 @@ internal sealed class Worker : IAsyncDisposable
             }
             else
             {
-                TakeOn(task.Clone());
+                TakeOn(task.Clone(), rejection);
             }
         }
     }
@@ -160,10 +170,17 @@ internal sealed class Worker : IAsyncDisposable
         manager.Update(task);
     }
 
-    private void TakeOn(SwarmTask task)
+    private void TakeOn(SwarmTask task, string? rejection = null)
     {
         task.Status ??= new TaskStatus();
         TaskState before = task.Status.State;
+        if (rejection is not null && before < TaskState.Starting)
+        {
+            var now = Timestamp.FromDateTimeOffset(_time.GetUtcNow());
+            task.Status = new TaskStatus { State = TaskState.Rejected, Message = "storing failed", Err = rejection, Timestamp = now };
+            TaskLog.Ended(_logger, task.Id, TaskState.Rejected, rejection);
+        }
+
         var endpoint = new TaskEndpoint(task, _endpoints);
         IController? controller = Resolve(task, endpoint);
         TaskStatus status = task.Status;

@@ -101,6 +101,7 @@ internal sealed partial class DiskWatch(
         public string Text => Kind == Engine
             ? $"{Space} used under {Directory}, the engine's data root. The node removes unused images that it pulled; "
                 + "docker system df shows what else uses the space"
-            : $"{Space} used under {Directory}, the state directory. The node stops when this disk is full: free space, or enlarge it";
+            : $"{Space} used under {Directory}, the state directory. When it is full, the node rejects new tasks and a manager "
+                + "cannot write its log: free space, or enlarge the disk";
     }
 }

@@ -46,7 +46,7 @@ internal static class CapacityChecks
             : new(
                 SpaceName,
                 freeBytes < MinSpaceBytes ? CheckLevel.Error : CheckLevel.Warning,
-                $"{left}, and a node stops when its disk is full. Free {ByteSizes.Format(LittleSpaceBytes)}, or choose another disk: "
+                $"{left}, and a full disk blocks new tasks. Free {ByteSizes.Format(LittleSpaceBytes)}, or choose another disk: "
                 + "--state-dir DIRECTORY");
     }
 

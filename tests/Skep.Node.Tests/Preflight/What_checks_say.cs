@@ -219,7 +219,7 @@ public sealed class What_checks_say
     {
         Says("ok    space: 71 GiB are free under /data", CapacityChecks.Space("/data", 71L << 30));
         Says(
-            "warn  space: 1.0 GiB are free under /data, and a node stops when its disk is full. Free 2.0 GiB, or choose another disk: "
+            "warn  space: 1.0 GiB are free under /data, and a full disk blocks new tasks. Free 2.0 GiB, or choose another disk: "
             + "--state-dir DIRECTORY",
             CapacityChecks.Space("/data", 1L << 30));
         Assert.Equal(CheckLevel.Error, CapacityChecks.Space("/data", 1L << 20).Level);

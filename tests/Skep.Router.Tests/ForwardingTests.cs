@@ -12,7 +12,7 @@ public sealed class ForwardingTests
     private static readonly string[] Claims =
     [
         "X-Forwarded-For: 198.51.100.7", "X-Forwarded-Proto: https", "X-Real-IP: 198.51.100.7", "X-Forwarded-Prefix: /x",
-        "Forwarded: for=198.51.100.7", "X_Forwarded_Host: other.test", "X_Real_IP: 198.51.100.7",
+        "Forwarded: for=198.51.100.7", "X_Forwarded_Host: other.test", "X_Real_IP: 198.51.100.7", "Proxy: http://other.test",
     ];
 
     [Fact]

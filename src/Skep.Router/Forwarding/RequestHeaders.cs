@@ -52,7 +52,9 @@ internal static class RequestHeaders
 
     private static bool IsPassedOn(Exchange exchange, string name, string connection)
     {
-        if (HeaderText.IsFraming(name) || name.Equals("Host", StringComparison.OrdinalIgnoreCase))
+        // CGI servers turn a Proxy header into the variable HTTP_PROXY (CVE-2016-5385).
+        if (HeaderText.IsFraming(name) || name.Equals("Host", StringComparison.OrdinalIgnoreCase)
+            || name.Equals("Proxy", StringComparison.OrdinalIgnoreCase))
         {
             return false;
         }

@@ -44,6 +44,7 @@ public sealed class CronScheduleTests
     [InlineData("@reboot", "", "expected five fields")]
     [InlineData("60 3 * * *", "", "between 0 and 59")]
     [InlineData("H 3 * * *", "", "H is not supported")]
+    [InlineData("CRON_TZ=Asia/Tokyo 0 3 * * *", "", "--time-zone")]
     [InlineData("@every 5m", "", "*/5")]
     [InlineData("0 0 30 2 *", "", "never fires")]
     [InlineData("@daily", "Europe/Atlantis", "unknown time zone")]

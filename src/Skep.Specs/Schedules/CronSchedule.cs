@@ -37,6 +37,10 @@ public sealed class CronSchedule
         {
             throw Invalid("@every is not supported; use a step, such as \"*/5 * * * *\" for every five minutes");
         }
+        if (fields is [string first, ..] && first.Contains("TZ=", StringComparison.Ordinal))
+        {
+            throw Invalid("the time zone is not part of the expression; set it with --time-zone");
+        }
         if (fields is not ([['@', ..]] or { Length: 5 or 6 }) || fields.Any(static field => field.Any(static c => c is < '!' or > '~')))
         {
             throw Invalid(Expected);

@@ -19,8 +19,8 @@ failed_step() {
   die "The step '$1' failed; its output is in artifacts/log/$1.log"
 }
 
-# The compiler exits too soon to gain from profile-guided optimization.
-tuned() { DOTNET_TieredPGO=0 "$@"; }
+# The compilers exit too soon to gain from profile-guided optimization, and use less CPU with few, blocking garbage collections.
+tuned() { DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000 "$@"; } # hexadecimal: 256 MiB
 
 # build PROJECT... -- FLAG...: builds the projects and what they refer to in one run, and prints each as it is done.
 build() {

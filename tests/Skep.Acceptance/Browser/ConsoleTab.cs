@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Deque.AxeCore.Commons;
-using Deque.AxeCore.Playwright;
 using Microsoft.Playwright;
 
 namespace Skep.Acceptance.Browser;
@@ -89,12 +88,21 @@ internal sealed class ConsoleTab(IPlaywright driver, IBrowser browser, IPage pag
     public async Task IsAccessibleAsync()
     {
         await Assertions.Expect(page.Locator("[aria-busy=true]")).ToHaveCountAsync(0);
+
+        // RunAxe would load axe twice and open another tab for every check.
+        if (!await page.EvaluateAsync<bool>("'axe' in window"))
+        {
+            await page.EvaluateAsync(new BundledAxeScriptProvider().GetScript());
+        }
         foreach ((ColorScheme colours, int width) in new[] { (ColorScheme.Dark, PhoneScreen), (ColorScheme.Light, WideScreen) })
         {
             await page.EmulateMediaAsync(new() { ColorScheme = colours });
             await page.SetViewportSizeAsync(width, ScreenHeight);
-            AxeResult result = await page.RunAxe(new AxeRunOptions { ResultTypes = [ResultType.Violations] });
-            string[] violations = [.. result.Violations.SelectMany(rule => rule.Nodes.Select(node => $"{rule.Help}: {node.Html}"))];
+            string[] violations = await page.EvaluateAsync<string[]>(
+                """
+                async () => (await axe.run({ resultTypes: ['violations'] })).violations
+                    .flatMap(rule => rule.nodes.map(node => `${rule.help}: ${node.html}`))
+                """);
             Assert.True(violations.Length == 0, $"{page.Url}, {colours}:\n{string.Join('\n', violations)}");
             Assert.InRange(await page.EvaluateAsync<int>("document.documentElement.scrollWidth"), 0, width);
         }

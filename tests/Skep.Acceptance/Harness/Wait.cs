@@ -3,8 +3,10 @@ namespace Skep.Acceptance.Harness;
 /// <summary>Waits for what a cluster will come to, and names what it waited for when it does not.</summary>
 internal static class Wait
 {
+    private const int MinIntervalMs = 100;
+    private const int MaxIntervalMs = 500;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(100);
 
     /// <param name="phase">What is waited for, as it is told when it does not come.</param>
     /// <param name="isSo">Whether it has come; an exception counts as not yet.</param>
@@ -12,7 +14,6 @@ internal static class Wait
     public static async Task Until(string phase, Func<Task<bool>> isSo, Func<Task<string>>? state = null)
     {
         Exception? last = null;
-        using var timer = new PeriodicTimer(Look);
         long start = TimeProvider.System.GetTimestamp();
         do
         {
@@ -28,7 +29,10 @@ internal static class Wait
             {
                 last = e;
             }
-            await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
+
+            // Most checks start a process, so long waits poll less often and leave the CPU to the daemons.
+            double waitedMs = TimeProvider.System.GetElapsedTime(start).TotalMilliseconds;
+            await Task.Delay((int)Math.Clamp(waitedMs / 10, MinIntervalMs, MaxIntervalMs), TestContext.Current.CancellationToken);
         }
         while (TimeProvider.System.GetElapsedTime(start) < Timeout);
         string instead = state is null ? "" : "; instead:\n" + await state();

@@ -27,31 +27,12 @@ public sealed class A_volume_that_moves(A_volume_that_moves.ThreeManagers fixtur
     }
 
     [Fact]
-    public async Task Stays_in_use_on_its_node_when_the_target_freezes()
-    {
-        (LanCluster c, LanNode source, LanNode target) = await FollowersAsync();
-        CountingService service = await CountingService.StartAsync(c, "frozen", source);
-        try
-        {
-            await service.WhileStoppingAsync(
-                source,
-                () => c.Skep.OkAsync("volume", "move", "frozen", target.Name, "--detach"),
-                () => Task.Run(() => target.Daemon.Signal(Posix.Stop)));
+    public Task Stays_in_use_on_its_node_when_the_target_freezes() => StaysAsync(
+        "frozen", static n => Task.Run(() => n.Daemon.Signal(Posix.Stop)), static n => Task.Run(() => n.Daemon.Signal(Posix.Continue)));
 
-            await c.UntilPrintsAsync("volume frozen .* failed", "volume", "operations");
-            await service.CountsOnAsync(source);
-        }
-        finally
-        {
-            target.Daemon.Signal(Posix.Continue);
-        }
-
-        await c.Skep.ReadyAsync(3);
-        await CountingService.NamesFailureAsync(c, $"volume frozen .* failed.*node {target.Name} (is down|did not respond)");
-        await service.HasLostNothingOnAsync(source);
-        Assert.Matches($"frozen +{target.Name} .* incomplete", await c.Skep.OkAsync("volume", "ls"));
-        await c.RemoveAsync("frozen");
-    }
+    [Fact]
+    public Task Stays_in_use_on_its_node_when_the_target_is_partitioned() =>
+        StaysAsync("partitioned", static n => n.Machine.DisconnectAsync(), static n => n.Machine.ReconnectAsync());
 
     [Fact]
     public async Task Stays_in_use_on_its_node_when_the_disk_of_the_target_is_full()
@@ -78,6 +59,32 @@ public sealed class A_volume_that_moves(A_volume_that_moves.ThreeManagers fixtur
         await c.RemoveAsync("full");
 
         Task<Said> MoveAsync(params string[] flags) => c.Skep.CtlAsync(["volume", "move", "full", target.Name, .. flags]);
+    }
+
+    private async Task StaysAsync(string name, Func<LanNode, Task> fail, Func<LanNode, Task> recover)
+    {
+        (LanCluster c, LanNode source, LanNode target) = await FollowersAsync();
+        CountingService service = await CountingService.StartAsync(c, name, source);
+        try
+        {
+            await service.WhileStoppingAsync(
+                source,
+                () => c.Skep.OkAsync("volume", "move", name, target.Name, "--detach"),
+                () => fail(target));
+
+            await c.UntilPrintsAsync($"volume {name} .* failed", "volume", "operations");
+            await service.CountsOnAsync(source);
+        }
+        finally
+        {
+            await recover(target);
+        }
+
+        await c.Skep.ReadyAsync(3);
+        await CountingService.NamesFailureAsync(c, $"volume {name} .* failed.*node {target.Name} (is down|did not respond)");
+        await service.HasLostNothingOnAsync(source);
+        Assert.Matches($"{name} +{target.Name} .* incomplete", await c.Skep.OkAsync("volume", "ls"));
+        await c.RemoveAsync(name);
     }
 
     private async Task<(LanCluster Cluster, LanNode Source, LanNode Target)> FollowersAsync()

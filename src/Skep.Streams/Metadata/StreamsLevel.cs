@@ -14,8 +14,11 @@ public static class StreamsLevel
     /// <summary>Eligible leader replicas, elections by the longest log, leaders that resign, range repair and cluster defaults.</summary>
     public const int Second = 2;
 
+    /// <summary>Compaction, transactions and mirrors.</summary>
+    public const int Third = 3;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Supported = Second;
+    public const int Supported = Third;
 
     /// <summary>The level that the cluster should have.</summary>
     /// <param name="metadata">The brokers. Lost and removed ones do not count.</param>

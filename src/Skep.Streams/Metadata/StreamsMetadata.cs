@@ -47,6 +47,9 @@ internal sealed record StreamsMetadata
     /// <summary>The settings of the whole cluster.</summary>
     public ClusterDefaults Defaults { get; private init; } = ClusterDefaults.None;
 
+    /// <summary>The mirrors of other clusters.</summary>
+    public MirrorState Mirrors { get; private init; } = MirrorState.Empty;
+
     /// <summary>The topic of a name; null if there is none.</summary>
     public Topic? Find(string? name) => name is not null && Names.TryGetValue(name, out Guid id) ? Topics[id] : null;
 

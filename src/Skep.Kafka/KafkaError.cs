@@ -14,6 +14,7 @@ public static class KafkaError
     public const short ReplicaNotAvailable = 9;
     public const short MessageTooLarge = 10;
     public const short OffsetMetadataTooLarge = 12;
+    public const short CoordinatorLoadInProgress = 14;
     public const short CoordinatorNotAvailable = 15;
     public const short NotCoordinator = 16;
     public const short InvalidTopic = 17;
@@ -26,6 +27,7 @@ public static class KafkaError
     public const short UnknownMemberId = 25;
     public const short InvalidSessionTimeout = 26;
     public const short RebalanceInProgress = 27;
+    public const short InvalidCommitOffsetSize = 28;
     public const short TopicAuthorizationFailed = 29;
     public const short GroupAuthorizationFailed = 30;
     public const short ClusterAuthorizationFailed = 31;
@@ -42,9 +44,15 @@ public static class KafkaError
     public const short PolicyViolation = 44;
     public const short OutOfOrderSequence = 45;
     public const short InvalidProducerEpoch = 47;
+    public const short InvalidTxnState = 48;
+    public const short InvalidProducerIdMapping = 49;
+    public const short InvalidTransactionTimeout = 50;
+    public const short ConcurrentTransactions = 51;
     public const short TransactionalIdAuthorizationFailed = 53;
+    public const short OperationNotAttempted = 55;
     public const short StorageError = 56;
     public const short SaslAuthenticationFailed = 58;
+    public const short UnknownProducerId = 59;
     public const short NonEmptyGroup = 68;
     public const short GroupIdNotFound = 69;
     public const short FetchSessionIdNotFound = 70;
@@ -63,8 +71,11 @@ public static class KafkaError
     public const short NoReassignmentInProgress = 85;
     public const short GroupSubscribedToTopic = 86;
     public const short InvalidRecord = 87;
+    public const short UnstableOffsetCommit = 88;
+    public const short ProducerFenced = 90;
     public const short ResourceNotFound = 91;
     public const short DuplicateResource = 92;
     public const short UnacceptableCredential = 93;
     public const short UnknownTopicId = 100;
+    public const short TransactionalIdNotFound = 105;
 }

@@ -39,6 +39,11 @@ internal sealed class ProduceCalls(LocalBroker broker)
                     part.Complete(known is null && pending.Version >= FirstVersionWithIds ? KafkaError.UnknownTopicId
                         : KafkaError.UnknownTopicOrPartition);
                 }
+                else if (broker.Metadata.Mirrors.WriteRefusal(known) is { } readOnly)
+                {
+                    // Clients retry after this error, so a producer that moves just before the promotion loses nothing.
+                    part.Complete(KafkaError.NotEnoughReplicas, readOnly);
+                }
                 else if (broker.Find(new PartitionId(known.Id, partition.Index)) is not { Leads: true } replica)
                 {
                     part.Complete(KafkaError.NotLeader);

@@ -133,6 +133,12 @@ internal sealed class BrokerSession : IDisposable
                 "this broker would ignore the cluster's streams defaults, and delete records too early: upgrade Skep on this node"));
         }
 
+        if (start.Level < StreamsLevel.Third && !_managers.Metadata.Mirrors.ByName.IsEmpty)
+        {
+            throw new RpcException(new Status(
+                StatusCode.FailedPrecondition, "this broker would accept writes to mirrored topics: upgrade Skep on this node"));
+        }
+
         if (start.HasFailed)
         {
             // It stays connected, so that the status can show its faults.

@@ -12,10 +12,13 @@ public sealed partial class StreamsService
     /// <summary>Returns the name of a node by its id.</summary>
     public Func<string, string> NameOfNode { get; init; } = static id => id;
 
+    /// <summary>Set by the controller of mirrors; see <see cref="StreamsFindings.OfMirrors"/>.</summary>
+    internal Func<Topic?, IEnumerable<(string Kind, string Text)>> MirrorFindings { get; set; } = static _ => [];
+
     internal bool IsLeading => _log?.Status().IsReady == true;
 
     /// <summary>What is wrong with brokers and partitions now.</summary>
-    internal StreamsFindings Findings() => new(Metadata, IsLeading ? ReportedFaults : null, NameOfNode);
+    internal StreamsFindings Findings() => new(Metadata, IsLeading ? ReportedFaults : null, NameOfNode) { OfMirrors = MirrorFindings };
 
     /// <summary>The lag of all consumer groups; nothing at a manager that does not lead.</summary>
     internal IEnumerable<(string Group, string Topic, long Records)> Lags() =>

@@ -57,6 +57,15 @@ internal static class FaultTexts
             Kind.UnreachableLeader => (
                 $"it cannot replicate from broker {fault.Peer}",
                 $"Check that it can reach the --streams-peers address of broker {fault.Peer}."),
+            Kind.MirrorStalled => (
+                $"it cannot copy {partition} from the mirror's source",
+                "It keeps trying. Check that this node reaches the source's brokers, and that the mirror's user may read the topic."),
+            Kind.MirrorSourceTruncated => (
+                $"the mirror's source has truncated {offsets}",
+                "The copy keeps them, and has stopped. See swarmctl streams mirror ls."),
+            Kind.MirrorMissedRecords => (
+                $"the mirror's source deleted {offsets} before they were copied",
+                "Raise the retention in the source."),
             _ => ($"it has a fault of kind {(int)fault.Kind}, which this manager's version does not know", "See its log."),
         };
     }

@@ -13,6 +13,9 @@ internal sealed class StreamsFindings(
     private const int MaxPerKindOfCluster = 5;
     private const int MaxPerKindOfTopic = 100;
 
+    /// <summary>Returns the findings about mirrors: of one topic, or of all for null.</summary>
+    public Func<Topic?, IEnumerable<(string Kind, string Text)>> OfMirrors { get; init; } = static _ => [];
+
     /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
     public StreamsStatus OfCluster()
     {
@@ -86,6 +89,7 @@ internal sealed class StreamsFindings(
     {
         IEnumerable<Topic> topics = only is null ? metadata.Names.Values.Select(id => metadata.Topics[id]) : [only];
         return Unknown(brokers)
+            .Concat(OfMirrors(only).Select(static f => new Found(f.Kind, () => f.Text) { IsFault = true }))
             .Concat(Unreachable(brokers))
             .Concat(brokers.SelectMany(b => Faults(b, brokers, only)))
             .Concat(Partitions(topics, namesTopic: only is null));

@@ -28,7 +28,11 @@ public sealed class KafkaClient(Func<CancellationToken, Task<KafkaClientOptions>
     /// <summary>A short timeout for each request. With it, a server that accepts connections but does not respond is skipped.</summary>
     public TimeSpan? RequestTimeout { get; set; }
 
-    public OffsetLookup Offsets => field ??= new OffsetLookup(this);
+    /// <summary>Lists offsets up to the high watermark.</summary>
+    public OffsetLookup Offsets => field ??= new OffsetLookup(this, isolationLevel: 0);
+
+    /// <summary>Lists offsets up to the first open transaction, which is as far as <see cref="RecordFetch"/> reads.</summary>
+    public OffsetLookup StableOffsets => field ??= new OffsetLookup(this, CommittedBatches.IsolationLevel);
 
     /// <summary>Whether there is time left for <see cref="WaitForLeadersAsync"/>.</summary>
     public bool MayWait => _waitingSince is not { } since || time.GetElapsedTime(since) < LeaderTimeout;

@@ -4,12 +4,12 @@ namespace Skep.Kafka.Client;
 /// Lists offsets at partition leaders. A new leader does not know the high watermark until its followers have fetched from it, so it
 /// briefly rejects requests for the end offset. Such a partition is never mistaken for an empty one.
 /// </summary>
-public sealed class OffsetLookup(KafkaClient client)
+public sealed class OffsetLookup(KafkaClient client, sbyte isolationLevel)
 {
     /// <summary>The special timestamp for the earliest offset.</summary>
     public const long Beginning = -2;
 
-    /// <summary>The special timestamp for the high watermark.</summary>
+    /// <summary>The special timestamp for the high watermark, or the last stable offset.</summary>
     public const long End = -1;
 
     /// <summary>Finds the first offsets at or after a time, or the end offsets if there are no such records.</summary>
@@ -55,6 +55,7 @@ public sealed class OffsetLookup(KafkaClient client)
         {
             var request = new ListOffsetsRequest
             {
+                IsolationLevel = isolationLevel,
                 Topics = [new ListOffsetsTopic
                 {
                     Name = topic.Name!,

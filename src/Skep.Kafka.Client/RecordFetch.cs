@@ -2,7 +2,10 @@ using System.Runtime.CompilerServices;
 
 namespace Skep.Kafka.Client;
 
-/// <summary>Fetches records from partition leaders.</summary>
+/// <summary>
+/// Fetches committed records from partition leaders. Offsets may have gaps and batches may be empty (see <see cref="CommittedBatches"/>),
+/// so a reader continues after the last offset of the last batch.
+/// </summary>
 public static class RecordFetch
 {
     private const int PartitionBytes = 1024 * 1024;
@@ -10,7 +13,7 @@ public static class RecordFetch
     /// <summary>Fetches each partition once, for callers that read to the end offsets.</summary>
     /// <param name="topic">The partitions to read, with their leaders.</param>
     /// <param name="next">The fetch offset of each partition.</param>
-    /// <param name="ends">The known end offsets.</param>
+    /// <param name="ends">The known end offsets, from <see cref="KafkaClient.StableOffsets"/>.</param>
     /// <exception cref="IOException">A partition cannot be read to its end yet: refresh the metadata and retry.</exception>
     public static async IAsyncEnumerable<FetchedPartition> ReadEachAsync(
         KafkaClient client, MetadataTopic topic, Dictionary<int, long> next, FoundOffsets ends,
@@ -22,14 +25,24 @@ public static class RecordFetch
         }
         await foreach (FetchedPartition partition in ReadAsync(client, topic, next, waits: false, ct))
         {
-            // The end offset came from a previous leader, and the new one has a lower high watermark.
-            long offset = next[partition.Index];
-            if (partition.ErrorCode == 0 && partition.HighWatermark <= offset && offset < ends.Known.GetValueOrDefault(partition.Index))
+            // A response also has no records for a partition if other partitions have filled it, so ask for this one alone.
+            FetchedPartition read = IsStuck(partition)
+                ? await ReadAsync(client, OffsetLookup.Only(topic, p => p == partition.Index), next, waits: true, ct)
+                    .FirstOrDefaultAsync(ct) ?? throw Failure(partition.Index, KafkaError.OffsetNotAvailable)
+                : partition;
+            if (IsStuck(read))
             {
-                throw Failure(partition.Index, KafkaError.OffsetNotAvailable);
+                // Either compaction has removed the last records, or a new leader has not yet reached its predecessor's end offset.
+                long offset = next[read.Index], gap = Math.Min(read.LastStableOffset, ends.Known[read.Index]) - offset;
+                read = gap > 0
+                    ? With(read, CommittedBatches.Empty(offset, (int)Math.Min(gap - 1, int.MaxValue)))
+                    : throw Failure(read.Index, KafkaError.OffsetNotAvailable);
             }
-            yield return partition;
+            yield return read;
         }
+
+        bool IsStuck(FetchedPartition p) =>
+            p is { ErrorCode: 0, Records.Length: 0 } && next[p.Index] < ends.Known.GetValueOrDefault(p.Index);
 
         IOException Failure(int partition, short error) => new(new FoundOffsets(topic, [], new() { [partition] = error }).WhyMissing);
     }
@@ -53,6 +66,7 @@ public static class RecordFetch
             {
                 MaxWaitMs = waits && isEmpty && leader == leaders[^1] ? WaitMs : 0,
                 MinBytes = 1,
+                IsolationLevel = CommittedBatches.IsolationLevel,
                 MaxBytes = 16 * PartitionBytes,
                 Topics = [new FetchTopic
                 {
@@ -76,8 +90,18 @@ public static class RecordFetch
                 }
 
                 isEmpty &= partition.Records is not { Length: > 0 };
-                yield return partition;
+                yield return With(partition, CommittedBatches.Of(partition));
             }
         }
     }
+
+    private static FetchedPartition With(FetchedPartition partition, ReadOnlyMemory<byte> batches) => new()
+    {
+        Index = partition.Index,
+        ErrorCode = partition.ErrorCode,
+        HighWatermark = partition.HighWatermark,
+        LastStableOffset = partition.LastStableOffset >= 0 ? partition.LastStableOffset : partition.HighWatermark,
+        LogStartOffset = partition.LogStartOffset,
+        Records = batches,
+    };
 }

@@ -47,6 +47,19 @@ public sealed class A_Kafka_client
         Assert.StartsWith("orders, partition 1: ", Assert.Throws<KafkaException>(ends.All).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Reaches_the_end_of_a_partition_whose_last_records_were_compacted_away()
+    {
+        using var broker = new ScriptedBroker(new ScriptedPartition("a", "b", "c") { CompactedFrom = 1 });
+        using KafkaClient client = Connect(broker);
+        FoundOffsets ends = await client.StableOffsets.FindAsync(await client.TopicAsync("orders", Ct), OffsetLookup.End, Ct);
+
+        FetchedPartition read = await RecordFetch.ReadEachAsync(client, ends.Topic, new() { [0] = 1 }, ends, Ct).SingleAsync(Ct);
+
+        Assert.True(RecordBatch.TryRead(read.Records!.Value.Span, out RecordBatch batch));
+        Assert.Equal((0, 2L), (batch.Count, batch.LastOffset));
+    }
+
     // The hashes of murmur2 in Kafka's Java client.
     [Theory]
     [InlineData("21", -973932308)]

@@ -115,7 +115,7 @@ internal sealed class ScriptedBroker : IDisposable
         }
         int watermark = partition.OldWatermark ?? partition.Records.Length;
         byte[] batch = [];
-        if (wanted.FetchOffset < watermark)
+        if (wanted.FetchOffset < Math.Min(watermark, partition.CompactedFrom))
         {
             var builder = new RecordBatchBuilder();
             builder.Add(0, null, Encoding.UTF8.GetBytes(partition.Records[wanted.FetchOffset]));
@@ -130,6 +130,9 @@ internal sealed class ScriptedBroker : IDisposable
 internal sealed record ScriptedPartition(params string[] Records)
 {
     public bool HasLeader { get; set; } = true;
+
+    /// <summary>The offset from which on compaction has removed all batches.</summary>
+    public int CompactedFrom { get; init; } = int.MaxValue;
 
     /// <summary>The high watermark of a new leader that has not heard from its followers; null when it knows the true one.</summary>
     public int? OldWatermark { get; set; }

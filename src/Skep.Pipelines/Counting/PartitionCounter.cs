@@ -143,7 +143,7 @@ public sealed class PartitionCounter
 
     private void Take(in RecordBatch batch, long nowMs)
     {
-        if (batch.IsControl)
+        if (batch.IsControl || batch.Count == 0)
         {
             Advance(batch.LastOffset + 1);
             return;
@@ -247,7 +247,11 @@ public sealed class PartitionCounter
     {
         if (HasEnded || _end >= 0)
         {
-            HasEnded |= offset >= _end;
+            if (!HasEnded && offset >= _end)
+            {
+                Advance(_end);
+            }
+
             return HasEnded;
         }
 
@@ -272,7 +276,7 @@ public sealed class PartitionCounter
 
     private void Advance(long next)
     {
-        Next = next;
+        Next = _end >= 0 ? Math.Min(next, _end) : next;
         HasEnded |= _end >= 0 && next >= _end;
     }
 

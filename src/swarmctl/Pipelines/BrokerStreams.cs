@@ -27,6 +27,7 @@ internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition defin
         string topic, IReadOnlyDictionary<int, long> offsets, CancellationToken ct)
     {
         var fetched = new List<FetchedRecords>();
+        var stable = new HashSet<int>();
         string? whyNone;
         MetadataTopic known = _topics.TryGetValue(topic, out MetadataTopic? last) ? last : _topics[topic] = await client.TopicAsync(
             topic, ct);
@@ -49,12 +50,21 @@ internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition defin
                 ThrowIfFailed(partition.ErrorCode, $"{topic}, partition {partition.Index}");
                 fetched.Add(new FetchedRecords(
                     partition.Index, partition.Records ?? default, Math.Max(partition.HighWatermark, ends.Known[partition.Index])));
+                if (partition.LastStableOffset == fetched[^1].End)
+                {
+                    stable.Add(partition.Index);
+                }
             }
         }
         catch
         {
             _topics.Remove(topic);
             throw;
+        }
+        if (topic == definition.Source && fetched.TrueForAll(static f => f.Batches.IsEmpty))
+        {
+            // Compaction may have removed a partition's last records. It is idle then, although its end offset is further on.
+            fetched = fetched.ConvertAll(f => stable.Contains(f.Partition) ? f with { End = offsets[f.Partition] } : f);
         }
         if (fetched.Count < offsets.Count)
         {

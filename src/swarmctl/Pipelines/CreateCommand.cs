@@ -96,7 +96,7 @@ internal static class CreateCommand
     {
         for (int attempt = 1; ; attempt++)
         {
-            FoundOffsets places = await streams.Kafka.Offsets.FindAsync(await streams.Kafka.TopicAsync(name, ct), start, ct);
+            FoundOffsets places = await streams.Kafka.StableOffsets.FindAsync(await streams.Kafka.TopicAsync(name, ct), start, ct);
             if (places.Missing.Count == 0 || attempt == MaxAttempts)
             {
                 return places.All().Select(p => new CommittedText(name, p.Key, p.Value, ""));

@@ -16,13 +16,14 @@ internal static class LastResult
     /// <returns>null if there is none.</returns>
     public static async Task<JsonElement?> FindAsync(StreamsRun run, PipelineDefinition definition, CancellationToken ct)
     {
-        FoundOffsets found = await run.Kafka.Offsets.FindAsync(await run.Kafka.TopicAsync(definition.Target, ct), OffsetLookup.End, ct);
+        FoundOffsets found =
+            await run.Kafka.StableOffsets.FindAsync(await run.Kafka.TopicAsync(definition.Target, ct), OffsetLookup.End, ct);
         if (found.WhyMissing is { } reason)
         {
             run.Around.Warn($"there may be a later result: {reason}");
         }
         (MetadataTopic topic, Dictionary<int, long> ends) = (found.Topic, found.Known);
-        Dictionary<int, long> starts = (await run.Kafka.Offsets.FindAsync(topic, OffsetLookup.Beginning, ct)).Known;
+        Dictionary<int, long> starts = (await run.Kafka.StableOffsets.FindAsync(topic, OffsetLookup.Beginning, ct)).Known;
         var next = ends.ToDictionary(static e => e.Key, e => Math.Max(starts.GetValueOrDefault(e.Key), e.Value - MaxRecordsSearched));
         byte[] begin = Encoding.UTF8.GetBytes(definition.Name + "/");
         var last = new Found();

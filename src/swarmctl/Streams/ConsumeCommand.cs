@@ -33,7 +33,7 @@ internal static class ConsumeCommand
             throw new UserException($"{name} has no partition {only}: expected --partition 0 to {topic.Partitions.Length - 1}");
         }
 
-        FoundOffsets starts = await run.Kafka.Offsets.FindAsync(
+        FoundOffsets starts = await run.Kafka.StableOffsets.FindAsync(
             OffsetLookup.Only(topic, p => only is null || p == only), PositionOf(run), ct);
         var output = new RecordOutput(run, run.Flags.GetValue(Separator), run.Flags.GetValue(Count) ?? long.MaxValue);
         await (run.Flags.GetValue(Follow) ? FollowAsync(run, starts, output, ct) : ReadToEndAsync(run, starts, output, ct));
@@ -44,7 +44,7 @@ internal static class ConsumeCommand
     // Prints all readable records, and then fails if some may be missing.
     private static async Task ReadToEndAsync(StreamsRun run, FoundOffsets starts, RecordOutput output, CancellationToken ct)
     {
-        FoundOffsets ends = await run.Kafka.Offsets.FindAsync(starts.Topic, OffsetLookup.End, ct);
+        FoundOffsets ends = await run.Kafka.StableOffsets.FindAsync(starts.Topic, OffsetLookup.End, ct);
         Dictionary<int, long> next = starts.Known;
         HashSet<int> open = [.. next.Keys.Where(p => ends.Known.TryGetValue(p, out long end)
             ? next[p] < end
@@ -58,7 +58,7 @@ internal static class ConsumeCommand
                     run.Kafka, OffsetLookup.Only(topic, open.Contains), next, ends, ct))
                 {
                     Write(topic, partition, next, output);
-                    if (next[partition.Index] >= ends.Known.GetValueOrDefault(partition.Index, partition.HighWatermark))
+                    if (next[partition.Index] >= ends.Known.GetValueOrDefault(partition.Index, partition.LastStableOffset))
                     {
                         open.Remove(partition.Index);
                     }
@@ -93,7 +93,7 @@ internal static class ConsumeCommand
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(200), run.Around.Time, ct);
                     topic = await run.Kafka.TopicAsync(starts.Topic.Name!, ct);
-                    FoundOffsets late = await run.Kafka.Offsets.FindAsync(OffsetLookup.Only(topic, IsMissing), PositionOf(run), ct);
+                    FoundOffsets late = await run.Kafka.StableOffsets.FindAsync(OffsetLookup.Only(topic, IsMissing), PositionOf(run), ct);
                     next = next.Concat(late.Known).ToDictionary();
                 }
                 await foreach (FetchedPartition partition in RecordFetch.ReadAsync(run.Kafka, topic, next, waits: true, ct))
@@ -138,17 +138,14 @@ internal static class ConsumeCommand
             while (RecordBatch.TryRead(left, out RecordBatch batch))
             {
                 left = left[batch.Bytes.Length..];
-                if (!batch.IsControl)
+                var records = new RecordReader(BatchContent.Of(batch).Span);
+                while (!IsOver && records.MoveNext())
                 {
-                    var records = new RecordReader(BatchContent.Of(batch).Span);
-                    while (!IsOver && records.MoveNext())
+                    long offset = batch.BaseOffset + records.Current.OffsetDelta;
+                    if (offset >= next)
                     {
-                        long offset = batch.BaseOffset + records.Current.OffsetDelta;
-                        if (offset >= next)
-                        {
-                            _written++;
-                            Write(partition.Index, offset, batch, records.Current);
-                        }
+                        _written++;
+                        Write(partition.Index, offset, batch, records.Current);
                     }
                 }
                 next = batch.LastOffset + 1;

@@ -94,8 +94,8 @@ internal static class TopicSketchCommands
         // Records that arrive during the read are ignored: the result covers a fixed time range.
         MetadataTopic topic = await run.Kafka.TopicAsync(name, ct);
         DateTimeOffset now = run.Around.Time.GetUtcNow();
-        FoundOffsets starts = await run.Kafka.Offsets.FindAsync(topic, now - window, ct);
-        FoundOffsets ends = await run.Kafka.Offsets.FindAsync(starts.Topic, OffsetLookup.End, ct);
+        FoundOffsets starts = await run.Kafka.StableOffsets.FindAsync(topic, now - window, ct);
+        FoundOffsets ends = await run.Kafka.StableOffsets.FindAsync(starts.Topic, OffsetLookup.End, ct);
         if ((starts.WhyMissing ?? ends.WhyMissing) is { } reason)
         {
             run.Around.Warn($"not all partitions are counted: {reason}");

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Skep.Kafka;
 using Skep.Kafka.Client.Tests;
+using Skep.Pipelines.Definition;
 using Skep.Pipelines.Running;
 using Swarmctl.Connection;
 using Swarmctl.Pipelines;
@@ -125,7 +126,8 @@ public sealed class Topics_whose_leader_changes
         IReadOnlyList<FetchedRecords> fetched = [];
         Command command = StreamsRun.Command("fetch", "", async (run, ct) =>
         {
-            var streams = new BrokerStreams(run.Kafka, definition: null!);
+            var streams = new BrokerStreams(run.Kafka, DefinitionReader.Read(
+                "source = orders\nsketch = count\nwindow = 1s\ntarget = counts"u8.ToArray(), "counts"));
             Dictionary<int, long> offsets = new() { [0] = 0 };
             await Assert.ThrowsAsync<IOException>(() => streams.FetchAsync("orders", offsets, ct));
             partition.OldWatermark = null;

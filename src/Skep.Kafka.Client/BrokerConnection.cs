@@ -6,7 +6,7 @@ using System.Security.Authentication;
 namespace Skep.Kafka.Client;
 
 /// <summary>A connection to a broker, with one request in flight at a time.</summary>
-internal sealed class BrokerConnection(Stream stream, string clientId) : IDisposable
+public sealed class BrokerConnection(Stream stream, string clientId) : IDisposable
 {
     private const int MaxResponseBytes = 256 * 1024 * 1024;
 

@@ -16,14 +16,17 @@ public sealed class SaslLogin(string user, string password)
 
     public string Password => password;
 
+    /// <summary>The only mechanism to try; null for each in turn. Kafka closes the connection after one that fails.</summary>
+    public string? Mechanism { get; init; }
+
     /// <summary>Logs in on a connection.</summary>
     /// <param name="isEncrypted">Whether the connection uses TLS, which PLAIN requires.</param>
     /// <exception cref="KafkaException">The broker rejects the login.</exception>
     internal async Task RunAsync(BrokerConnection broker, bool isEncrypted, CancellationToken ct)
     {
-        string[] offered = [];
+        string[] offered = Mechanism == Plain ? [Plain] : [];
         KafkaException? refusal = null;
-        foreach ((string name, HashAlgorithmName hash) in Mechanisms)
+        foreach ((string name, HashAlgorithmName hash) in Mechanisms.Where(m => (Mechanism ?? m.Name) == m.Name))
         {
             SaslHandshakeResponse response = await ChooseAsync(broker, name, ct);
             offered = response.Mechanisms;
@@ -45,8 +48,11 @@ public sealed class SaslLogin(string user, string password)
         {
             throw refusal;
         }
-        if (!isEncrypted || !offered.Contains(Plain) || (await ChooseAsync(broker, Plain, ct)).ErrorCode != 0)
+        SaslHandshakeResponse? plain = isEncrypted && Mechanism is null or Plain && offered.Contains(Plain)
+            ? await ChooseAsync(broker, Plain, ct) : null;
+        if (plain is not { ErrorCode: 0 })
         {
+            offered = plain?.Mechanisms ?? offered;
             throw new KafkaException($"the broker offers no usable SASL mechanism, only {string.Join(", ", offered)}");
         }
         await SendAsync(broker, $"\0{User}\0{Password}", ct);

@@ -148,6 +148,9 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
             Kind.UnavailableRecords => $"{offsets} are unavailable",
             Kind.LostRecords => $"{offsets} are lost",
             Kind.UnreachableLeader => $"This broker cannot replicate from broker {key.Peer}",
+            Kind.MirrorStalled => $"This broker cannot copy {partition} from the mirror's source",
+            Kind.MirrorSourceTruncated => $"{offsets} were truncated in the mirror's source",
+            Kind.MirrorMissedRecords => $"{offsets} were deleted in the mirror's source before they were copied",
             _ => $"{key.Kind}",
         };
     }

@@ -11,6 +11,9 @@ internal sealed partial class LocalBroker
     /// <summary>What clients write and read here.</summary>
     public BrokerTraffic Traffic => field ?? LazyInitializer.EnsureInitialized(ref field, NewTraffic);
 
+    /// <summary>Sends the next report to the managers without waiting for its period.</summary>
+    public void ReportSoon() => _isReportDue = true;
+
     private BrokerTraffic NewTraffic() => new(() => Metadata);
 
     // Followers report a partition without a leader too, so that its consumer lag stays known.
@@ -22,5 +25,6 @@ internal sealed partial class LocalBroker
             Topic = Wire.Bytes(topic.Key),
             Indexes = { topic.Select(static r => r.Id.Index) },
             Offsets = { topic.Select(static r => r.HighWatermark) },
+            Starts = { topic.Select(static r => r.Start) },
         });
 }

@@ -71,6 +71,7 @@ internal sealed class OffsetCalls(LocalBroker broker)
         PendingResponse response, string topic, int index, long offset, TimeSpan expires)
     {
         (Replica? replica, short error) = Find(response, StreamsOperation.Delete, topic, index);
+        error = error == 0 && broker.Metadata.Mirrors.Topics.ContainsKey(replica!.Id.Topic) ? KafkaError.PolicyViolation : error;
         (long start, error) = error != 0 ? (-1, error) : replica!.Delete(offset);
         if (error == 0)
         {

@@ -57,6 +57,8 @@ internal static class FaultTexts
             Kind.UnreachableLeader => (
                 $"it cannot replicate from broker {fault.Peer}",
                 $"Check that it can reach the --streams-peers address of broker {fault.Peer}."),
+            Kind.CompactionFailed => (
+                $"it cannot compact {partition}", "The replica keeps its records and grows until compaction works; the broker retries."),
             Kind.MirrorStalled => (
                 $"it cannot copy {partition} from the mirror's source",
                 "It keeps trying. Check that this node reaches the source's brokers, and that the mirror's user may read the topic."),

@@ -159,5 +159,23 @@ public readonly ref struct RecordBatch
         BinaryPrimitives.WriteUInt32BigEndian(batch[17..], Crc32C.Compute(batch[ChecksumStart..]));
     }
 
+    /// <summary>Sets the producer of a batch, and the checksum that goes with it.</summary>
+    public static void SetProducer(Span<byte> batch, long producerId, short epoch, int baseSequence)
+    {
+        BinaryPrimitives.WriteInt64BigEndian(batch[43..], producerId);
+        BinaryPrimitives.WriteInt16BigEndian(batch[51..], epoch);
+        BinaryPrimitives.WriteInt32BigEndian(batch[53..], baseSequence);
+        BinaryPrimitives.WriteUInt32BigEndian(batch[17..], Crc32C.Compute(batch[ChecksumStart..]));
+    }
+
+    /// <summary>Completes a batch whose header was copied from another, and whose records were replaced.</summary>
+    public static void SetContent(Span<byte> batch, short attributes, int count, long maxTimestamp)
+    {
+        BinaryPrimitives.WriteInt32BigEndian(batch[8..], batch.Length - LengthEnd);
+        BinaryPrimitives.WriteInt16BigEndian(batch[21..], attributes);
+        BinaryPrimitives.WriteInt32BigEndian(batch[57..], count);
+        SetMaxTimestamp(batch, maxTimestamp);
+    }
+
     private int Int32(int at) => BinaryPrimitives.ReadInt32BigEndian(Bytes[at..]);
 }

@@ -30,6 +30,9 @@ public ref struct RecordReader(ReadOnlySpan<byte> records)
     /// <summary>The record that was read last.</summary>
     public KafkaRecord Current { get; private set; }
 
+    /// <summary>The bytes after that record.</summary>
+    public readonly int Left => _left.Length;
+
     /// <summary>Reads the next record.</summary>
     /// <returns>False at the end.</returns>
     /// <exception cref="KafkaFormatException">The record is malformed.</exception>

@@ -46,7 +46,7 @@ internal static class BatchCheck
             return wrongHeader;
         }
 
-        if (CheckRecords(batch, out TimeRange times) is { Error: not 0 } wrongRecords)
+        if (CheckRecords(batch, needsKeys: settings.Log.Compaction is not null, out TimeRange times) is { Error: not 0 } wrongRecords)
         {
             return wrongRecords;
         }
@@ -56,9 +56,9 @@ internal static class BatchCheck
             return (KafkaError.InvalidTimestamp, wrongTime);
         }
 
-        if (batch.IsTransactional)
+        if (batch.IsTransactional && (batch.ProducerId < 0 || batch.ProducerEpoch < 0))
         {
-            return (KafkaError.TransactionalIdAuthorizationFailed, "Skep has no transactions");
+            return (KafkaError.InvalidRecord, "a transactional batch must have a producer id and epoch");
         }
 
         if (batch.MaxTimestamp != times.Max)
@@ -83,11 +83,11 @@ internal static class BatchCheck
         : batch.Compression > KafkaCompression.Zstd ? (KafkaError.Unknown, $"the codec {(int)batch.Compression} is unknown")
         : default;
 
-    private static (short Error, string? Message) CheckRecords(in RecordBatch batch, out TimeRange times)
+    private static (short Error, string? Message) CheckRecords(in RecordBatch batch, bool needsKeys, out TimeRange times)
     {
         if (batch.Compression == KafkaCompression.None)
         {
-            return CheckRecords(batch, batch.Payload, out times);
+            return CheckRecords(batch, batch.Payload, needsKeys, out times);
         }
 
         using var decompressed = new RecordBuffer(MaxDecompressedBytes);
@@ -101,10 +101,11 @@ internal static class BatchCheck
             return (decompressed.Overflowed ? KafkaError.MessageTooLarge : KafkaError.InvalidRecord, e.Message);
         }
 
-        return CheckRecords(batch, decompressed.Written, out times);
+        return CheckRecords(batch, decompressed.Written, needsKeys, out times);
     }
 
-    private static (short Error, string? Message) CheckRecords(in RecordBatch batch, ReadOnlySpan<byte> uncompressed, out TimeRange times)
+    private static (short Error, string? Message) CheckRecords(
+        in RecordBatch batch, ReadOnlySpan<byte> uncompressed, bool needsKeys, out TimeRange times)
     {
         times = default;
         (long first, long min, long max, int count) = (batch.BaseTimestamp, long.MaxValue, NoTimestamp, 0);
@@ -116,6 +117,11 @@ internal static class BatchCheck
                 if (records.Current.OffsetDelta != count++)
                 {
                     return (KafkaError.InvalidRecord, "the offsets of a batch's records must count up from 0");
+                }
+
+                if (needsKeys && !records.Current.HasKey)
+                {
+                    return (KafkaError.InvalidRecord, "a record has no key, which a topic with cleanup.policy=compact requires");
                 }
 
                 long time = first + records.Current.TimestampDelta;

@@ -12,6 +12,7 @@ internal sealed partial class LocalBroker
 {
     private const int MaxReportedSizes = 1000;
     private static readonly TimeSpan TickPeriod = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RebuildPeriod = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan DiskPeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxTickTime = TimeSpan.FromSeconds(8);
@@ -69,6 +70,7 @@ internal sealed partial class LocalBroker
             }),
             Every(DiskPeriod, "retention", WatchDisk),
             Every(Scrubber.Period, "the scrubber", () => scrubber.Step(Now)),
+            Every(RebuildPeriod, "the transaction index", RebuildTransactions),
         ];
     }
 
@@ -158,6 +160,14 @@ internal sealed partial class LocalBroker
         if (replica.HasMissing)
         {
             _repair.Tick(replica);
+        }
+    }
+
+    private void RebuildTransactions()
+    {
+        foreach ((_, Replica replica) in _replicas)
+        {
+            Try("the transaction index", replica, static r => r.RebuildTransactions());
         }
     }
 

@@ -107,7 +107,7 @@ internal sealed partial class Replica
             {
                 // The follower continues after the range, and looks for its records as this replica does.
                 length = Placeholder.Bytes;
-                return response with { HasMore = WritePlaceholder(buffer, request.End, missing.To) < End };
+                return response with { HasMore = _log.WritePlaceholder(buffer, request.End, missing.To) < End };
             }
         }
 

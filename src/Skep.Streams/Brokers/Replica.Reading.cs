@@ -10,11 +10,19 @@ namespace Skep.Streams.Brokers;
 /// <param name="Start">The offset of the first record.</param>
 /// <param name="Buffer">Holds the records; it must be returned to the shared pool.</param>
 /// <param name="Length">Their bytes.</param>
-internal readonly record struct Records(short Error, long HighWatermark = -1, long Start = -1, byte[]? Buffer = null, int Length = 0);
+internal readonly record struct Records(short Error, long HighWatermark = -1, long Start = -1, byte[]? Buffer = null, int Length = 0)
+{
+    /// <summary>The last stable offset.</summary>
+    public long LastStable { get; init; } = -1;
+
+    /// <summary>The aborted transactions among the records, for a read_committed consumer.</summary>
+    public AbortedRange[]? Aborted { get; init; }
+}
 
 internal sealed partial class Replica
 {
     private const int MaxReadBytes = 16 * 1024 * 1024;
+    private const int MaxEmptyReads = 1000;
 
     /// <summary>Reads committed records.</summary>
     /// <param name="offset">The offset of the first one.</param>
@@ -22,7 +30,37 @@ internal sealed partial class Replica
     /// <param name="epoch">The leader epoch that the reader knows; -1 for none.</param>
     /// <param name="isFirst">Whether the response has no other records yet.</param>
     /// <param name="mayBeDeposed">Whether the broker has lost contact with the managers, so that another one may be the leader.</param>
-    public Records ReadCommitted(long offset, int maxBytes, int epoch, bool isFirst, bool mayBeDeposed = false)
+    /// <param name="isStableOnly">Whether to stop at the last stable offset, and to list aborted transactions (read_committed).</param>
+    public Records ReadCommitted(long offset, int maxBytes, int epoch, bool isFirst, bool mayBeDeposed = false, bool isStableOnly = false)
+    {
+        // Some clients do not advance on a response that has only empty batches.
+        for (int reads = 1; ; reads++)
+        {
+            Records read = ReadOnce(offset, maxBytes, epoch, isFirst, mayBeDeposed, isStableOnly);
+            if (read.Buffer is not { } buffer || reads == MaxEmptyReads || EndIfEmpty(buffer.AsSpan(0, read.Length)) is not { } next
+                || next >= (isStableOnly ? read.LastStable : read.HighWatermark))
+            {
+                return read;
+            }
+
+            ArrayPool<byte>.Shared.Return(buffer);
+            offset = next;
+        }
+    }
+
+    // The offset after some batches; null if they have a record.
+    private static long? EndIfEmpty(ReadOnlySpan<byte> batches)
+    {
+        long end = 0;
+        for (; RecordBatch.TryRead(batches, out RecordBatch batch) && batch.Count == 0; batches = batches[batch.Bytes.Length..])
+        {
+            end = batch.LastOffset + 1;
+        }
+
+        return batches.IsEmpty ? end : null;
+    }
+
+    private Records ReadOnce(long offset, int maxBytes, int epoch, bool isFirst, bool mayBeDeposed, bool isStableOnly)
     {
         Reading reading;
         Records none;
@@ -44,19 +82,20 @@ internal sealed partial class Replica
                 return new Records(KafkaError.OffsetOutOfRange);
             }
 
-            (_isUsed, none) = (true, new Records(0, HighWatermark, Start));
-            if (offset >= HighWatermark || maxBytes <= 0)
+            (_isUsed, none) = (true, new Records(0, HighWatermark, Start) { LastStable = _log.StableOffset });
+            long limit = isStableOnly ? none.LastStable : HighWatermark;
+            if (offset >= limit || maxBytes <= 0)
             {
                 return none;
             }
 
             while (_log.MissingAt(offset) is { State: MissingState.Lost } lost)
             {
-                if (lost.To >= HighWatermark)
+                if (lost.To >= limit)
                 {
                     // No record follows, so only an empty batch can take the consumer to the end.
                     byte[] placeholder = ArrayPool<byte>.Shared.Rent(Placeholder.Bytes);
-                    WritePlaceholder(placeholder, offset, HighWatermark);
+                    _log.WritePlaceholder(placeholder, offset, limit);
                     return none with { Buffer = placeholder, Length = Placeholder.Bytes };
                 }
 
@@ -68,10 +107,25 @@ internal sealed partial class Replica
                 return new Records(KafkaError.StorageError);
             }
 
-            reading = Begin(offset, HighWatermark);
+            reading = Begin(offset, limit);
         }
 
-        (byte[]? buffer, int length, _) = Read(reading, Math.Min(maxBytes, MaxReadBytes), isFirst);
+        (byte[]? buffer, int length, long next) = Read(reading, Math.Min(maxBytes, MaxReadBytes), isFirst);
+        if (isStableOnly && buffer is not null)
+        {
+            lock (_log.Gate)
+            {
+                if (offset < Start || next > _log.StableOffset || _log.Truncations != reading.Truncations)
+                {
+                    // The index no longer covers these records.
+                    ArrayPool<byte>.Shared.Return(buffer);
+                    return none;
+                }
+
+                none = none with { Aborted = _log.Transactions.AbortedWithin(offset, next) };
+            }
+        }
+
         return none with { Buffer = buffer, Length = length };
     }
 
@@ -79,7 +133,7 @@ internal sealed partial class Replica
     /// <param name="timestamp">-1: the end; -2 and -4: the first record; -3: the one with the latest time; otherwise a time in ms.</param>
     /// <param name="epoch">The leader epoch that the client knows; -1 for none.</param>
     /// <returns>The error, and the record's offset, time and leader epoch; -1 for none.</returns>
-    public (short Error, long Offset, long Timestamp, int LeaderEpoch) FindOffset(long timestamp, int epoch)
+    public (short Error, long Offset, long Timestamp, int LeaderEpoch) FindOffset(long timestamp, int epoch, bool isStableOnly = false)
     {
         const long End = -1, FirstOfAll = -2, Latest = -3, FirstHere = -4;
         lock (_log.Gate)
@@ -95,10 +149,11 @@ internal sealed partial class Replica
                 return (KafkaError.OffsetNotAvailable, -1, -1, -1);
             }
 
+            long limit = isStableOnly ? _log.StableOffset : HighWatermark;
             switch (timestamp)
             {
                 case End:
-                    return (0, HighWatermark, -1, _log.Epochs.Before(HighWatermark));
+                    return (0, limit, -1, _log.Epochs.Before(limit));
                 case FirstOfAll or FirstHere:
                     return (0, Start, -1, _log.Epochs.Before(Start + 1));
                 case < 0 and not Latest:
@@ -109,8 +164,8 @@ internal sealed partial class Replica
 
             _isUsed = true;
             (long Offset, long Timestamp)? found =
-                timestamp == Latest ? _log.FindLatest(HighWatermark) : _log.FindTime(timestamp, HighWatermark);
-            long searched = timestamp == Latest ? HighWatermark : found?.Offset ?? HighWatermark;
+                timestamp == Latest ? _log.FindLatest(limit) : _log.FindTime(timestamp, limit);
+            long searched = timestamp == Latest ? limit : found?.Offset ?? limit;
             return _log.Missing.Any(m => m.State != MissingState.Lost && m.From < searched) ? (KafkaError.OffsetNotAvailable, -1, -1, -1)
                 : found is var (offset, time) ? ((short)0, offset, time, _log.Epochs.Before(offset + 1))
                 : ((short)0, -1, -1, -1);
@@ -141,15 +196,6 @@ internal sealed partial class Replica
         : epoch < State.LeaderEpoch ? KafkaError.FencedLeaderEpoch : KafkaError.UnknownLeaderEpoch;
 
     private Reading Begin(long offset, long limit) => new(_log.Find(offset), offset, limit, _log.Truncations);
-
-    // Returns the offset after the placeholder, which ends with its leader epoch at the latest.
-    private long WritePlaceholder(Span<byte> buffer, long from, long to)
-    {
-        (int epoch, long epochEnd) = _log.Epochs.At(from, End);
-        to = Math.Min(Math.Min(to, epochEnd), from + int.MaxValue);
-        Placeholder.Write(buffer, from, to, epoch);
-        return to;
-    }
 
     // Reads verified batches into a buffer of the shared pool, without the lock.
     private (byte[]? Buffer, int Length, long Next) Read(in Reading reading, int maxBytes, bool takesLongBatch)

@@ -160,25 +160,15 @@ internal sealed partial class Replica
     /// <param name="expires">The deadline for the acknowledgement.</param>
     /// <param name="result">Completed with the outcome, possibly before this returns.</param>
     /// <param name="mayBeDeposed">Whether the broker has lost contact with the managers, so that another one may be the leader.</param>
-    public void Append(Memory<byte> batch, short acks, TimeSpan expires, Acknowledgement result, bool mayBeDeposed = false)
+    /// <param name="guard">From <see cref="BeginVerification"/>, if the coordinator has confirmed the transaction since.</param>
+    public void Append(
+        Memory<byte> batch, short acks, TimeSpan expires, Acknowledgement result, bool mayBeDeposed = false,
+        VerificationGuard? guard = null)
     {
         lock (_log.Gate)
         {
-            if (_leader is not { } leader || _log.IsBusy)
+            if (!MayAppend(batch.Length, acks, result))
             {
-                result.Complete(_leader is null ? KafkaError.NotLeader : KafkaError.LeaderNotAvailable);
-                return;
-            }
-
-            if (!_log.Space.TryTake(batch.Length))
-            {
-                result.Complete(KafkaError.StorageError, "the broker's disk is full: lower the retention, delete a topic or add space");
-                return;
-            }
-
-            if (acks == -1 && !leader.HasEnoughInSync)
-            {
-                result.Complete(KafkaError.NotEnoughReplicas, WhyTooFew(leader));
                 return;
             }
 
@@ -210,30 +200,67 @@ internal sealed partial class Replica
                     break;
             }
 
-            HearFollowers();
-            result.BaseOffset = End;
-            RecordBatch.SetPlace(batch.Span, End, leader.State.LeaderEpoch);
-            try
+            if (FitsTransaction(read, guard, result))
             {
-                _log.Append(batch.Span);
+                AppendAtEnd(batch.Span, acks, expires, result);
             }
-            catch (IOException e)
-            {
-                result.BaseOffset = -1;
-                result.Complete(KafkaError.StorageError, e.Message);
-                return;
-            }
-
-            leader.Append(End);
-            if (_log.Synced.Offset == End)
-            {
-                leader.Sync(End, _clock());
-            }
-
-            SendToFollowers();
-            Wait(result.BaseOffset + read.Count, acks, expires, result);
-            Commit();
         }
+    }
+
+    // Completes the result if the log takes no write now.
+    private bool MayAppend(int bytes, short acks, Acknowledgement result)
+    {
+        if (_leader is not { } leader || _log.IsBusy)
+        {
+            result.Complete(_leader is null ? KafkaError.NotLeader : KafkaError.LeaderNotAvailable);
+            return false;
+        }
+
+        if (!_log.Space.TryTake(bytes))
+        {
+            result.Complete(KafkaError.StorageError, "the broker's disk is full: lower the retention, delete a topic or add space");
+            return false;
+        }
+
+        if (acks == -1 && !leader.HasEnoughInSync)
+        {
+            result.Complete(KafkaError.NotEnoughReplicas, WhyTooFew(leader));
+            return false;
+        }
+
+        return true;
+    }
+
+    private void AppendAtEnd(Span<byte> batch, short acks, TimeSpan expires, Acknowledgement result)
+    {
+        HearFollowers();
+        result.BaseOffset = End;
+        RecordBatch.SetPlace(batch, End, _leader!.State.LeaderEpoch);
+        try
+        {
+            _log.Append(batch);
+        }
+        catch (IOException e)
+        {
+            result.BaseOffset = -1;
+            result.Complete(KafkaError.StorageError, e.Message);
+            return;
+        }
+
+        Replicate();
+        Wait(End, acks, expires, result);
+        Commit();
+    }
+
+    private void Replicate()
+    {
+        _leader!.Append(End);
+        if (_log.Synced.Offset == End)
+        {
+            _leader.Sync(End, _clock());
+        }
+
+        SendToFollowers();
     }
 
     /// <summary>Fails waits that have timed out, and checks followers and files.</summary>
@@ -302,13 +329,13 @@ internal sealed partial class Replica
     {
         lock (_log.Gate)
         {
-            if (_leader is not null)
+            if (_leader is not null && Settings.Deletes)
             {
                 long? oldest = Settings.Retention is { } age && age < TimeSpan.MaxValue ? nowMs - (long)age.TotalMilliseconds : null;
                 DeleteBefore(_log.FindExpired(oldest, Settings.RetentionBytes, HighWatermark));
             }
 
-            _log.Producers.Expire(nowMs - (long)TimeSpan.FromDays(1).TotalMilliseconds);
+            _log.Producers.Expire(nowMs - (long)TimeSpan.FromDays(1).TotalMilliseconds, _log.Transactions);
             if (!_isUsed && _log.IsAwake && _log.IsSynced)
             {
                 _log.CloseFiles();
@@ -328,6 +355,11 @@ internal sealed partial class Replica
             if (_leader is null)
             {
                 return (-1, KafkaError.NotLeader);
+            }
+
+            if (!Settings.Deletes)
+            {
+                return (-1, KafkaError.PolicyViolation);
             }
 
             long offset = before == -1 ? HighWatermark : before;

@@ -75,7 +75,7 @@ internal sealed class FetchCalls(LocalBroker broker)
                     : known is null || (uint)partition.Index >= (uint)known.Partitions.Length ? KafkaError.UnknownTopicOrPartition
                     : replica is null ? KafkaError.NotLeader
                     : (short)0;
-                fetches.Add(new PartitionFetch(topic, partition, replica, known, error));
+                fetches.Add(new PartitionFetch(topic, partition, replica, known, error) { IsStableOnly = request.IsolationLevel == 1 });
             }
         }
 
@@ -146,13 +146,16 @@ internal sealed class FetchCalls(LocalBroker broker)
 
         public Replica? Replica => replica;
 
+        public bool IsStableOnly { get; init; }
+
         public Records Records { get; private set; } = new(error);
 
         public void Read(int maxBytes, bool isFirst, bool mayBeDeposed)
         {
             if (replica is not null)
             {
-                Records = replica.ReadCommitted(partition.FetchOffset, maxBytes, partition.CurrentLeaderEpoch, isFirst, mayBeDeposed);
+                Records = replica.ReadCommitted(
+                    partition.FetchOffset, maxBytes, partition.CurrentLeaderEpoch, isFirst, mayBeDeposed, IsStableOnly);
             }
         }
 
@@ -172,7 +175,9 @@ internal sealed class FetchCalls(LocalBroker broker)
                 Index = partition.Index,
                 ErrorCode = Records.Error,
                 HighWatermark = Records.HighWatermark,
-                LastStableOffset = Records.HighWatermark,
+                LastStableOffset = Records.LastStable,
+                AbortedTransactions = Array.ConvertAll(
+                    Records.Aborted ?? [], static a => new AbortedTransaction { ProducerId = a.ProducerId, FirstOffset = a.FirstOffset }),
                 LogStartOffset = Records.Start,
                 Records = Records.Buffer is { } buffer ? buffer.AsMemory(0, Records.Length) : ReadOnlyMemory<byte>.Empty,
             };

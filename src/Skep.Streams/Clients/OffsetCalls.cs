@@ -21,7 +21,7 @@ internal sealed class OffsetCalls(LocalBroker broker)
                 error = error != 0 ? error : t.Partitions.Count(q => q.Index == p.Index) > 1 ? KafkaError.InvalidRequest
                     : p.Timestamp < MinTime(response.Version) ? KafkaError.UnsupportedVersion : (short)0;
                 (short Error, long Offset, long Timestamp, int LeaderEpoch) found =
-                    error != 0 ? (error, -1, -1, -1) : replica!.FindOffset(p.Timestamp, p.CurrentLeaderEpoch);
+                    error != 0 ? (error, -1, -1, -1) : replica!.FindOffset(p.Timestamp, p.CurrentLeaderEpoch, request.IsolationLevel == 1);
                 return new ListedPartition
                 {
                     Index = p.Index,

@@ -11,7 +11,7 @@ internal static class ConfigTexts
     /// <summary>All settings, for the response to a creation.</summary>
     public static CreatedConfig[] OfNewTopic(IReadOnlyDictionary<string, string> given, int replicas, ClusterDefaults defaults) =>
     [
-        .. KnownSetting.All.Select(s => (s.Name, Sources: Sources(s, given, replicas, defaults)))
+        .. KnownSetting.Listed(given).Select(s => (s.Name, Sources: Sources(s, given, replicas, defaults)))
             .Select(static s => new CreatedConfig { Name = s.Name, Value = s.Sources[0].Value, ConfigSource = s.Sources[0].Source }),
     ];
 
@@ -20,7 +20,7 @@ internal static class ConfigTexts
     /// <param name="request">Specifies whether synonyms and documentation are wanted.</param>
     public static DescribedConfig[] Of(Topic topic, ClusterDefaults defaults, string[]? names, DescribeConfigsRequest request) =>
     [
-        .. Named(KnownSetting.All, names).Select(
+        .. Named(KnownSetting.Listed(topic.Settings.Given), names).Select(
             s => Describe(s, Sources(s, topic.Settings.Given, topic.Partitions[0].ReplicationFactor, defaults), request)),
     ];
 

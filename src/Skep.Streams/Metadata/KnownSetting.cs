@@ -33,13 +33,14 @@ internal sealed record KnownSetting(
     /// <summary>All settings of a topic.</summary>
     public static readonly IReadOnlyList<KnownSetting> All =
     [
-        new("cleanup.policy", SettingType.List, "delete", "The retention policy. Only delete is supported; Skep does not compact."),
+        new("cleanup.policy", SettingType.List, "delete",
+            "delete: old segments are deleted. compact: the latest record of each key is kept. compact,delete: both."),
         new("compression.gzip.level", SettingType.Int, "-1", NoEffect),
         new("compression.lz4.level", SettingType.Int, "9", NoEffect),
         new("compression.type", SettingType.Text, "producer",
             "No effect: batches are stored as the producer sends them. Set compression.type in the producer."),
         new("compression.zstd.level", SettingType.Int, "3", NoEffect),
-        new("delete.retention.ms", SettingType.Long, "86400000", NoEffect, 0),
+        new("delete.retention.ms", SettingType.Long, "86400000", "How long a tombstone stays after it was first compacted.", 0),
         new("file.delete.delay.ms", SettingType.Long, "60000", NoEffect, 0),
         new("flush.messages", SettingType.Long, "1",
             "1: records are on disk before they are acknowledged. Any larger value: they are acknowledged from memory. Records are not "
@@ -50,14 +51,14 @@ internal sealed record KnownSetting(
         new("leader.replication.throttled.replicas", SettingType.List, "", NoThrottle),
         new("local.retention.bytes", SettingType.Long, "-2", NoEffect, -2),
         new("local.retention.ms", SettingType.Long, "-2", NoEffect, -2),
-        new("max.compaction.lag.ms", SettingType.Long, Endless, NoEffect, 1),
+        new("max.compaction.lag.ms", SettingType.Long, Endless, "The age at which an uncompacted record triggers compaction.", 1),
         new("max.message.bytes", SettingType.Int, "1048588", "The largest record batch allowed.", 0),
         new("message.timestamp.after.max.ms", SettingType.Long, "3600000", "How far ahead of the broker's clock a record's time may be.",
             0),
         new("message.timestamp.before.max.ms", SettingType.Long, Endless, "How far behind the broker's clock a record's time may be.", 0),
         new("message.timestamp.type", SettingType.Text, "CreateTime", "CreateTime: the producer's times. LogAppendTime: the broker's."),
-        new("min.cleanable.dirty.ratio", SettingType.Double, "0.5", NoEffect),
-        new("min.compaction.lag.ms", SettingType.Long, "0", NoEffect, 0),
+        new("min.cleanable.dirty.ratio", SettingType.Double, "0.5", "The share of uncompacted bytes that triggers compaction.", 0, 1),
+        new("min.compaction.lag.ms", SettingType.Long, "0", "The age below which records are not compacted.", 0),
         new("min.insync.replicas", SettingType.Int, "", "The minimum number of in-sync replicas for writes with acks=all. Without a "
             + "value: 2 where there are three replicas or more, otherwise 1.", 1),
         new("preallocate", SettingType.Boolean, "false", NoEffect),
@@ -74,12 +75,20 @@ internal sealed record KnownSetting(
         new("unclean.leader.election.enable", SettingType.Boolean, "false", "Skep elects in-sync replicas only."),
     ];
 
-    private static readonly FrozenDictionary<string, KnownSetting> ByName = All.ToFrozenDictionary(static s => s.Name);
+    // Kafka 4 has removed these, but applications and mirrored topics still set them.
+    private static readonly KnownSetting[] OfKafka3 =
+    [
+        new("message.downconversion.enable", SettingType.Boolean, "true", NoEffect),
+        new("message.format.version", SettingType.Text, "3.0-IV1", NoEffect),
+        new("message.timestamp.difference.max.ms", SettingType.Long, Endless, NoEffect, 0),
+    ];
+
+    private static readonly FrozenDictionary<string, KnownSetting> ByName = All.Concat(OfKafka3).ToFrozenDictionary(static s => s.Name);
 
     // Settings that cannot be ignored without losing data or a guarantee.
     private static readonly (string Name, string[] Taken, string Why)[] Limited =
     [
-        ("cleanup.policy", ["delete"], "records are deleted by age or size, and Skep does not compact"),
+        ("cleanup.policy", ["delete", "compact"], "no other policies exist"),
         ("remote.storage.enable", ["false"], "Skep has no remote storage"),
         ("unclean.leader.election.enable", ["false"], "a replica that is not in sync would lose acknowledged records"),
         ("message.timestamp.type", ["CreateTime", "LogAppendTime"], "no other values exist"),
@@ -91,6 +100,13 @@ internal sealed record KnownSetting(
 
     /// <summary>The topic setting of a name; null if there is none.</summary>
     public static KnownSetting? Find(string name) => ByName.GetValueOrDefault(name);
+
+    /// <summary>The settings to list for a topic: obsolete ones only if it has them.</summary>
+    public static IEnumerable<KnownSetting> Listed(IReadOnlyDictionary<string, string> given) =>
+        All.Concat(OfKafka3.Where(s => given.ContainsKey(s.Name)));
+
+    /// <summary>The items of a list value.</summary>
+    public static string[] Items(string value) => value.Split(',', StringSplitOptions.TrimEntries);
 
     /// <summary>Why a value of a topic setting is refused; null if it is accepted.</summary>
     public static string? Refusal(string name, string value) =>
@@ -105,7 +121,7 @@ internal sealed record KnownSetting(
             SettingType.Int or SettingType.Long =>
                 long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
                 && number >= Min && number <= Max && (Type == SettingType.Long || number == (int)number),
-            SettingType.Double => double.TryParse(value, CultureInfo.InvariantCulture, out _),
+            SettingType.Double => double.TryParse(value, CultureInfo.InvariantCulture, out double real) && real >= Min && real <= Max,
             _ => true,
         };
         if (!isRight)
@@ -115,6 +131,8 @@ internal sealed record KnownSetting(
         }
 
         (_, string[]? taken, string? why) = Array.Find(Limited, l => l.Name == Name);
-        return taken is null || taken.Contains(value) ? null : $"{Name} = {value}: expected {string.Join(" or ", taken)}, because {why}";
+        return taken is null || (Type == SettingType.List ? Items(value) : [value]).All(taken.Contains)
+            ? null
+            : $"{Name} = {value}: expected {string.Join(" or ", taken)}, because {why}";
     }
 }

@@ -37,7 +37,18 @@ internal sealed class TopicSettings(ImmutableSortedDictionary<string, string> gi
     public LogSettings Log { get; } = new(
         Number(given, defaults, "segment.bytes"),
         Time(Number(given, defaults, "segment.ms")),
-        IsLazy: Number(given, defaults, "flush.messages") > 1);
+        IsLazy: Number(given, defaults, "flush.messages") > 1)
+    {
+        Compaction = !HasPolicy(given, "compact") ? null : new CompactionSettings(
+            double.Parse(Text(given, defaults, "min.cleanable.dirty.ratio"), CultureInfo.InvariantCulture),
+            Number(given, defaults, "min.compaction.lag.ms"),
+            Number(given, defaults, "max.compaction.lag.ms"),
+            Number(given, defaults, "delete.retention.ms"),
+            Expires: HasPolicy(given, "delete")),
+    };
+
+    /// <summary>Whether retention and DeleteRecords apply.</summary>
+    public bool Deletes { get; } = HasPolicy(given, "delete");
 
     /// <summary>The in-sync replicas without which no record is committed, for a partition with so many replicas.</summary>
     public int MinInSync(int replicas) =>
@@ -46,11 +57,14 @@ internal sealed class TopicSettings(ImmutableSortedDictionary<string, string> gi
     /// <summary>The default min.insync.replicas.</summary>
     public static int DefaultMinInSync(int replicas) => replicas >= 3 ? 2 : 1;
 
-    private static long Number(ImmutableSortedDictionary<string, string> given, ClusterDefaults? defaults, string name)
-    {
-        string text = given.GetValueOrDefault(name) ?? defaults?.ForTopic(name)?.Value ?? KnownSetting.Find(name)!.Default;
-        return long.Parse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
-    }
+    private static bool HasPolicy(ImmutableSortedDictionary<string, string> given, string policy) =>
+        KnownSetting.Items(Text(given, null, "cleanup.policy")).Contains(policy);
+
+    private static long Number(ImmutableSortedDictionary<string, string> given, ClusterDefaults? defaults, string name) =>
+        long.Parse(Text(given, defaults, name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
+
+    private static string Text(ImmutableSortedDictionary<string, string> given, ClusterDefaults? defaults, string name) =>
+        given.GetValueOrDefault(name) ?? defaults?.ForTopic(name)?.Value ?? KnownSetting.Find(name)!.Default;
 
     private static TimeSpan Time(long ms) =>
         ms < TimeSpan.MaxValue.TotalMilliseconds ? TimeSpan.FromMilliseconds(ms, 0) : TimeSpan.MaxValue;

@@ -64,7 +64,7 @@ internal sealed class DataRecovery
     /// <param name="hasJournal">Whether that file exists already.</param>
     public static KafkaWriter WriteList(PartitionLog[] logs, long journal, bool hasJournal)
     {
-        KafkaWriter writer = new(), additions = new();
+        KafkaWriter writer = new(), additions = new(), thirdLevel = new();
         writer.Int64(journal);
         writer.Int32(logs.Length);
         foreach (PartitionLog log in logs)
@@ -72,12 +72,14 @@ internal sealed class DataRecovery
             lock (log.Gate)
             {
                 log.Write(writer, additions);
+                log.WriteThirdLevel(thirdLevel);
             }
         }
 
         // Skep 0.2.0 reads up to here.
         writer.Boolean(hasJournal);
         additions.Written.Span.CopyTo(writer.Room(additions.Length));
+        thirdLevel.Written.Span.CopyTo(writer.Room(thirdLevel.Length));
         return writer;
     }
 
@@ -116,6 +118,11 @@ internal sealed class DataRecovery
         foreach (PartitionLog log in logs)
         {
             log.ReadAdditions(ref reader);
+        }
+
+        foreach (PartitionLog log in reader.Left > 0 ? logs : [])
+        {
+            log.ReadThirdLevel(ref reader);
         }
 
         return (journal, hasJournal);

@@ -21,4 +21,15 @@ internal sealed record LogSettings(long SegmentBytes, TimeSpan SegmentTime, bool
 {
     /// <summary>The settings until the topic's own are known.</summary>
     public static readonly LogSettings Default = new(1024 * 1024 * 1024, TimeSpan.FromDays(7), IsLazy: false);
+
+    /// <summary>null if the log is not compacted.</summary>
+    public CompactionSettings? Compaction { get; init; }
 }
+
+/// <summary>When a log is compacted.</summary>
+/// <param name="MinDirtyRatio">The share of uncompacted bytes at which a round begins.</param>
+/// <param name="MinLagMs">Younger records are not compacted.</param>
+/// <param name="MaxLagMs">An uncompacted record of this age begins a round.</param>
+/// <param name="DeleteRetentionMs">How long a tombstone stays after its first round.</param>
+/// <param name="Expires">Whether retention also deletes segments.</param>
+internal sealed record CompactionSettings(double MinDirtyRatio, long MinLagMs, long MaxLagMs, long DeleteRetentionMs, bool Expires);

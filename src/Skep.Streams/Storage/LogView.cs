@@ -10,6 +10,9 @@ namespace Skep.Streams.Storage;
 /// <param name="EndOffset">Where that epoch or the segment ends.</param>
 internal readonly record struct LogView(IDiskFile File, LogPlace Place, long Length, int Epoch, long EndOffset)
 {
+    /// <summary>The offset that was asked for, which is within the first batch.</summary>
+    public long From { get; init; }
+
     /// <summary>Reads whole batches, up to the first one that is not as expected.</summary>
     /// <param name="buffer">Receives them; it must fit at least a header.</param>
     /// <param name="limit">No record at this offset or after it is read.</param>
@@ -29,6 +32,12 @@ internal readonly record struct LogView(IDiskFile File, LogPlace Place, long Len
             {
                 bool isLong = length == 0 && header.Length > buffer.Length && header.Length <= Math.Min(Length, BatchScanner.MaxBatchBytes);
                 return isLong ? -header.Length : length;
+            }
+
+            if (GapBatch.Is(batch) && next < limit && (next < From || batch.LastOffset >= limit) && batch.IsIntact)
+            {
+                // Replicas compact independently, so another one may need only a part of a gap.
+                GapBatch.Write(buffer[length..], Math.Max(next, From), Math.Min(batch.LastOffset + 1, limit), batch.LeaderEpoch);
             }
 
             if (batch.LeaderEpoch != Epoch || batch.LastOffset < next || batch.LastOffset >= limit || Placeholder.Is(batch)

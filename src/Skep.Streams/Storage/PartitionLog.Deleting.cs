@@ -26,6 +26,7 @@ internal sealed partial class PartitionLog
             }
             else
             {
+                DoubtTransactions(place.Offset);
                 NoteTruncation(JournalKind.Truncate, TruncateTo(place));
             }
         }
@@ -129,6 +130,7 @@ internal sealed partial class PartitionLog
         _places.AsSpan().Clear();
         Epochs.Truncate(place.Offset);
         Producers.Truncate(place.Offset);
+        Transactions.Truncate(place.Offset);
         End = place;
         Synced = Synced.Offset > place.Offset ? place : Synced;
         Truncations++;
@@ -142,6 +144,7 @@ internal sealed partial class PartitionLog
         _places.AsSpan().Clear();
         Epochs.Truncate(long.MinValue); // it stays the same one, which the replica's leader or follower has, too
         (Producers, Start) = (new ProducerTable(), offset);
+        Transactions = new TransactionIndex();
         End = Synced = new LogPlace(offset, offset, 0);
         Committed = offset;
         Truncations++;
@@ -164,6 +167,7 @@ internal sealed partial class PartitionLog
     {
         Start = Math.Min(offset, End.Offset);
         Committed = Math.Max(Committed, Start);
+        Transactions.DeleteBefore(Start);
         List<string> gone = [.. DropRepairsOutside(Start, End.Offset)];
         while (_segments.Count > 1 && _segments[1].BaseOffset <= Start)
         {

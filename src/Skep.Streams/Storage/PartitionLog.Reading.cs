@@ -24,7 +24,7 @@ internal sealed partial class PartitionLog
 
         if (FindInPatch(offset, verifies) is { } repaired)
         {
-            return repaired;
+            return repaired with { From = offset };
         }
 
         if (verifies)
@@ -44,14 +44,68 @@ internal sealed partial class PartitionLog
         }
 
         int index = SegmentAt(offset);
-        return View(_segments[index], found.Place, EndOf(index));
+        return View(_segments[index], found.Place, EndOf(index)) with { From = offset };
+    }
+
+    /// <summary>Reads verified batches for a scan of the log, and a placeholder for lost ones. It takes the lock itself.</summary>
+    /// <param name="buffer">Replaced by a larger one if a batch needs that.</param>
+    /// <returns>Nothing if the records are deleted, or await their repair.</returns>
+    public ReadOnlyMemory<byte> ReadBatches(long offset, long limit, ref byte[] buffer, out long next)
+    {
+        for (int attempt = 0; attempt < 4; attempt++)
+        {
+            LogView? view;
+            lock (Gate)
+            {
+                if (MissingAt(offset) is { State: MissingState.Lost } lost)
+                {
+                    next = WritePlaceholder(buffer, offset, Math.Min(lost.To, limit));
+                    return buffer.AsMemory(0, Placeholder.Bytes);
+                }
+
+                view = offset < Start ? null : Find(offset, verifies: attempt > 0);
+            }
+
+            if (view is not { } found)
+            {
+                break;
+            }
+
+            try
+            {
+                int length = found.Read(buffer, limit, verifies: true, out next);
+                if (length > 0)
+                {
+                    return buffer.AsMemory(0, length);
+                }
+
+                buffer = length < 0 ? new byte[-length] : buffer;
+            }
+            catch (ObjectDisposedException)
+            {
+                // The file was closed meanwhile, and the next attempt opens it again.
+            }
+        }
+
+        next = offset;
+        return default;
+    }
+
+    /// <summary>Writes a placeholder, which ends with its leader epoch at the latest.</summary>
+    /// <returns>The offset after it.</returns>
+    public long WritePlaceholder(Span<byte> buffer, long from, long to)
+    {
+        (int epoch, long epochEnd) = Epochs.At(from, End.Offset);
+        to = Math.Min(Math.Min(to, epochEnd), from + int.MaxValue);
+        Placeholder.Write(buffer, from, to, epoch);
+        return to;
     }
 
     /// <summary>Records where a reader will continue, after it has read some bytes of a view.</summary>
     public void Remember(in LogView view, int length, long next)
     {
-        // At the end of a segment, the next batch is in another file.
-        if (length > 0 && length < view.Length && view.Place.Segment >= 0)
+        // At the end of a segment, the next batch is in another file. And compaction may have replaced the file.
+        if (length > 0 && length < view.Length && view.Place.Segment >= 0 && _files.ContainsValue(view.File))
         {
             _places[_nextPlace++ % Places] = new LogPlace(next, view.Place.Segment, view.Place.Position + length);
         }

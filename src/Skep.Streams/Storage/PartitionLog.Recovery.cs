@@ -120,6 +120,21 @@ internal sealed partial class PartitionLog
         }
     }
 
+    /// <summary>Writes the state of transactions and compaction.</summary>
+    public void WriteThirdLevel(KafkaWriter writer)
+    {
+        Producers.WriteMarkers(writer);
+        Transactions.Write(writer);
+    }
+
+    public void ReadThirdLevel(ref KafkaReader reader)
+    {
+        Producers.ReadMarkers(ref reader);
+        Transactions = TransactionIndex.Read(ref reader);
+        Producers.Truncate(End.Offset);
+        Transactions.Truncate(End.Offset);
+    }
+
     /// <summary>Replays a journal entry during recovery.</summary>
     public void Replay(in JournalEntry entry, ReadOnlySpan<byte> data)
     {
@@ -150,6 +165,7 @@ internal sealed partial class PartitionLog
                 _expected = (place.Offset, (int)place.Position);
                 break;
             case JournalKind.Truncate or JournalKind.Restart:
+                DoubtTransactions(place.Offset);
                 _ = entry.Kind == JournalKind.Restart ? DropAll(place.Offset) : place.Offset <= End.Offset ? TruncateTo(place) : null;
                 (_isReadOn, _expected, Committed) = (false, (place.Offset, null), Math.Min(Committed, place.Offset));
                 (long, long) end = entry.Kind == JournalKind.Restart ? default : (place.Segment, place.Position);
@@ -262,6 +278,7 @@ internal sealed partial class PartitionLog
             using BatchScanner scanner = Scan(patch, new SegmentIndex(), default, verifies: false);
             while (scanner.Next(out StoredBatch batch))
             {
+                Transactions.IsUsed |= scanner.Read(batch).IsTransactional;
                 patch.MaxTimestamp = Math.Max(patch.MaxTimestamp, batch.MaxTimestamp);
             }
         }

@@ -13,6 +13,10 @@ internal sealed partial class PartitionLog
 
     // In the order of their offsets.
     private readonly List<MissingRange> _missing = [];
+    private int _repairs;
+
+    /// <summary>Whether records are missing that another replica may have.</summary>
+    public bool AwaitsRepair => _missing.Exists(static m => m.State != MissingState.Lost);
 
     /// <summary>The ranges that are known to be corrupt or missing.</summary>
     public IReadOnlyList<MissingRange> Missing => _missing;
@@ -63,7 +67,8 @@ internal sealed partial class PartitionLog
             && batch.BaseOffset == to && batch.LastOffset < range.To && batch.LastOffset >= range.From && batch.IsIntact
             && !Placeholder.Is(batch) && Epochs.TryBackdate(batch.LeaderEpoch, batch.BaseOffset))
         {
-            if (Producers.Knows(batch.ProducerId))
+            Transactions.IsUsed |= batch.IsTransactional;
+            if (Producers.Knows(batch.ProducerId) || batch.IsTransactional)
             {
                 // The batch may be its latest. Of a producer that has expired, it would make a later one look out of order.
                 Producers.Add(batch, TimeOf(batch));
@@ -77,6 +82,13 @@ internal sealed partial class PartitionLog
         if (length == 0)
         {
             return null;
+        }
+
+        _repairs++;
+        if (range.State == MissingState.Lost)
+        {
+            // The index may have been rebuilt without them.
+            Transactions.MarkStale(0);
         }
 
         (LogPlace Place, long Length)? rest = null;

@@ -78,6 +78,9 @@ internal sealed partial class PartitionLog
     /// <summary>How often the log has been truncated. Syncs that started before a truncation are ignored.</summary>
     public int Truncations { get; private set; }
 
+    /// <summary>Rises with each truncation and repair, which void what a long scan has read so far.</summary>
+    public int Revision => Truncations + _repairs;
+
     /// <summary>The journal's round in which this log syncs its own file. For the journal.</summary>
     public long SyncedItselfIn { get; set; }
 
@@ -92,14 +95,18 @@ internal sealed partial class PartitionLog
 
     private WatchedDisk Disk => _context.Disk;
 
-    private long NowMs => _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    public long NowMs => _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Whether a batch continues the log. The first batch of a log may begin before its start.</summary>
     public bool IsNext(in RecordBatch batch) => batch.LastOffset >= End.Offset && batch.LeaderEpoch >= LastEpoch
         && (batch.BaseOffset == End.Offset || (batch.BaseOffset < End.Offset && End.Position == 0 && End.Offset == Start));
 
     /// <summary>Raises the high watermark.</summary>
-    public void Commit(long offset) => Committed = Math.Max(Committed, Math.Min(offset, End.Offset));
+    public void Commit(long offset)
+    {
+        Committed = Math.Max(Committed, Math.Min(offset, End.Offset));
+        Transactions.Commit(Math.Min(Committed, Synced.Offset));
+    }
 
     /// <summary>Writes the high watermark to the journal, if it has changed.</summary>
     public void StoreCommitted()
@@ -291,6 +298,11 @@ internal sealed partial class PartitionLog
     {
         while (RecordBatch.TryRead(batches, out RecordBatch batch))
         {
+            if (Placeholder.Is(batch) || batch.BaseOffset > End.Offset)
+            {
+                Transactions.MarkStale(End.Offset);
+            }
+
             if (Placeholder.Is(batch))
             {
                 NotePlaceholder(batch.BaseOffset, batch.LastOffset + 1);
@@ -309,7 +321,12 @@ internal sealed partial class PartitionLog
             long time = TimeOf(batch);
             Epochs.Add(batch.LeaderEpoch, batch.BaseOffset);
             Producers.Add(batch, time);
-            segment.FirstTimestamp = segment.Length == 0 ? time : segment.FirstTimestamp;
+            Transactions.Add(batch, time);
+            if (segment.Length == 0 || segment.FirstTimestamp == long.MinValue)
+            {
+                segment.FirstTimestamp = GapBatch.Is(batch) ? long.MinValue : time;
+            }
+
             segment.MaxTimestamp = Math.Max(segment.MaxTimestamp, batch.MaxTimestamp);
             segment.RetentionTimestamp = Math.Max(segment.RetentionTimestamp, time);
             segment.Length += batch.Bytes.Length;

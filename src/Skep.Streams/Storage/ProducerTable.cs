@@ -17,14 +17,27 @@ internal enum SequenceResult
     OldEpoch,
 }
 
+/// <summary>A producer of a partition. A field that is unknown or does not apply is -1.</summary>
+/// <param name="TransactionStart">The first offset of its open transaction.</param>
+/// <param name="TransactionTimestamp">The time of that transaction's first batch.</param>
+internal readonly record struct ProducerState(
+    long ProducerId, short Epoch, int LastSequence, long LastTimestamp, int CoordinatorEpoch, long TransactionStart,
+    long TransactionTimestamp);
+
+/// <summary>A <see cref="TransactionMarker"/> in the log.</summary>
+internal readonly record struct LoggedMarker(short Epoch, int CoordinatorEpoch, long Number, long Offset, long Timestamp);
+
 /// <summary>
-/// The last batches of each idempotent producer, so that a batch that is sent twice is stored once. It is derived from the log, so it is
-/// the same on all replicas.
+/// The last batches and markers of each producer, so that one that is sent twice is stored once. It is derived from the log, so it is the
+/// same on all replicas.
 /// </summary>
 internal sealed class ProducerTable
 {
     /// <summary>Clients have at most five requests in flight. One more gives the next sequence if all five are truncated.</summary>
     private const int MaxBatches = 6;
+
+    /// <summary>A transaction's marker and one that fences its producer may both be truncated.</summary>
+    private const int MaxMarkers = 3;
 
     private Dictionary<long, Producer>? _producers;
 
@@ -32,6 +45,23 @@ internal sealed class ProducerTable
     public int Count => _producers?.Count ?? 0;
 
     public bool Knows(long producer) => _producers?.ContainsKey(producer) == true;
+
+    public IEnumerable<long> Ids => _producers?.Keys ?? Enumerable.Empty<long>();
+
+    /// <summary>A producer's latest epoch; -1 if it is unknown.</summary>
+    public short EpochOf(long producer) => Find(producer)?.Epoch ?? -1;
+
+    public LoggedMarker? LastMarker(long producer) => Find(producer)?.LastMarker;
+
+    /// <summary>Whether a new replica needs the batch or marker at an offset to recognize what its producer sends again.</summary>
+    public bool Needs(long producer, long offset) =>
+        Find(producer) is { } known && (known.LastMarker?.Offset == offset || known.Batches.Exists(b => b.Offset == offset));
+
+    /// <summary>A producer, without its transaction.</summary>
+    public ProducerState Describe(long producer) => Find(producer) is { } known
+        ? new(producer, known.Epoch, known.LastBatch is { } last && last.Epoch == known.Epoch ? last.Last : -1, known.Timestamp,
+            known.LastMarker?.CoordinatorEpoch ?? -1, -1, -1)
+        : new(producer, -1, -1, -1, -1, -1, -1);
 
     /// <summary>Compares a batch with those before it.</summary>
     /// <param name="offset">Where the log has it, if it is repeated.</param>
@@ -43,16 +73,20 @@ internal sealed class ProducerTable
             return SequenceResult.Next;
         }
 
-        if (batch.ProducerEpoch != producer!.Epoch)
+        if (batch.ProducerEpoch < producer!.Epoch)
         {
-            return batch.ProducerEpoch < producer.Epoch ? SequenceResult.OldEpoch
-                : batch.BaseSequence == 0 ? SequenceResult.Next : SequenceResult.OutOfOrder;
+            return SequenceResult.OldEpoch;
+        }
+
+        if (batch.ProducerEpoch != producer.LastBatch?.Epoch)
+        {
+            return batch.BaseSequence == 0 || producer.LastBatch is null ? SequenceResult.Next : SequenceResult.OutOfOrder;
         }
 
         int last = Last(batch.BaseSequence, batch.Count);
         foreach (Sent sent in producer.Batches)
         {
-            if (sent.First == batch.BaseSequence && sent.Last == last)
+            if (sent.Epoch == batch.ProducerEpoch && sent.First == batch.BaseSequence && sent.Last == last)
             {
                 offset = sent.Offset;
                 return SequenceResult.Repeated;
@@ -66,41 +100,52 @@ internal sealed class ProducerTable
     /// <param name="timestamp">The time from which its producer counts as idle.</param>
     public void Add(in RecordBatch batch, long timestamp)
     {
-        if (batch.ProducerId < 0 || batch.IsControl
-            || _producers?.GetValueOrDefault(batch.ProducerId)?.Batches[^1].Offset >= batch.BaseOffset)
+        if (batch.ProducerId < 0)
         {
             return;
         }
 
-        _producers ??= [];
-        if (!_producers.TryGetValue(batch.ProducerId, out Producer? producer) || producer.Epoch != batch.ProducerEpoch)
+        Producer producer = FindOrAdd(batch.ProducerId);
+        if (TransactionMarker.Of(batch) is { } marker)
         {
-            _producers[batch.ProducerId] = producer = new Producer(batch.ProducerEpoch);
+            if (!(producer.LastMarker?.Offset >= batch.BaseOffset))
+            {
+                var logged = new LoggedMarker(marker.ProducerEpoch, marker.CoordinatorEpoch, marker.Number, batch.BaseOffset, timestamp);
+                Push(producer.Markers, logged, MaxMarkers);
+            }
         }
-
-        if (producer.Batches.Count == MaxBatches)
+        else if (!(producer.LastBatch?.Offset >= batch.BaseOffset))
         {
-            producer.Batches.RemoveAt(0);
+            // Compaction lowers a batch's count, but keeps its offsets.
+            int last = Last(batch.BaseSequence, batch.LastOffsetDelta + 1);
+            Push(producer.Batches, new Sent(batch.ProducerEpoch, batch.BaseSequence, last, batch.BaseOffset, timestamp), MaxBatches);
         }
-
-        producer.Batches.Add(new Sent(batch.BaseSequence, Last(batch.BaseSequence, batch.Count), batch.BaseOffset, timestamp));
     }
 
-    /// <summary>Forgets batches at an offset or after it.</summary>
-    public void Truncate(long offset) => Remove(p => p.Batches.RemoveAll(b => b.Offset >= offset) > 0 && p.Batches.Count == 0);
+    /// <summary>Forgets batches and markers at an offset or after it, and so the epochs that they began.</summary>
+    public void Truncate(long offset) => Remove((_, producer) =>
+    {
+        producer.Batches.RemoveAll(b => b.Offset >= offset);
+        producer.Markers.RemoveAll(m => m.Offset >= offset);
+        return producer.Batches.Count + producer.Markers.Count == 0;
+    });
 
-    /// <summary>Forgets producers that have written nothing since a time.</summary>
-    public void Expire(long timestamp) => Remove(p => p.Batches[^1].Timestamp < timestamp);
+    /// <summary>Forgets producers that have written nothing since a time, and have no open transaction.</summary>
+    public void Expire(long timestamp, TransactionIndex transactions) =>
+        Remove((id, producer) => producer.Timestamp < timestamp && !transactions.Open.ContainsKey(id));
 
+    /// <summary>Writes the batches of each producer's last epoch, as Skep 0.2.0 reads them.</summary>
     public void Write(KafkaWriter writer)
     {
-        writer.Int32(Count);
-        foreach ((long id, Producer producer) in _producers ?? [])
+        KeyValuePair<long, Producer>[] producers = [.. _producers?.Where(static p => p.Value.Batches.Count > 0) ?? []];
+        writer.Int32(producers.Length);
+        foreach ((long id, Producer producer) in producers)
         {
+            List<Sent> batches = producer.Batches.FindAll(b => b.Epoch == producer.Batches[^1].Epoch);
             writer.Int64(id);
-            writer.Int16(producer.Epoch);
-            writer.Int32(producer.Batches.Count);
-            foreach (Sent sent in producer.Batches)
+            writer.Int16(batches[0].Epoch);
+            writer.Int32(batches.Count);
+            foreach (Sent sent in batches)
             {
                 writer.Int32(sent.First);
                 writer.Int32(sent.Last);
@@ -115,24 +160,61 @@ internal sealed class ProducerTable
         var table = new ProducerTable();
         for (int left = reader.Int32(); left > 0; left--)
         {
-            long id = reader.Int64();
-            var producer = new Producer(reader.Int16());
+            (Producer producer, short epoch) = (table.FindOrAdd(reader.Int64()), reader.Int16());
             for (int batches = reader.Int32(); batches > 0; batches--)
             {
-                producer.Batches.Add(new Sent(reader.Int32(), reader.Int32(), reader.Int64(), reader.Int64()));
+                producer.Batches.Add(new Sent(epoch, reader.Int32(), reader.Int32(), reader.Int64(), reader.Int64()));
             }
-
-            (table._producers ??= [])[id] = producer;
         }
 
         return table;
     }
 
-    private void Remove(Func<Producer, bool> isOver)
+    public void WriteMarkers(KafkaWriter writer)
+    {
+        writer.Int32(_producers?.Values.Sum(static p => p.Markers.Count) ?? 0);
+        foreach ((long id, Producer producer) in _producers ?? [])
+        {
+            foreach (LoggedMarker marker in producer.Markers)
+            {
+                writer.Int64(id);
+                writer.Int16(marker.Epoch);
+                writer.Int32(marker.CoordinatorEpoch);
+                writer.Int64(marker.Number);
+                writer.Int64(marker.Offset);
+                writer.Int64(marker.Timestamp);
+            }
+        }
+    }
+
+    public void ReadMarkers(ref KafkaReader reader)
+    {
+        for (int left = reader.Int32(); left > 0; left--)
+        {
+            Producer producer = FindOrAdd(reader.Int64());
+            producer.Markers.Add(new LoggedMarker(reader.Int16(), reader.Int32(), reader.Int64(), reader.Int64(), reader.Int64()));
+        }
+    }
+
+    private static void Push<T>(List<T> latest, T item, int maxCount)
+    {
+        if (latest.Count == maxCount)
+        {
+            latest.RemoveAt(0);
+        }
+
+        latest.Add(item);
+    }
+
+    private Producer? Find(long id) => _producers?.GetValueOrDefault(id);
+
+    private Producer FindOrAdd(long id) => Find(id) ?? ((_producers ??= [])[id] = new Producer());
+
+    private void Remove(Func<long, Producer, bool> isOver)
     {
         foreach ((long id, Producer producer) in _producers ?? [])
         {
-            if (isOver(producer))
+            if (isOver(id, producer))
             {
                 _producers!.Remove(id);
             }
@@ -142,12 +224,20 @@ internal sealed class ProducerTable
     // Sequence numbers wrap around to 0.
     private static int Last(int first, int count) => (int)((first + (long)count - 1) & int.MaxValue);
 
-    private readonly record struct Sent(int First, int Last, long Offset, long Timestamp);
+    private readonly record struct Sent(short Epoch, int First, int Last, long Offset, long Timestamp);
 
-    private sealed class Producer(short epoch)
+    private sealed class Producer
     {
-        public short Epoch => epoch;
-
         public List<Sent> Batches { get; } = new(1);
+
+        public List<LoggedMarker> Markers { get; } = [];
+
+        public Sent? LastBatch => Batches is [.., var last] ? last : null;
+
+        public LoggedMarker? LastMarker => Markers is [.., var last] ? last : null;
+
+        public short Epoch => Math.Max(LastBatch?.Epoch ?? short.MinValue, LastMarker?.Epoch ?? short.MinValue);
+
+        public long Timestamp => Math.Max(LastBatch?.Timestamp ?? -1, LastMarker?.Timestamp ?? -1);
     }
 }

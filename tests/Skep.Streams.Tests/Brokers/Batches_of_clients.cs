@@ -203,8 +203,8 @@ public sealed class Batches_of_clients
         Assert.Equal(KafkaError.InvalidTimestamp, Check(Batches.Of(["a"], Batches.NowMs, BrokerTimes)));
 
     [Fact]
-    public void Are_in_no_transaction() =>
-        Assert.Equal(KafkaError.TransactionalIdAuthorizationFailed, Check(Batches.Of(["a"], Batches.NowMs, Transactional)));
+    public void Need_a_producer_to_be_in_a_transaction() =>
+        Assert.Equal(KafkaError.InvalidRecord, Check(Batches.Of(["a"], Batches.NowMs, Transactional)));
 
     [Fact]
     public void Are_refused_for_the_first_thing_that_is_wrong()

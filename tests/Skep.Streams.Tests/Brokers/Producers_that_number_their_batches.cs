@@ -92,9 +92,9 @@ public sealed class Producers_that_number_their_batches
     {
         Send(0, 0, "a");
 
-        _table.Expire(Batches.NowMs);
+        _table.Expire(Batches.NowMs, new TransactionIndex());
         Assert.Equal(1, _table.Count);
-        _table.Expire(Batches.NowMs + 1);
+        _table.Expire(Batches.NowMs + 1, new TransactionIndex());
         Assert.Equal(0, _table.Count);
     }
 

@@ -158,7 +158,7 @@ public sealed class Topics_that_clients_ask_for
         await AlterOne("retention.ms", Reset, null);
 
         Assert.Null(Given("retention.ms"));
-        Assert.Equal(KafkaError.InvalidConfig, await AlterOne("cleanup.policy", Append, "compact"));
+        Assert.Equal(KafkaError.InvalidConfig, await AlterOne("cleanup.policy", Append, "archive"));
         Assert.Equal(KafkaError.InvalidConfig, await AlterOne("retention.ms", Set, "1", BrokerResource));
     }
 

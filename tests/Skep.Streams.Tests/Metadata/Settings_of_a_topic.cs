@@ -45,8 +45,8 @@ public sealed class Settings_of_a_topic
 
     /// <summary>To take and ignore them would lose data, or what the user relies on.</summary>
     [Theory]
-    [InlineData("cleanup.policy", "compact")]
-    [InlineData("cleanup.policy", "compact,delete")]
+    [InlineData("cleanup.policy", "")]
+    [InlineData("cleanup.policy", "compact,archive")]
     [InlineData("remote.storage.enable", "true")]
     [InlineData("unclean.leader.election.enable", "true")]
     public void Refuse_what_they_could_not_keep(string name, string value) => Assert.Contains("because", KnownSetting.Refusal(name, value));

@@ -6,7 +6,7 @@ namespace Skep.Streams.Access;
 
 /// <summary>An ACL: allows or denies an operation to a user.</summary>
 /// <param name="Resource">The resource type.</param>
-/// <param name="Name">The name of the topic or group, or a prefix; "*" for all.</param>
+/// <param name="Name">The name of the topic, group or transactional id, or a prefix; "*" for all.</param>
 /// <param name="IsPrefix">Whether the name is a prefix.</param>
 /// <param name="User">The user; "*" for everybody, logged in or not.</param>
 /// <param name="Host">The address that the client must have; "*" for any.</param>
@@ -45,8 +45,8 @@ internal sealed record Acl(
 
     /// <summary>Why the ACL is invalid; null if it is valid.</summary>
     public string? Refusal =>
-        Resource is not (StreamsResource.Topic or StreamsResource.Group or StreamsResource.Cluster)
-            ? $"invalid ACL resource type {(int)Resource}: expected 2 (topic), 3 (group) or 4 (cluster)"
+        Resource is not (StreamsResource.Topic or StreamsResource.Group or StreamsResource.Cluster or StreamsResource.TransactionalId)
+            ? $"invalid ACL resource type {(int)Resource}: expected 2 (topic), 3 (group), 4 (cluster) or 5 (transactional id)"
         : Name.Length is 0 or > MaxNameLength ? $"ACL resource name of {Name.Length} characters: expected 1 to {MaxNameLength}"
         : Name != All && Name.Contains('*', StringComparison.Ordinal)
             ? $"invalid ACL resource name '{Name}': use * alone for all names, or after a prefix, as in 'web-*'"

@@ -24,4 +24,5 @@ internal enum StreamsResource : sbyte
     Topic = 2,
     Group = 3,
     Cluster = 4,
+    TransactionalId = 5,
 }

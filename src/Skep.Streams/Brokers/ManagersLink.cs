@@ -27,6 +27,9 @@ internal interface IManagersListener
 
     /// <summary>The metadata have changed.</summary>
     void OnMetadata(StreamsMetadata metadata);
+
+    /// <summary>The coordinator has decided a transaction.</summary>
+    void OnMarkers(WriteMarkers request);
 }
 
 /// <summary>
@@ -44,15 +47,18 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxRebalanceTime = TimeSpan.FromMinutes(30);
 
-    // Group requests and config changes are idempotent. A repeated CreateTopics may find that the topic exists, as when the client itself
-    // retries.
+    // Group requests, transaction requests and config changes are idempotent. A repeated CreateTopics may find that the topic exists, as
+    // when the client itself retries.
     private static readonly HashSet<int> Repeatable =
     [
         ApiKeys.OffsetCommit, ApiKeys.OffsetFetch, ApiKeys.JoinGroup, ApiKeys.Heartbeat, ApiKeys.LeaveGroup, ApiKeys.SyncGroup,
         ApiKeys.DescribeGroups, ApiKeys.ListGroups, ApiKeys.CreateTopics, ApiKeys.InitProducerId, ApiKeys.AlterConfigs,
         ApiKeys.IncrementalAlterConfigs, ApiKeys.OffsetDelete, ApiKeys.AlterPartitionReassignments, ApiKeys.ListPartitionReassignments,
+        ApiKeys.AddPartitionsToTxn, ApiKeys.AddOffsetsToTxn, ApiKeys.TxnOffsetCommit, ApiKeys.EndTxn, ApiKeys.ListTransactions,
+        ApiKeys.DescribeTransactions,
     ];
 
     private readonly Func<bool, (CallInvoker Invoker, IDisposable Channel)> _connect;
@@ -103,11 +109,20 @@ internal sealed partial class ManagersLink : IAsyncDisposable
 
     /// <summary>Forwards a client's request to the managers.</summary>
     /// <returns>The response's body; empty if there is none.</returns>
-    public async Task<ReadOnlyMemory<byte>> ForwardAsync(KafkaCall call)
+    public async Task<ReadOnlyMemory<byte>> ForwardAsync(KafkaCall call) => (await CallAsync(call))?.Body.Memory ?? default;
+
+    /// <summary>Asks the transaction coordinator.</summary>
+    /// <returns>A response with a verdict; null if the coordinator is unavailable.</returns>
+    public async Task<KafkaAnswer?> QueryAsync(TransactionQuery query) =>
+        await CallAsync(new KafkaCall { Query = query }) is { Verdict: not null } response ? response : null;
+
+    /// <summary>Sends a request to the managers.</summary>
+    /// <returns>null if they do not respond.</returns>
+    public async Task<KafkaAnswer?> CallAsync(KafkaCall call)
     {
         if (_calls.Count >= MaxWaiting)
         {
-            return default;
+            return null;
         }
 
         call.Id = Interlocked.Increment(ref _lastCall);
@@ -117,12 +132,10 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         try
         {
             // A client that joins a group waits for the other members, and has its own timeout.
-            TimeSpan timeout = call.ApiKey is ApiKeys.JoinGroup or ApiKeys.SyncGroup ? MaxRebalanceTime : Timeout;
-            return await pending.Response.Task.WaitAsync(timeout, _time, _ending.Token);
-        }
-        catch (Exception e) when (e is TimeoutException or OperationCanceledException)
-        {
-            return default;
+            TimeSpan timeout = call.Query is not null ? QueryTimeout
+                : call.ApiKey is ApiKeys.JoinGroup or ApiKeys.SyncGroup ? MaxRebalanceTime
+                : Timeout;
+            return await pending.Response.OrNullAfterAsync(timeout, _time, _ending.Token);
         }
         finally
         {
@@ -256,7 +269,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     {
         foreach (PendingCall pending in _calls.Values.OrderBy(static c => c.Call.Id))
         {
-            if (!pending.IsSent || Repeatable.Contains(pending.Call.ApiKey))
+            if (!pending.IsSent || pending.Call.Query is not null || Repeatable.Contains(pending.Call.ApiKey))
             {
                 Send(new BrokerMessage { Call = pending.Call });
             }
@@ -293,9 +306,13 @@ internal sealed partial class ManagersLink : IAsyncDisposable
                 ApplyMetadata();
                 if (_calls.TryGetValue(message.Answer.Id, out PendingCall? call))
                 {
-                    call.Response.TrySetResult(message.Answer.Body.Memory);
+                    call.Response.TrySetResult(message.Answer);
                 }
 
+                break;
+            case ManagersMessage.MessageOneofCase.Markers:
+                ApplyMetadata();
+                _listener.OnMarkers(message.Markers);
                 break;
             case ManagersMessage.MessageOneofCase.Stopped:
                 ApplyMetadata();
@@ -311,7 +328,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     {
         public KafkaCall Call => call;
 
-        public TaskCompletionSource<ReadOnlyMemory<byte>> Response { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<KafkaAnswer?> Response { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>Whether the managers may have received it.</summary>
         public bool IsSent { get; set; }

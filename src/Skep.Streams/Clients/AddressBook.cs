@@ -23,8 +23,8 @@ internal sealed class AddressBook(LocalBroker broker, ClientPeer peer)
         : (Text(peer.CameTo.Address), peer.CameTo.Port);
 
     /// <summary>
-    /// Whether this broker is the one that lists consumer groups. Every broker knows all groups, and clients concatenate the lists of all
-    /// brokers.
+    /// Whether this broker is the one that lists consumer groups and transactions. Every broker knows them all, and clients concatenate
+    /// the lists of all brokers.
     /// </summary>
     public bool ListsGroups => broker.Self is { } self
         && broker.Metadata.Brokers.Values.All(b => b.Id >= self.Id || !b.Record.IsAlive);

@@ -21,6 +21,7 @@ internal sealed class ClientConnection : FrameSender
     private readonly LoginCalls _login;
     private readonly Queue<PendingResponse> _responses = [];
     private TaskCompletionSource? _capacity;
+    private Task _pause = Task.CompletedTask;
     private volatile bool _isClosed;
     private int _idleChecks;
 
@@ -36,6 +37,15 @@ internal sealed class ClientConnection : FrameSender
 
     /// <summary>The client.id of the last request.</summary>
     public string ClientId { get; private set; } = "";
+
+    /// <summary>
+    /// The coordinator's log index at the last response about transactions. By it, <see cref="Transactions.TransactionRules"/> recognizes
+    /// late requests.
+    /// </summary>
+    public long SeenIndex { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Delays the next request until a task with its own timeout completes. The current frame stays valid that long.</summary>
+    public void PauseUntil(Task task) => _pause = task;
 
     /// <summary>Serves the client until it goes away.</summary>
     /// <exception cref="KafkaFormatException">The client violates the protocol.</exception>
@@ -55,6 +65,7 @@ internal sealed class ClientConnection : FrameSender
                 await login.WaitAsync(ct);
             }
 
+            await _pause;
             await WaitForCapacityAsync(ct);
         }
     }

@@ -65,6 +65,36 @@ internal sealed class DescribeCalls(LocalBroker broker)
         });
     }
 
+    public void Handle(PendingResponse pending, DescribeProducersRequest request) => pending.Complete(new DescribeProducersResponse
+    {
+        Topics = [.. request.Topics.GroupBy(static t => t.Name).Select(named => new DescribedProducersTopic
+        {
+            Name = named.Key,
+            Partitions =
+                [.. named.SelectMany(static t => t.Partitions).Distinct().Select(i => Producers(pending.Connection.Caller, named.Key, i))],
+        })],
+    });
+
+    private DescribedProducersPartition Producers(Caller caller, string name, int index) =>
+        !broker.Guard.May(caller, StreamsOperation.Read, StreamsResource.Topic, name)
+            ? new() { Index = index, ErrorCode = KafkaError.TopicAuthorizationFailed }
+        : broker.Metadata.Find(name) is not { } topic || index < 0 || index >= topic.Partitions.Length
+            ? new() { Index = index, ErrorCode = KafkaError.UnknownTopicOrPartition }
+        : broker.Find(new(topic.Id, index)) is not { } replica ? new() { Index = index, ErrorCode = KafkaError.NotLeader }
+        : new()
+        {
+            Index = index,
+            ActiveProducers = [.. replica.ListProducers().Select(static p => new DescribedProducer
+            {
+                ProducerId = p.ProducerId,
+                ProducerEpoch = p.Epoch,
+                LastSequence = p.LastSequence,
+                LastTimestamp = p.LastTimestamp,
+                CoordinatorEpoch = p.CoordinatorEpoch,
+                CurrentTxnStartOffset = p.TransactionStart,
+            })],
+        };
+
     private (short Error, DescribedConfig[] Configs) Describe(Caller caller, DescribeResource resource, DescribeConfigsRequest request)
     {
         StreamsMetadata now = broker.Metadata;

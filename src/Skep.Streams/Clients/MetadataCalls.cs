@@ -85,40 +85,6 @@ internal sealed class MetadataCalls(LocalBroker broker)
         });
     }
 
-    /// <summary>Every broker forwards group requests to the managers, so this one names itself as the coordinator.</summary>
-    public void Handle(PendingResponse pending, FindCoordinatorRequest request)
-    {
-        const sbyte OfGroup = 0, OfTransaction = 1;
-        (string host, int port) = new AddressBook(broker, pending.Connection.Peer).Here;
-        bool isKnown = broker.Self is not null && request.KeyType == OfGroup;
-
-        // Only with this error do both Java's client and librdkafka fail immediately and show the message.
-        short error = isKnown ? (short)0
-            : request.KeyType != OfGroup ? KafkaError.ClusterAuthorizationFailed
-            : KafkaError.CoordinatorNotAvailable;
-        string? message = request.KeyType == OfGroup ? null
-            : request.KeyType == OfTransaction ? "Skep has no transactions (not an ACL problem): remove the setting transactional.id"
-            : "Skep has no share groups (not an ACL problem): use a consumer group";
-        (int id, host, port) = isKnown ? (broker.Self!.Id, host, port) : (-1, "", -1);
-        pending.Complete(new FindCoordinatorResponse
-        {
-            ErrorCode = error,
-            ErrorMessage = message,
-            NodeId = id,
-            Host = host,
-            Port = port,
-            Coordinators = [.. (request.CoordinatorKeys ?? []).Select(k => new Coordinator
-            {
-                Key = k,
-                NodeId = id,
-                Host = host,
-                Port = port,
-                ErrorCode = error,
-                ErrorMessage = message,
-            })],
-        });
-    }
-
     public void Handle(PendingResponse pending, DescribeClusterRequest request)
     {
         const sbyte Brokers = 1;

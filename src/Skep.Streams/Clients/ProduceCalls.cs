@@ -3,7 +3,9 @@ using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Brokers;
 using Skep.Streams.Metadata;
+using Skep.Streams.Sending;
 using Skep.Streams.Storage;
+using Skep.Streams.Transactions;
 
 namespace Skep.Streams.Clients;
 
@@ -12,7 +14,8 @@ internal sealed class ProduceCalls(LocalBroker broker)
 {
     private const short FirstVersionWithIds = 13;
 
-    public void Handle(PendingResponse pending, ProduceRequest request)
+    /// <summary>Completes when the batches are appended or rejected. Later requests must wait, to keep the batches in order.</summary>
+    public Task HandleAsync(PendingResponse pending, ProduceRequest request)
     {
         var call = new ProduceCall(broker, pending, request);
         long nowMs = broker.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -50,24 +53,39 @@ internal sealed class ProduceCalls(LocalBroker broker)
                 }
                 else
                 {
-                    Append(replica, known, partition, request.Acks, pending.Version, nowMs, expires, part);
-                    if (part.Error == 0)
-                    {
-                        broker.Traffic.Of(known.Id).Produced(partition.Records.GetValueOrDefault().Span);
-                    }
+                    Append(call, replica, known, partition, nowMs, expires, part);
                 }
             }
         }
 
+        if (call.Verification is { } verification)
+        {
+            return VerifyAsync(call, verification);
+        }
+
+        call.Done();
+        return Task.CompletedTask;
+    }
+
+    private static async Task VerifyAsync(ProduceCall call, WriteVerification verification)
+    {
+        if (!await verification.RunAsync())
+        {
+            // After a retriable error, the producer's next batch in the pipeline could overtake this one.
+            call.Pending.Connection.Close();
+            return;
+        }
+
+        using var outgoing = Outgoing.Defer();
         call.Done();
     }
 
     private void Append(
-        Replica replica, Topic topic, ProducePartition partition, short acks, short version, long nowMs, TimeSpan expires, ProducePart part)
+        ProduceCall call, Replica replica, Topic topic, ProducePartition partition, long nowMs, TimeSpan expires, ProducePart part)
     {
         // The connection owns the frame, so offsets and timestamps are written in place.
         Memory<byte> records = MemoryMarshal.AsMemory(partition.Records ?? default);
-        (short error, string? message) = BatchCheck.Check(records.Span, version, topic.Settings, nowMs);
+        (short error, string? message) = BatchCheck.Check(records.Span, call.Pending.Version, topic.Settings, nowMs);
         if (error != 0)
         {
             part.Complete(error, message);
@@ -80,14 +98,45 @@ internal sealed class ProduceCalls(LocalBroker broker)
             part.BrokerTimeMs = nowMs;
         }
 
-        replica.Append(records, acks, expires, part, mayBeDeposed: broker.Managers.MayBeFenced);
+        RecordBatch.TryRead(records.Span, out RecordBatch batch);
+        if (batch.IsTransactional && TransactionRefusal(call) is var (refusal, reason))
+        {
+            part.Complete(refusal, reason);
+        }
+        else if (batch.IsTransactional && replica.BeginVerification(batch.ProducerId, batch.ProducerEpoch) is { } guard)
+        {
+            (call.Verification ??= new(broker, call.Request.TransactionalId!, expires)).Add(replica, records, guard, part);
+        }
+        else
+        {
+            replica.Append(records, call.Request.Acks, expires, part, mayBeDeposed: broker.Managers.MayBeFenced);
+            if (part.Error == 0)
+            {
+                broker.Traffic.Of(topic.Id).Produced(records.Span);
+            }
+        }
     }
+
+    private (short Error, string Message)? TransactionRefusal(ProduceCall call) =>
+        call.Request.TransactionalId is not { Length: > 0 and <= TransactionLimits.MaxNameLength } id
+        || !broker.Guard.May(call.Pending.Connection.Caller, StreamsOperation.Write, StreamsResource.TransactionalId, id)
+            ? (KafkaError.TransactionalIdAuthorizationFailed, "a transactional batch needs a transactional id that the client may write")
+        : call.Request.Acks != -1 ? (KafkaError.InvalidRequiredAcks, $"acks = {call.Request.Acks}: a transaction requires -1 (all)")
+        : broker.Metadata.Level < StreamsLevel.Third
+            ? (KafkaError.InvalidTxnState, "transactions are available once all managers and brokers are upgraded")
+        : null;
 
     // The response is sent when all partitions have completed.
     private sealed class ProduceCall(LocalBroker broker, PendingResponse pending, ProduceRequest request)
     {
         // One for the request itself, so that it does not end while it is read.
         private int _left = 1;
+
+        public PendingResponse Pending => pending;
+
+        public ProduceRequest Request => request;
+
+        public WriteVerification? Verification { get; set; }
 
         public List<ProducePart> Parts { get; } = [];
 

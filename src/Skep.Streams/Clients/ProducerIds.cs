@@ -32,15 +32,8 @@ internal sealed class ProducerIds(LocalBroker broker)
         }
     }
 
-    public async Task HandleAsync(PendingResponse response, InitProducerIdRequest request)
+    public async Task HandleAsync(PendingResponse response)
     {
-        if (request.TransactionalId is not null)
-        {
-            // Skep has no transactions; on this error clients report that the broker does not support them.
-            response.Complete(new InitProducerIdResponse { ErrorCode = KafkaError.UnsupportedVersion });
-            return;
-        }
-
         long? id = await NextAsync();
         using var outgoing = Outgoing.Defer();
         response.Complete(new InitProducerIdResponse

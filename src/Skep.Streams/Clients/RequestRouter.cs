@@ -15,6 +15,7 @@ internal sealed class RequestRouter(LocalBroker broker)
     private readonly OffsetCalls _offsets = new(broker);
     private readonly MetadataCalls _metadata = new(broker);
     private readonly DescribeCalls _describe = new(broker);
+    private readonly CoordinatorCalls _coordinators = new(broker);
     private readonly ProducerIds _producerIds = new(broker);
 
     /// <summary>
@@ -31,6 +32,8 @@ internal sealed class RequestRouter(LocalBroker broker)
     /// <summary>The broker's clock.</summary>
     public TimeSpan Now => broker.Now;
 
+    private bool HasTransactions => broker.Metadata.Level >= StreamsLevel.Third;
+
     /// <summary>Measures a request whose response has been written.</summary>
     public void Responded(PendingResponse response) => broker.Traffic.Responded(response.Api, Now - response.ReadAt);
 
@@ -42,10 +45,12 @@ internal sealed class RequestRouter(LocalBroker broker)
     public void Handle(PendingResponse response, ref KafkaReader reader, Memory<byte> frame, bool isKnown)
     {
         short version = response.Version;
+        ReadOnlyMemory<byte> body = frame[^reader.Left..];
         switch (response.Api.Key)
         {
             case ApiKeys.Produce:
-                _produce.Handle(response, ProduceRequest.Read(ref reader, version));
+                response.Connection.PauseUntil(
+                    CloseIfFailedAsync(response, _produce.HandleAsync(response, ProduceRequest.Read(ref reader, version))));
                 break;
             case ApiKeys.Fetch:
                 _ = CloseIfFailedAsync(response, _fetch.HandleAsync(response, FetchRequest.Read(ref reader, version)));
@@ -57,7 +62,7 @@ internal sealed class RequestRouter(LocalBroker broker)
                 _ = CloseIfFailedAsync(response, _metadata.HandleAsync(response, MetadataRequest.Read(ref reader, version)));
                 break;
             case ApiKeys.FindCoordinator:
-                _metadata.Handle(response, FindCoordinatorRequest.Read(ref reader, version));
+                _ = CloseIfFailedAsync(response, _coordinators.HandleAsync(response, FindCoordinatorRequest.Read(ref reader, version)));
                 break;
             case ApiKeys.ListGroups when !new AddressBook(broker, response.Connection.Peer).ListsGroups:
                 response.Complete(new ListGroupsResponse { Groups = [] });
@@ -68,8 +73,18 @@ internal sealed class RequestRouter(LocalBroker broker)
             case ApiKeys.DeleteRecords:
                 _ = CloseIfFailedAsync(response, _offsets.HandleAsync(response, DeleteRecordsRequest.Read(ref reader, version)));
                 break;
-            case ApiKeys.InitProducerId:
-                _ = CloseIfFailedAsync(response, _producerIds.HandleAsync(response, InitProducerIdRequest.Read(ref reader, version)));
+            case ApiKeys.InitProducerId when InitProducerIdRequest.Read(ref reader, version).TransactionalId is null:
+                _ = CloseIfFailedAsync(response, _producerIds.HandleAsync(response));
+                break;
+            case ApiKeys.InitProducerId when !HasTransactions:
+                // A manager of Skep 0.2.0 would ignore the transactional id.
+                response.Complete(new InitProducerIdResponse { ErrorCode = KafkaError.CoordinatorNotAvailable, ProducerEpoch = -1 });
+                break;
+            case ApiKeys.ListTransactions when !HasTransactions || !new AddressBook(broker, response.Connection.Peer).ListsGroups:
+                response.Complete(new ListTransactionsResponse());
+                break;
+            case ApiKeys.DescribeProducers:
+                _describe.Handle(response, DescribeProducersRequest.Read(ref reader, version));
                 break;
             case ApiKeys.OffsetForLeaderEpoch:
                 _offsets.Handle(response, OffsetForLeaderEpochRequest.Read(ref reader, version));
@@ -87,7 +102,7 @@ internal sealed class RequestRouter(LocalBroker broker)
                 _metadata.Handle(response, DescribeTopicPartitionsRequest.Read(ref reader, version));
                 break;
             default:
-                _ = CloseIfFailedAsync(response, ForwardAsync(response, frame[^reader.Left..]));
+                _ = CloseIfFailedAsync(response, ForwardAsync(response, body));
                 break;
         }
     }
@@ -111,7 +126,7 @@ internal sealed class RequestRouter(LocalBroker broker)
         }
     }
 
-    // The managers handle consumer groups and topic changes.
+    // The managers handle consumer groups, transactions and topic changes.
     private async Task ForwardAsync(PendingResponse response, ReadOnlyMemory<byte> body)
     {
         var call = new KafkaCall
@@ -122,16 +137,21 @@ internal sealed class RequestRouter(LocalBroker broker)
             ClientId = response.Connection.ClientId,
             ClientHost = "/" + response.Connection.Peer.Host,
             User = response.Connection.Caller.User,
+            SeenIndex = response.Connection.SeenIndex,
         };
-        ReadOnlyMemory<byte> message = await broker.Managers.ForwardAsync(call);
-        if (message.IsEmpty)
+        if (await broker.Managers.CallAsync(call) is not { Body.IsEmpty: false } message)
         {
             // The client reconnects and retries.
             response.Connection.Close();
             return;
         }
 
+        if (call.ApiKey is ApiKeys.AddPartitionsToTxn or ApiKeys.AddOffsetsToTxn or ApiKeys.TxnOffsetCommit or ApiKeys.EndTxn)
+        {
+            response.Connection.SeenIndex = message.Index;
+        }
+
         using var outgoing = Outgoing.Defer();
-        response.Complete(message);
+        response.Complete(message.Body.Memory);
     }
 }

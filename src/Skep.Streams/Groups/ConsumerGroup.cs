@@ -148,6 +148,10 @@ internal sealed partial class ConsumerGroup(string id)
         return Phase == GroupPhase.CompletingRebalance ? KafkaError.RebalanceInProgress : (short)0;
     }
 
+    /// <summary>Checks the consumer that a transaction commits offsets for. Older producers name none, and are not checked.</summary>
+    public short CheckTransactionalCommit(string memberId, string? instance, int generation) =>
+        generation < 0 && memberId.Length == 0 ? (short)0 : Check(memberId, instance, generation, out _);
+
     /// <summary>Handles SyncGroup: a member waits for its assignment, and the leader supplies all of them.</summary>
     public void Sync(SyncGroupRequest request, TimeSpan now, Action<SyncGroupResponse> respond)
     {

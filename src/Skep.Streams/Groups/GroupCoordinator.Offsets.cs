@@ -45,6 +45,23 @@ internal sealed partial class GroupCoordinator
         return response;
     }
 
+    /// <summary>
+    /// Proposes a transaction's offsets if their consumer is a current member. Both happen under the lock, so the offsets precede the next
+    /// generation in the log, and the partitions' next owner waits for them.
+    /// </summary>
+    public Task<short> IfMemberAsync(TxnOffsetCommitRequest request, Func<Task<short>> propose)
+    {
+        lock (_gate)
+        {
+            short error = With(
+                request.GroupId, g => g.CheckTransactionalCommit(request.MemberId, request.GroupInstanceId, request.GenerationId));
+            return error == 0 ? propose() : Task.FromResult(error);
+        }
+    }
+
+    /// <summary>Returns when this manager has every offset that was committed before the call, even if it was deposed.</summary>
+    public Task CatchUpAsync() => _log?.Term() is null ? Task.CompletedTask : _log.ReadIndex();
+
     public OffsetFetchResponse Fetch(OffsetFetchRequest request, short version)
     {
         const short FirstVersionWithGroups = 8;
@@ -59,7 +76,11 @@ internal sealed partial class GroupCoordinator
         if (version < FirstVersionWithGroups)
         {
             OffsetGroupTopic[] found = Offsets(
-                topics, request.GroupId, request.Topics?.Select(t => (topics.Find(t.Name), t.Name, default(Guid), t.Partitions)), error);
+                topics,
+                request.GroupId,
+                request.Topics?.Select(t => (topics.Find(t.Name), t.Name, default(Guid), t.Partitions)),
+                request.RequireStable,
+                error);
             return new OffsetFetchResponse
             {
                 ErrorCode = error,
@@ -89,6 +110,7 @@ internal sealed partial class GroupCoordinator
                     g.GroupId,
                     g.Topics?.Select(t => (version < FirstVersionWithIds ? topics.Find(t.Name) : topics.Find(t.TopicId), t.Name,
                         t.TopicId, t.Partitions)),
+                    request.RequireStable,
                     error),
             })],
         };
@@ -137,7 +159,8 @@ internal sealed partial class GroupCoordinator
     public Task ForgetAsync(Guid topic) =>
         ProposeAsync(new GroupCommand { DeleteOffsets = new DeletedOffsets { Topic = Wire.Bytes(topic) } });
 
-    private short Take(OffsetCommits commits, Topic? topic, CommitPartition partition, bool isById)
+    /// <summary>Adds an offset to a command, or returns why it is invalid.</summary>
+    public short Take(OffsetCommits commits, Topic? topic, CommitPartition partition, bool isById)
     {
         if (topic is null || partition.Index < 0 || partition.Index >= topic.Partitions.Length)
         {
@@ -163,9 +186,16 @@ internal sealed partial class GroupCoordinator
 
     // Without a list of topics, all that the group has committed.
     private OffsetGroupTopic[] Offsets(
-        StreamsMetadata topics, string id, IEnumerable<(Topic? Topic, string Name, Guid Id, int[] Partitions)>? requested, short error)
+        StreamsMetadata topics,
+        string id,
+        IEnumerable<(Topic? Topic, string Name, Guid Id, int[] Partitions)>? requested,
+        bool requireStable,
+        short error)
     {
-        StoredGroup group = table.Groups.GetValueOrDefault(id, StoredGroup.New);
+        CoordinatorState state = table.Current;
+        StoredGroup group = state.Groups.GetValueOrDefault(id, StoredGroup.New);
+        HashSet<PartitionId> unstable =
+            requireStable ? [.. state.Transactions.PendingOffsets(id).Select(static o => new PartitionId(Wire.Id(o.Topic), o.Index))] : [];
         requested ??= group.Offsets.Keys.GroupBy(static p => p.Topic).Where(t => topics.Find(t.Key) is not null)
             .Select(t => (topics.Find(t.Key), topics.Find(t.Key)!.Name, t.Key, t.Select(static p => p.Index).Order().ToArray()));
         return [.. requested.Select(a => new OffsetGroupTopic
@@ -174,14 +204,15 @@ internal sealed partial class GroupCoordinator
             TopicId = a.Id,
             Partitions = [.. a.Partitions.Select(index =>
             {
-                CommittedOffset? committed = a.Topic is null ? null : group.Offsets.GetValueOrDefault(new PartitionId(a.Topic.Id, index));
+                var partition = new PartitionId(a.Topic?.Id ?? default, index);
+                CommittedOffset? committed = unstable.Contains(partition) ? null : group.Offsets.GetValueOrDefault(partition);
                 return new OffsetGroupPartition
                 {
                     Index = index,
                     Offset = committed?.Offset ?? -1,
                     LeaderEpoch = committed?.LeaderEpoch ?? -1,
                     Metadata = committed?.Metadata ?? "",
-                    ErrorCode = error,
+                    ErrorCode = error == 0 && unstable.Contains(partition) ? KafkaError.UnstableOffsetCommit : error,
                 };
             })],
         })];

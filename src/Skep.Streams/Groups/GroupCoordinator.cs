@@ -19,7 +19,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ConsumerGroup> _groups = [];
     private readonly long _start = time.GetTimestamp();
-    private ReplicaGroup? _log;
+    private CoordinatorLog? _log;
     private ulong _term;
 
     private TimeSpan Now => time.GetElapsedTime(_start);
@@ -27,7 +27,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
     private long WallMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Begins to coordinate whenever this manager leads.</summary>
-    public void Begin(ReplicaGroup log) => _log = log;
+    public void Begin(CoordinatorLog log) => _log = log;
 
     /// <summary>Expires sessions and rebalances. Call it several times per second.</summary>
     public void Tick()
@@ -257,8 +257,8 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
     // The previous leader may have changed groups since this manager last led.
     private bool Leads()
     {
-        ReplicaStatus? status = _log?.Status;
-        if (status is { IsReady: true } && status.Term == _term)
+        ulong? term = _log?.Term();
+        if (term == _term)
         {
             return true;
         }
@@ -269,12 +269,12 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
         }
 
         _groups.Clear();
-        if (status is not { IsReady: true })
+        if (term is null)
         {
             return false;
         }
 
-        _term = status.Term;
+        _term = term.Value;
         foreach ((string id, StoredGroup group) in table.Groups)
         {
             if (group.State is { Members.Count: > 0 })
@@ -318,7 +318,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
     {
         try
         {
-            await _log!.ProposeAsync(command.ToByteArray(), _term);
+            await _log!.Append(command.ToByteArray(), _term);
             return 0;
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or ObjectDisposedException)

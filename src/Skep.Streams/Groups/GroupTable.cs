@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Google.Protobuf;
 using Skep.Raft;
 using Skep.Streams.Metadata;
 using Skep.Streams.Storage;
+using Skep.Streams.Transactions;
 using Skep.V1;
 
 namespace Skep.Streams.Groups;
@@ -15,23 +17,64 @@ internal sealed record StoredGroup(GroupState? State, ImmutableDictionary<Partit
     public static readonly StoredGroup New = new(null, ImmutableDictionary<PartitionId, CommittedOffset>.Empty);
 }
 
-/// <summary>The replicated state of all consumer groups.</summary>
+/// <summary>Consumer groups and transactions after an entry of their log.</summary>
+internal sealed record CoordinatorState(ImmutableDictionary<string, StoredGroup> Groups, TransactionTable Transactions, long Index)
+{
+    public static readonly CoordinatorState Empty = new(ImmutableDictionary<string, StoredGroup>.Empty, TransactionTable.Empty, 0);
+}
+
+/// <summary>
+/// The replicated state of all consumer groups and transactions. They share a log, so one entry commits a transaction and its offsets.
+/// </summary>
 internal sealed class GroupTable : IStateMachine
 {
-    private ImmutableDictionary<string, StoredGroup> _groups = ImmutableDictionary<string, StoredGroup>.Empty;
+    private readonly ConcurrentDictionary<ulong, TaskCompletionSource<TransactionOutcome>> _awaited = [];
+    private volatile CoordinatorState _current = CoordinatorState.Empty;
+
+    public CoordinatorState Current => _current;
 
     /// <summary>All groups, by their names.</summary>
-    public ImmutableDictionary<string, StoredGroup> Groups => Volatile.Read(ref _groups);
+    public ImmutableDictionary<string, StoredGroup> Groups => _current.Groups;
 
-    public void Apply(ulong index, ReadOnlyMemory<byte> command) =>
-        Volatile.Write(ref _groups, With(_groups, GroupCommand.Parser.ParseFrom(command.Span)));
+    /// <summary>Proposes a transaction's command, and returns its outcome.</summary>
+    public async Task<TransactionOutcome> ProposeAsync(Func<ReadOnlyMemory<byte>, Task> append, TransactionCommand command)
+    {
+        command.Token = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+        var outcome = new TaskCompletionSource<TransactionOutcome>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _awaited[command.Token] = outcome;
+        try
+        {
+            await append(new GroupCommand { Transaction = command }.ToByteArray());
+            return await outcome.Task;
+        }
+        finally
+        {
+            _awaited.TryRemove(command.Token, out _);
+        }
+    }
+
+    public void Apply(ulong index, ReadOnlyMemory<byte> command)
+    {
+        GroupCommand parsed = GroupCommand.Parser.ParseFrom(command.Span);
+        if (parsed.Transaction is not { } transaction)
+        {
+            _current = _current with { Groups = With(Groups, parsed), Index = (long)index };
+            return;
+        }
+
+        TransactionOutcome outcome = TransactionRules.Apply(_current.Transactions, transaction, (long)index);
+        IEnumerable<GroupCommand> commits =
+            outcome.Offsets.Where(static g => g.Offsets.Count > 0).Select(static g => new GroupCommand { Offsets = g });
+        _current = new CoordinatorState(commits.Aggregate(Groups, With), outcome.Table, (long)index);
+        _awaited.GetValueOrDefault(transaction.Token)?.TrySetResult(outcome);
+    }
 
     public Func<Stream, CancellationToken, Task> CaptureSnapshot()
     {
-        ImmutableDictionary<string, StoredGroup> groups = _groups;
+        CoordinatorState captured = _current;
         return (stream, _) =>
         {
-            foreach (GroupCommand command in ToCommands(groups))
+            foreach (GroupCommand command in ToCommands(captured))
             {
                 command.WriteDelimitedTo(stream);
             }
@@ -42,18 +85,22 @@ internal sealed class GroupTable : IStateMachine
 
     public Task RestoreSnapshotAsync(ulong index, Stream snapshot, CancellationToken ct)
     {
-        ImmutableDictionary<string, StoredGroup> groups = ImmutableDictionary<string, StoredGroup>.Empty;
+        CoordinatorState state = CoordinatorState.Empty with { Index = (long)index };
         while (Wire.TryRead(snapshot, GroupCommand.Parser) is { } command)
         {
-            groups = With(groups, command);
+            state = command.Producer is { } producer ? state with { Transactions = state.Transactions.With(producer) }
+                : state with { Groups = With(state.Groups, command) };
         }
 
-        Volatile.Write(ref _groups, groups);
+        _current = state;
         return Task.CompletedTask;
     }
 
-    /// <summary>The commands that make these groups.</summary>
-    public static IEnumerable<GroupCommand> ToCommands(ImmutableDictionary<string, StoredGroup> groups)
+    /// <summary>The commands that make this state.</summary>
+    public static IEnumerable<GroupCommand> ToCommands(CoordinatorState state) =>
+        ToCommands(state.Groups).Concat(state.Transactions.All.Values.Select(static p => new GroupCommand { Producer = p }));
+
+    private static IEnumerable<GroupCommand> ToCommands(ImmutableDictionary<string, StoredGroup> groups)
     {
         const int MaxInOne = 10_000;
         foreach ((string id, StoredGroup group) in groups)

@@ -14,10 +14,13 @@ internal sealed class BrokerSession : IDisposable
     // Each partition of a broker that returns is a change of its own.
     private const int MaxWaiting = 65_536;
     private const int MaxRecords = 5_000;
+    private static readonly TimeSpan MarkerTimeout = TimeSpan.FromSeconds(2);
 
     private readonly StreamsService _managers;
     private readonly Channel<ManagersMessage> _out = Channel.CreateBounded<ManagersMessage>(MaxWaiting);
     private readonly ConcurrentDictionary<PartitionId, bool> _proposing = [];
+    private readonly ConcurrentDictionary<long, TaskCompletionSource<MarkersWritten?>> _markers = [];
+    private readonly TimeProvider _time;
     private readonly CancellationTokenSource _ending;
     private Action _unfollow = static () => { };
     private readonly Lock _gate = new();
@@ -25,12 +28,13 @@ internal sealed class BrokerSession : IDisposable
     private long _epoch;
     private bool _isStopping;
     private volatile bool _hasStarted;
+    private long _lastMarkers;
     private long _sent;
     private long _seen;
     private TaskCompletionSource _hasSeen = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public BrokerSession(StreamsService managers, CancellationToken ct) =>
-        (_managers, _ending) = (managers, CancellationTokenSource.CreateLinkedTokenSource(ct));
+    public BrokerSession(StreamsService managers, TimeProvider time, CancellationToken ct) =>
+        (_managers, _time, _ending) = (managers, time, CancellationTokenSource.CreateLinkedTokenSource(ct));
 
     /// <summary>Serves the broker until it goes away.</summary>
     /// <param name="from">Its messages.</param>
@@ -116,6 +120,18 @@ internal sealed class BrokerSession : IDisposable
         }
     }
 
+    /// <summary>Has the broker write markers, and returns the partitions that have committed theirs in time.</summary>
+    public async Task<IReadOnlyList<PartitionKey>> WriteMarkersAsync(WriteMarkers request)
+    {
+        request.Id = Interlocked.Increment(ref _lastMarkers);
+        var written = new TaskCompletionSource<MarkersWritten?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _markers[request.Id] = written;
+        Send(new ManagersMessage { Markers = request });
+        MarkersWritten? response = await written.OrNullAfterAsync(MarkerTimeout, _time);
+        _markers.TryRemove(request.Id, out _);
+        return response?.Partitions ?? [];
+    }
+
     public void Dispose()
     {
         _unfollow();
@@ -137,6 +153,12 @@ internal sealed class BrokerSession : IDisposable
         {
             throw new RpcException(new Status(
                 StatusCode.FailedPrecondition, "this broker would accept writes to mirrored topics: upgrade Skep on this node"));
+        }
+
+        if (start.Level < StreamsLevel.Third && !_managers.Transactions.Table.All.IsEmpty)
+        {
+            throw new RpcException(new Status(
+                StatusCode.FailedPrecondition, "this broker would serve the records of aborted transactions: upgrade Skep on this node"));
         }
 
         if (start.HasFailed)
@@ -201,6 +223,9 @@ internal sealed class BrokerSession : IDisposable
             case BrokerMessage.MessageOneofCase.Call:
                 _ = HandleAsync(message.Call);
                 break;
+            case BrokerMessage.MessageOneofCase.Markers:
+                _markers.GetValueOrDefault(message.Markers.Id)?.TrySetResult(message.Markers);
+                break;
             case BrokerMessage.MessageOneofCase.Disk:
                 _managers.Measure(_broker, _epoch, message.Disk);
                 break;
@@ -239,14 +264,7 @@ internal sealed class BrokerSession : IDisposable
         }
     }
 
-    private async Task HandleAsync(KafkaCall call)
-    {
-        ReadOnlyMemory<byte> body = await _managers.HandleAsync(call);
-        Send(new ManagersMessage
-        {
-            Answer = new KafkaAnswer { Id = call.Id, Body = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(body) },
-        });
-    }
+    private async Task HandleAsync(KafkaCall call) => Send(new ManagersMessage { Answer = await _managers.HandleAsync(call) });
 
     private void Send(StreamsRecords records)
     {

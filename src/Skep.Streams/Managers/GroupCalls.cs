@@ -25,7 +25,9 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                 reply = await CommitAsync(caller, Call.Read<OffsetCommitRequest>(call), version);
                 break;
             case ApiKeys.OffsetFetch:
-                reply = Fetch(caller, Call.Read<OffsetFetchRequest>(call), version);
+                OffsetFetchRequest fetch = Call.Read<OffsetFetchRequest>(call);
+                await (fetch.RequireStable ? groups.CatchUpAsync() : Task.CompletedTask);
+                reply = Fetch(caller, fetch, version);
                 break;
             case ApiKeys.JoinGroup:
                 JoinGroupRequest join = Call.Read<JoinGroupRequest>(call);

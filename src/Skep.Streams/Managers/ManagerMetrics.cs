@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Skep.Streams.Monitoring;
+using Skep.Streams.Transactions;
 
 namespace Skep.Streams.Managers;
 
@@ -19,6 +20,18 @@ public sealed class ManagerMetrics : IDisposable
             StreamsMeters.AddClusterCounts(_meter, () => knowsLeader() ? streams.Metadata : null);
         }
 
+        TransactionCoordinator transactions = streams.Transactions;
+        _meter.CreateObservableGauge(
+            "skep.streams.transactions.open",
+            () => (long)transactions.InProgress().Count(),
+            description: "Transactions that are open or await their markers; 0 at a manager that does not lead");
+        _meter.CreateObservableGauge(
+            "skep.streams.transactions.oldest_age",
+            () => (transactions.NowMs - transactions.InProgress().Min(static t => t.StartMs)) / 1000.0 ?? 0,
+            unit: "s",
+            description: "How long the oldest of these transactions has held read_committed consumers back");
+        _meter.CreateObservableCounter(
+            "skep.streams.transactions.timeouts", () => transactions.Timeouts, description: "Transactions aborted at their timeout");
         _lag = new SeriesMeter(
             (meter, series) => meter.CreateObservableGauge<long>(
                 "skep.streams.group.lag_records",

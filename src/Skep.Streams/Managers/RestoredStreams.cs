@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Skep.Raft;
 using Skep.Streams.Replication;
+using Skep.Streams.Transactions;
 using Skep.V1;
 
 namespace Skep.Streams.Managers;
@@ -40,12 +41,27 @@ public static class RestoredStreams
             }
         }
 
+        HashSet<PartitionKey> partitions = [.. backup.Records.Select(static r => r.Partition).OfType<PartitionInfo>()
+            .Select(static p => new PartitionKey { Topic = p.Topic, Index = p.Index })];
+        GroupCommand[] groups =
+            [.. backup.Groups.Select(c => c.Producer is null ? c : new() { Producer = Fenced(c.Producer, partitions) })];
         ulong index = backup.Index + Ahead;
         return
         [
             new SeededGroup(StreamsService.MetadataGroupId, index, (output, _) => WriteAsync(backup.Records, output)),
-            new SeededGroup(StreamsService.CoordinatorGroupId, index, (output, _) => WriteAsync(backup.Groups, output)),
+            new SeededGroup(StreamsService.CoordinatorGroupId, index, (output, _) => WriteAsync(groups, output)),
         ];
+    }
+
+    // The logs may have later epochs of the producer, so its successor gets a new producer id. A decided transaction still gets its
+    // markers. Brokers abort whatever else is open in their logs, because the coordinator does not know it.
+    private static TransactionalProducer Fenced(TransactionalProducer entry, HashSet<PartitionKey> partitions)
+    {
+        TransactionalProducer fenced = entry.Clone();
+        (fenced.Producer.Epoch, fenced.Previous, fenced.Open) = (TransactionRules.FinalEpoch, null, null);
+        fenced.Decided?.Partitions.Clear();
+        fenced.Decided?.Partitions.AddRange(entry.Decided.Partitions.Where(partitions.Contains));
+        return fenced;
     }
 
     private static Task WriteAsync<T>(IEnumerable<T> messages, Stream output)

@@ -1,5 +1,6 @@
 using Skep.Streams.Metadata;
 using Skep.Streams.Monitoring;
+using Skep.Streams.Transactions;
 using Skep.V1;
 
 namespace Skep.Streams.Managers;
@@ -18,7 +19,11 @@ public sealed partial class StreamsService
     internal bool IsLeading => _log?.Status().IsReady == true;
 
     /// <summary>What is wrong with brokers and partitions now.</summary>
-    internal StreamsFindings Findings() => new(Metadata, IsLeading ? ReportedFaults : null, NameOfNode) { OfMirrors = MirrorFindings };
+    internal StreamsFindings Findings() => new(Metadata, IsLeading ? ReportedFaults : null, NameOfNode)
+    {
+        OfMirrors = MirrorFindings,
+        OfTransactions = topic => TransactionFindings.Of(Transactions.InProgress(), Metadata, topic, Transactions.NowMs),
+    };
 
     /// <summary>The lag of all consumer groups; nothing at a manager that does not lead.</summary>
     internal IEnumerable<(string Group, string Topic, long Records)> Lags() =>

@@ -1,10 +1,13 @@
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Skep.Kafka;
 using Skep.Raft;
 using Skep.Streams.Access;
 using Skep.Streams.Groups;
 using Skep.Streams.Metadata;
+using Skep.Streams.Transactions;
 using Skep.V1;
 
 namespace Skep.Streams.Managers;
@@ -18,7 +21,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     /// <summary>The Raft group for brokers and topics.</summary>
     public const ulong MetadataGroupId = 3;
 
-    /// <summary>The Raft group for consumer groups and their offsets.</summary>
+    /// <summary>The Raft group for consumer groups, their offsets and transactions.</summary>
     public const ulong CoordinatorGroupId = 4;
 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
@@ -31,10 +34,14 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private readonly GroupTable _groupTable = new();
     private readonly TopicCalls _topics;
     private readonly GroupCalls _groupCalls;
+    private readonly TransactionCalls _transactionCalls;
     private readonly AccessCalls _access;
     private readonly MoveCalls _moves;
     private readonly BrokerWatch _watch = new();
     private readonly HashSet<BrokerSession> _sessions = [];
+
+    // A broker that reconnects has two sessions for a while. This is the one that it last used.
+    private readonly ConcurrentDictionary<int, BrokerSession> _latestSessions = [];
     private readonly Lock _gate = new();
     private readonly TimeProvider _time;
     private readonly Func<ServerCallContext, string> _nodeOf;
@@ -67,6 +74,8 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         var guard = new AccessGuard(() => _machine.Current.Access, time, _logger);
         _topics = new TopicCalls(() => _machine.Current, ProposeAndSpreadAsync, Groups, guard);
         _groupCalls = new GroupCalls(Groups, () => _machine.Current, guard);
+        Transactions = new TransactionCoordinator(_groupTable, () => Metadata, TakeProducerIdAsync, WriteMarkersAsync, time, _logger);
+        _transactionCalls = new TransactionCalls(Transactions, Groups, () => _machine.Current, guard);
         _access = new AccessCalls(() => _machine.Current, ProposeAndSpreadAsync, guard);
         Mover = new PartitionMover(
             new BrokerStandings(standingOf, replaceAfter), Reports, () => LevelOfManagers(), c => ProposeAsync(c, default), _logger);
@@ -98,21 +107,26 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
     internal GroupCoordinator Groups { get; }
 
+    internal TransactionCoordinator Transactions { get; }
+
     internal PartitionMover Mover { get; }
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
 
     /// <summary>Starts the service with the opened Raft groups.</summary>
-    public void Start(ReplicaGroup metadata, ReplicaGroup coordinator)
+    public void Start(ReplicaGroup metadata, ReplicaGroup coordinator) => Start(
+        new MetadataLog(
+            () => metadata.Status is var status ? (status.IsReady, status.Term, status.AppliedIndex) : default,
+            async (command, ct) => await metadata.ProposeAsync(command, ct)),
+        new CoordinatorLog(
+            () => coordinator.Status is { IsReady: true } status ? status.Term : null,
+            (command, term) => coordinator.ProposeAsync(command, term),
+            () => coordinator.ReadIndexAsync()));
+
+    internal void Start(MetadataLog log, CoordinatorLog coordinator)
     {
         Groups.Begin(coordinator);
-        Start(new MetadataLog(
-            () => metadata.Status is var status ? (status.IsReady, status.Term, status.AppliedIndex) : default,
-            async (command, ct) => await metadata.ProposeAsync(command, ct)));
-    }
-
-    internal void Start(MetadataLog log)
-    {
+        Transactions.Begin(coordinator);
         _log = log;
         _ticker.Change(Period, Period);
     }
@@ -126,7 +140,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     {
         var backup = new StreamsBackup { Index = _log?.Status().AppliedIndex ?? 0 };
         backup.Records.AddRange(_machine.Current.ToRecords());
-        backup.Groups.AddRange(GroupTable.ToCommands(_groupTable.Groups));
+        backup.Groups.AddRange(GroupTable.ToCommands(_groupTable.Current));
         return backup;
     }
 
@@ -138,7 +152,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
             throw new RpcException(new Status(StatusCode.Unavailable, "this manager is not the leader for streams; try again"));
         }
 
-        using var session = new BrokerSession(this, context.CancellationToken);
+        using var session = new BrokerSession(this, _time, context.CancellationToken);
         lock (_gate)
         {
             _sessions.Add(session);
@@ -165,6 +179,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     public async ValueTask DisposeAsync()
     {
         await _ticker.DisposeAsync();
+        Transactions.Stop();
         EndSessions();
     }
 
@@ -181,6 +196,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         lock (_gate)
         {
             _watch.Hear(broker, epoch, session, Now);
+            _latestSessions[broker] = session;
         }
     }
 
@@ -189,6 +205,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         lock (_gate)
         {
             _watch.Lose(broker, epoch, session, Now);
+            _latestSessions.TryRemove(KeyValuePair.Create(broker, session));
         }
     }
 
@@ -205,31 +222,54 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     // A client may use a new topic immediately, through any broker, so all brokers must know it before the response is sent.
     internal async Task<Outcome> ProposeAndSpreadAsync(StreamsCommand command, CancellationToken ct)
     {
+        if (Metadata.Level < StreamsLevel.Third
+            && (command.Acls ?? command.Rights)?.Add.Any(static a => a.Resource == (int)StreamsResource.TransactionalId) == true)
+        {
+            // Managers of Skep 0.2.0 would reject the command that the others apply.
+            return new Outcome(KafkaError.InvalidRequest, "ACLs on transactional ids require that all managers and brokers are upgraded");
+        }
+
         Outcome outcome = await ProposeAsync(command, ct);
         await Task.WhenAll(Sessions().Select(static s => s.WaitAsync())).WaitAsync(SpreadTimeout, _time, ct)
             .Quietly();
         return outcome;
     }
 
-    internal async Task<ReadOnlyMemory<byte>> HandleAsync(KafkaCall call)
+    internal async Task<KafkaAnswer> HandleAsync(KafkaCall call)
     {
+        var response = new KafkaAnswer { Id = call.Id };
         try
         {
-            return await _topics.HandleAsync(call)
-                ?? await _groupCalls.HandleAsync(call)
-                ?? await _moves.HandleAsync(call)
-                ?? await _access.HandleAsync(call) ?? default;
+            if (call.Query is { } query)
+            {
+                response.Verdict = await Transactions.QueryAsync(query);
+            }
+            else
+            {
+                response.Body = UnsafeByteOperations.UnsafeWrap(await _transactionCalls.HandleAsync(call)
+                    ?? await _topics.HandleAsync(call)
+                    ?? await _groupCalls.HandleAsync(call)
+                    ?? await _moves.HandleAsync(call)
+                    ?? await _access.HandleAsync(call) ?? default);
+            }
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)
         {
-            return default;
+            // The client retries after an empty response.
         }
         catch (Exception e)
         {
             LogFailed(_logger, call.ApiKey, e);
-            return default;
         }
+
+        response.Index = _groupTable.Current.Index;
+        return response;
     }
+
+    private async Task<long> TakeProducerIdAsync() => (await ProposeAsync(new StreamsCommand { TakeProducerIds = 1 }, default)).Number;
+
+    private async Task<IReadOnlyList<PartitionKey>> WriteMarkersAsync(int broker, WriteMarkers request) =>
+        _latestSessions.TryGetValue(broker, out BrokerSession? session) ? await session.WriteMarkersAsync(request) : [];
 
     private void Tick()
     {
@@ -262,6 +302,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private void Lead()
     {
         Groups.Tick();
+        Transactions.Tick(Now);
         if (_log!.Status() is not { IsReady: true } status)
         {
             EndSessions();

@@ -16,6 +16,9 @@ internal sealed class StreamsFindings(
     /// <summary>Returns the findings about mirrors: of one topic, or of all for null.</summary>
     public Func<Topic?, IEnumerable<(string Kind, string Text)>> OfMirrors { get; init; } = static _ => [];
 
+    /// <summary>The same for transactions.</summary>
+    public Func<Topic?, IEnumerable<(string Kind, string Text)>> OfTransactions { get; init; } = static _ => [];
+
     /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
     public StreamsStatus OfCluster()
     {
@@ -89,6 +92,7 @@ internal sealed class StreamsFindings(
     {
         IEnumerable<Topic> topics = only is null ? metadata.Names.Values.Select(id => metadata.Topics[id]) : [only];
         return Unknown(brokers)
+            .Concat(OfTransactions(only).Select(static f => new Found(f.Kind, () => f.Text)))
             .Concat(OfMirrors(only).Select(static f => new Found(f.Kind, () => f.Text) { IsFault = true }))
             .Concat(Unreachable(brokers))
             .Concat(brokers.SelectMany(b => Faults(b, brokers, only)))

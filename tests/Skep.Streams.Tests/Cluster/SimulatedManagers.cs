@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Raft;
+using Skep.Streams.Groups;
 using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
 using Skep.V1;
@@ -9,7 +10,7 @@ using Skep.V1;
 namespace Skep.Streams.Tests.Cluster;
 
 /// <summary>
-/// Three managers with the real <see cref="StreamsService"/>. Their log is one list, and a new leader takes over a second after the last
+/// Three managers with the real <see cref="StreamsService"/>. Each log is one list, and a new leader takes over a second after the last
 /// one has stopped: consensus has a simulation of its own.
 /// </summary>
 internal sealed class SimulatedManagers
@@ -20,6 +21,7 @@ internal sealed class SimulatedManagers
     private readonly Network _network;
     private readonly Func<string, ILoggerFactory> _logs;
     private readonly List<byte[]> _log = [];
+    private readonly List<byte[]> _coordinatorLog = [];
     private readonly Manager[] _managers;
     private ulong _term = 1;
 
@@ -68,6 +70,7 @@ internal sealed class SimulatedManagers
     {
         private readonly SimulatedManagers _group;
         private int _applied;
+        private int _coordinatorApplied;
 
         public Manager(SimulatedManagers group, string machine)
         {
@@ -78,7 +81,9 @@ internal sealed class SimulatedManagers
             {
                 LevelOfManagers = static () => StreamsLevel.Supported,
             };
-            Service.Start(new MetadataLog(() => (group.Leader == this, group._term, (ulong)_applied), AppendAsync));
+            Service.Start(
+                new MetadataLog(() => (group.Leader == this, group._term, (ulong)_applied), AppendAsync),
+                new CoordinatorLog(() => group.Leader == this ? group._term : null, AppendAsync, () => ConfirmAsync(group._term)));
         }
 
         public SimulatedProcess Process { get; }
@@ -91,6 +96,27 @@ internal sealed class SimulatedManagers
             {
                 Service.MetadataMachine.Apply((ulong)++_applied, _group._log[_applied - 1]);
             }
+
+            while (_coordinatorApplied < _group._coordinatorLog.Count)
+            {
+                Service.CoordinatorMachine.Apply((ulong)++_coordinatorApplied, _group._coordinatorLog[_coordinatorApplied - 1]);
+            }
+        }
+
+        private async Task ConfirmAsync(ulong term)
+        {
+            await Task.Delay(_group.CommitTime, Process.Time);
+            if (_group.Leader != this || _group._term != term)
+            {
+                throw new NotLeaderException(leader: null);
+            }
+        }
+
+        private async Task AppendAsync(ReadOnlyMemory<byte> command, ulong term)
+        {
+            await ConfirmAsync(term);
+            _group._coordinatorLog.Add(command.ToArray());
+            CatchUp();
         }
 
         private async Task AppendAsync(ReadOnlyMemory<byte> command, CancellationToken ct)

@@ -165,7 +165,9 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
                 return;
             }
 
-            await changed.WaitAsync(end - Now, Time).Quietly();
+            // WaitAsync directly on a source with asynchronous continuations would leave the simulation's thread.
+            async Task ChangedAsync() => await changed;
+            await ChangedAsync().WaitAsync(end - Now, Time).Quietly();
         }
     }
 
@@ -268,7 +270,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     {
         bool IsIn(StreamsMetadata metadata) => metadata.Brokers.GetValueOrDefault(broker)?.NodeId == nodeId;
 
-        // A broker that has just registered may be faster than the metadata. WaitForAsync would leave the simulation's thread.
+        // A broker that has just registered may be faster than the metadata.
         for (TimeSpan end = Now + ServingTimeout; !IsIn(Metadata) && Now < end;)
         {
             await Task.Delay(RegistrationCheckPeriod, Time, ct);

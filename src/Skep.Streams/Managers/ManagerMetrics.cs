@@ -26,9 +26,8 @@ public sealed class ManagerMetrics : IDisposable
             () => (long)transactions.InProgress().Count(),
             description: "Transactions that are open or await their markers; 0 at a manager that does not lead");
         _meter.CreateObservableGauge(
-            "skep.streams.transactions.oldest_age",
+            "skep.streams.transactions.oldest_age_seconds",
             () => (transactions.NowMs - transactions.InProgress().Min(static t => t.StartMs)) / 1000.0 ?? 0,
-            unit: "s",
             description: "How long the oldest of these transactions has held read_committed consumers back");
         _meter.CreateObservableCounter(
             "skep.streams.transactions.timeouts", () => transactions.Timeouts, description: "Transactions aborted at their timeout");

@@ -13,12 +13,13 @@ namespace Swarmctl.Streams;
 /// </summary>
 internal static class AclCommands
 {
-    private const int Topic = 2, Group = 3, Cluster = 4;
-    private const int All = 2;
+    private const int Topic = 2, Group = 3, Cluster = 4, TransactionalId = 5;
+    private const int All = 2, Read = 3, Write = 4;
     private const string ClusterName = "kafka-cluster";
 
     // The permission names on the command line, with Kafka's operation codes.
-    private static readonly (string Word, int Operation)[] Words = [("read", 3), ("write", 4), ("create", 5), ("administer", All)];
+    private static readonly (string Word, int Operation)[] Words =
+        [("read", Read), ("write", Write), ("create", 5), ("describe-settings", 10), ("administer", All)];
 
     private static readonly string[] Operations =
         ["", "", "all", "read", "write", "create", "delete", "alter", "describe", "cluster action", "describe settings", "alter settings",
@@ -28,17 +29,21 @@ internal static class AclCommands
     private static readonly Argument<string[]> Choice = CommandFactory.Words("open|closed");
     private static readonly Option<string> OfGroup = CommonFlags.Text(
         "--group", "Consumer group that the permission also applies to: a name, or a prefix such as 'web-*'");
+    private static readonly Option<string> OfTransactions = CommonFlags.Text(
+        "--transactional-id", "Transactional id that the user may also use: a name, or a prefix such as 'web-*'");
 
     public static Command Access() => CommandFactory.Make(
         "access", "Show or change whether ACLs are enforced (closed) or not (open)", AccessAsync, Choice);
 
     public static Command Allow() => CommandFactory.Make(
-        "allow", "Grant a user a permission on a topic: read, write, create or administer. 'web-*' is a prefix, and '*' matches all topics",
-        (s, ct) => ChangeAsync(s, isGiven: true, ct), Right, OfGroup);
+        "allow",
+        "Grant a user a permission on a topic: read, write, create, describe-settings or administer. "
+            + "'web-*' is a prefix, and '*' matches all topics",
+        (s, ct) => ChangeAsync(s, isGiven: true, ct), Right, OfGroup, OfTransactions);
 
     public static Command Revoke() => CommandFactory.Make(
         "revoke", "Revoke a permission, or all of a user's ACLs if only the user is specified",
-        (s, ct) => ChangeAsync(s, isGiven: false, ct), Right, OfGroup);
+        (s, ct) => ChangeAsync(s, isGiven: false, ct), Right, OfGroup, OfTransactions);
 
     public static Command List() => CommandFactory.Make("acls", "List the ACLs of all users", ListAsync).Alias("rights");
 
@@ -67,7 +72,7 @@ internal static class AclCommands
     private static async Task ChangeAsync(Session s, bool isGiven, CancellationToken ct)
     {
         string[] words = CommandFactory.Given(
-            s.Flags, Right, isGiven ? 3 : 1, 3, "USER read|write|create|administer TOPIC [--group GROUP]");
+            s.Flags, Right, isGiven ? 3 : 1, 3, "USER read|write|create|describe-settings|administer TOPIC [--group GROUP]");
         if (words is [var user])
         {
             await RevokeAllAsync(s, user, ct);
@@ -80,12 +85,16 @@ internal static class AclCommands
         (string? word, int operation) = Array.Find(Words, w => w.Word.Equals(words[1], StringComparison.OrdinalIgnoreCase));
         if (word is null)
         {
-            throw new UserException($"invalid permission '{words[1]}': expected read, write, create or administer");
+            throw new UserException($"invalid permission '{words[1]}': expected read, write, create, describe-settings or administer");
         }
         var acls = new List<StreamsRight> { Make(words[0], Topic, words[2], operation) };
         if (s.Flags.GetValue(OfGroup) is { Length: > 0 } group)
         {
-            acls.Add(Make(words[0], Group, group, operation == All ? All : 3));
+            acls.Add(Make(words[0], Group, group, operation == All ? All : Read));
+        }
+        if (s.Flags.GetValue(OfTransactions) is { Length: > 0 } id)
+        {
+            acls.Add(Make(words[0], TransactionalId, id, operation == All ? All : Write));
         }
         if (operation == All && words[2] == "*")
         {
@@ -167,7 +176,8 @@ internal static class AclCommands
         : acl.Operation > All && acl.Operation < Operations.Length ? Operations[acl.Operation] : $"operation {acl.Operation}";
 
     private static string For(StreamsRight acl) => acl.Resource == Cluster ? "the cluster"
-        : $"{(acl.Resource == Group ? "group" : "topic")} {acl.Name}{(acl.IsPrefix ? "*" : "")}";
+        : acl.Resource switch { Group => "group", TransactionalId => "transactional id", _ => "topic" }
+            + $" {acl.Name}{(acl.IsPrefix ? "*" : "")}";
 
     private static Client ClientOf(Session s) => new(s.Connection.Invoker);
 }

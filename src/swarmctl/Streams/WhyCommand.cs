@@ -91,6 +91,14 @@ internal static class WhyCommand
         reasons.AddRange(lags.Where(static l => l.Lag > 0).OrderByDescending(static l => l.Lag).Take(10).Select(l =>
             $"{l.Topic}, partition {l.Partition}: {l.Lag} records behind; "
             + (l.Member.Length > 0 ? $"read by {l.Member}" : "no member reads it") + "."));
+        foreach (string topic in lags.Where(static l => l.Lag > 0).Select(static l => l.Topic).Distinct().Take(10))
+        {
+            // Findings are optional here: Apache Kafka has none, and the client may lack the permission for them.
+            ListPartitionReassignmentsResponse explained = await run.Kafka.SendAsync<ListPartitionReassignmentsResponse>(
+                new ListPartitionReassignmentsRequest { TimeoutMs = 30_000, ExplainTopic = topic }, version: 0, ct);
+            reasons.AddRange([.. explained.Findings
+                .Where(static f => f.Kind is "open_transaction" or "stuck_transaction").Select(static f => f.Text).Except(reasons)]);
+        }
         return true;
     }
 

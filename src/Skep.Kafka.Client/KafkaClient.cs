@@ -82,17 +82,9 @@ public sealed class KafkaClient(Func<CancellationToken, Task<KafkaClientOptions>
 
     /// <summary>Finds a consumer group's coordinator: any broker in Skep, a specific one in Kafka.</summary>
     /// <exception cref="IOException">The coordinator is not available.</exception>
-    public async Task<int> CoordinatorAsync(string group, CancellationToken ct)
-    {
-        FindCoordinatorResponse found =
-            await SendAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = group }, version: 2, ct);
-        if (found.ErrorCode == KafkaError.CoordinatorNotAvailable)
-        {
-            throw new IOException($"{group}: {KafkaErrors.Text(found.ErrorCode)}");
-        }
-        KafkaErrors.ThrowIfError(found.ErrorCode, found.ErrorMessage, group);
-        return found.NodeId;
-    }
+    public Task<int> CoordinatorAsync(string group, CancellationToken ct) => FindCoordinatorAsync(group, keyType: 0, ct);
+
+    internal Task<int> TransactionCoordinatorAsync(string id, CancellationToken ct) => FindCoordinatorAsync(id, keyType: 1, ct);
 
     /// <param name="topics">The topics to describe; null for all.</param>
     public async Task<MetadataResponse> MetadataAsync(string[]? topics, CancellationToken ct)
@@ -150,6 +142,18 @@ public sealed class KafkaClient(Func<CancellationToken, Task<KafkaClientOptions>
         {
             broker.Dispose();
         }
+    }
+
+    private async Task<int> FindCoordinatorAsync(string key, sbyte keyType, CancellationToken ct)
+    {
+        FindCoordinatorResponse found =
+            await SendAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = key, KeyType = keyType }, version: 2, ct);
+        if (found.ErrorCode == KafkaError.CoordinatorNotAvailable)
+        {
+            throw new IOException($"{key}: {KafkaErrors.Text(found.ErrorCode)}");
+        }
+        KafkaErrors.ThrowIfError(found.ErrorCode, found.ErrorMessage, key);
+        return found.NodeId;
     }
 
     private async Task<BrokerConnection> BootstrapAsync(CancellationToken ct)

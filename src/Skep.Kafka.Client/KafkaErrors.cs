@@ -26,7 +26,7 @@ public static class KafkaErrors
         KafkaError.RequestTimedOut => "timed out waiting for the in-sync replicas; the write may still be committed",
         KafkaError.MessageTooLarge => "the record is larger than the topic's max.message.bytes",
         KafkaError.CoordinatorNotAvailable or KafkaError.NotCoordinator =>
-            "the group coordinator is not available: the managers have no leader",
+            "the coordinator is not available: the managers have no leader",
         KafkaError.InvalidTopic => "invalid topic name",
         KafkaError.NotEnoughReplicas or KafkaError.NotEnoughReplicasAfterAppend =>
             "fewer replicas are in sync than min.insync.replicas requires",
@@ -37,6 +37,14 @@ public static class KafkaErrors
             "not authorized to access this consumer group: log in with --user, or grant access with swarmctl streams allow … --group",
         KafkaError.ClusterAuthorizationFailed =>
             "not authorized to manage the cluster: log in with --user, or grant access with swarmctl streams allow USER administer '*'",
+        KafkaError.TransactionalIdAuthorizationFailed =>
+            "not authorized to use this transactional ID: grant access with swarmctl streams allow … --transactional-id",
+        KafkaError.ProducerFenced or KafkaError.InvalidProducerEpoch =>
+            "the producer was fenced: another one has taken its place, or its transaction has timed out",
+        KafkaError.InvalidProducerIdMapping => "the transactional ID has expired",
+        KafkaError.InvalidTxnState => "the transaction has already ended",
+        KafkaError.ConcurrentTransactions => "the previous transaction has not ended in all its partitions yet",
+        KafkaError.CoordinatorLoadInProgress => "the coordinator is starting",
         KafkaError.StorageError => "the broker's disk is full or has failed",
         KafkaError.NonEmptyGroup => "the group has active members: stop them first",
         KafkaError.GroupIdNotFound => "there is no such group",

@@ -7,8 +7,12 @@ public static class RecordWriter
 
     /// <summary>Writes one batch per partition, and returns when all in-sync replicas have it.</summary>
     /// <returns>The topic's latest metadata; its leaders may have changed.</returns>
-    public static async Task<MetadataTopic> SendAsync(
-        KafkaClient client, MetadataTopic topic, Dictionary<int, byte[]> batches, CancellationToken ct)
+    public static Task<MetadataTopic> SendAsync(
+        KafkaClient client, MetadataTopic topic, Dictionary<int, byte[]> batches, CancellationToken ct) =>
+        SendAsync(client, topic, batches, transactionalId: null, ct);
+
+    internal static async Task<MetadataTopic> SendAsync(
+        KafkaClient client, MetadataTopic topic, Dictionary<int, byte[]> batches, string? transactionalId, CancellationToken ct)
     {
         const short Version = 9;
         const int MaxAttempts = 50;
@@ -18,6 +22,7 @@ public static class RecordWriter
             {
                 var request = new ProduceRequest
                 {
+                    TransactionalId = transactionalId,
                     Acks = -1,
                     TimeoutMs = TimeoutMs,
                     Topics = [new ProduceTopic { Name = topic.Name!,

@@ -39,7 +39,7 @@ public sealed class Definitions_as_users_write_them
     [InlineData("window = 1m", "windw = 1m", "line 4: windw = 1m: there is no such key; did you mean window?")]
     [InlineData("window = 1m", "window = 1m\nwindow = 2m", "line 5: window = 2m: line 4 has this key, too: keep one of them")]
     [InlineData("window = 1m", "[window]", "line 4: \"[window]\" is not a setting: expected key = value")]
-    [InlineData("distinct", "median", "line 3: sketch = median: \"median\" is not a sketch: expected distinct, top 10 or count")]
+    [InlineData("distinct", "mode", "line 3: sketch = mode: \"mode\" is not a sketch: expected distinct, top 10 or count")]
     [InlineData("distinct", "top 5000", "line 3: sketch = top 5000: \"top 5000\": expected a number from 1 to 1000 after top")]
     [InlineData("target = visitors", "target = requests", "line 5: target = requests: is also the source")]
     [InlineData("target = visitors", "target = my visitors", "a topic has at most 249 letters, digits, dots, - and _")]
@@ -47,6 +47,13 @@ public sealed class Definitions_as_users_write_them
     [InlineData("field = user.id", "tasks = none", "line 2: tasks = none: expected a number from 1 to 1000")]
     [InlineData("field = user.id", "memory = lots", "line 2: memory = lots: invalid size")]
     [InlineData("field = user.id", "name = a b", "line 2: \"a b\" is not a valid pipeline name")]
+    [InlineData("distinct", "p999", "percentiles such as p99.9")]
+    [InlineData("field = user.id\nsketch = distinct", "sketch = sum", "line 2: sketch = sum: needs a field with numbers")]
+    [InlineData("field = user.id", "groups = 5", "line 2: groups = 5: limits the number of groups, but there are none")]
+    [InlineData("field = user.id", "group by = a\ngroups = 1001", "line 3: groups = 1001: expected a number from 1 to 1000")]
+    [InlineData("field = user.id", "group by = a,", "expected 1 to 4 different fields")]
+    [InlineData("field = user.id", "time = times[*]", "brackets select one element")]
+    [InlineData("field = user.id", "disorder = 61m", "line 2: disorder = 61m: expected at most 60 windows")]
     public void Say_in_which_line_they_are_wrong_and_how_to_fix_it(string line, string wrong, string error)
     {
         DefinitionException e = Assert.Throws<DefinitionException>(

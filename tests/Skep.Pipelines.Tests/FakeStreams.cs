@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Skep.Pipelines.Running;
 
 namespace Skep.Pipelines.Tests;
@@ -35,6 +36,14 @@ internal sealed class FakeStreams
         Of(topic, partition).Add(new Batch(offset, written.LastOffset, batch));
     }
 
+    /// <summary>Empties the batch at an offset, as the client does with an aborted one.</summary>
+    public void Abort(string topic, int partition, long first)
+    {
+        List<Batch> log = Of(topic, partition);
+        int at = log.FindLastIndex(b => b.First == first);
+        log[at] = log[at] with { Bytes = CommittedBatches.Empty(first, (int)(log[at].Last - first)) };
+    }
+
     /// <summary>All records of a topic with one partition.</summary>
     public List<(string Key, string Value)> Read(string topic)
     {
@@ -64,6 +73,10 @@ internal sealed class FakeStreams
 
     private sealed class Client(FakeStreams streams, Func<bool> fails, Func<Task> pauseAsync) : IPipelineStreams
     {
+        public bool IsTransactional => false;
+
+        public Task FenceAsync(CancellationToken ct) => Task.CompletedTask;
+
         public Task<int> PartitionsAsync(string topic, CancellationToken ct) => DoAsync(() => streams._partitions[topic]);
 
         public Task<IReadOnlyList<FetchedRecords>> FetchAsync(
@@ -74,11 +87,19 @@ internal sealed class FakeStreams
                     streams.EndOf(topic, o.Key),
                     o.Value > streams.EndOf(topic, o.Key) ? 0 : null))]);
 
-        public Task WriteAsync(string topic, IReadOnlyList<KeyValuePair<byte[], byte[]>> records, CancellationToken ct) => DoAsync(() =>
+        public async Task WriteAsync(
+            string topic, IReadOnlyList<KeyValuePair<byte[], byte[]>> records, IReadOnlyList<CommittedText> places, CancellationToken ct)
         {
-            streams.Write(topic, 0, [.. records.Select(static r => (0L, (byte[]?)r.Key, r.Value))]);
-            return true;
-        });
+            if (records.Count > 0)
+            {
+                await DoAsync(() =>
+                {
+                    streams.Write(topic, 0, [.. records.Select(static r => (0L, (byte[]?)r.Key, r.Value))]);
+                    return true;
+                });
+            }
+            await CommitAsync(places, ct);
+        }
 
         public Task<IReadOnlyList<CommittedText>> CommittedAsync(CancellationToken ct) =>
             DoAsync<IReadOnlyList<CommittedText>>(() => [.. streams._committed.Values]);

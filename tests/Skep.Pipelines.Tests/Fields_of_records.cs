@@ -64,6 +64,9 @@ public sealed class Fields_of_records
     [InlineData("filter = status = 500..599", "no ranges or wildcards")]
     [InlineData("filter = status = 500 and status = 502", "exclude each other")]
     [InlineData("filter = ms < 5 and ms >= 5", "exclude each other")]
+    [InlineData("filter = (status = 500 and ms > 5", "never closed")]
+    [InlineData("filter = status in (404, 5xx)", "no ranges or wildcards")]
+    [InlineData("filter = status = 500 or", "a condition is missing")]
     public void That_cannot_match_have_a_problem_and_their_stored_definitions_still_open(string line, string problem) =>
         Assert.Contains(problem, Definition(line).Problem, StringComparison.Ordinal);
 
@@ -79,6 +82,9 @@ public sealed class Fields_of_records
     [InlineData("filter = user.id != null", true)]
     [InlineData("filter = ok = True", true)]
     [InlineData("filter = status = 500, 502 and status > 501", true)]
+    [InlineData("filter = status = 500 or status = 502", true)]
+    [InlineData("filter = status in (500)", true)]
+    [InlineData("disorder = 0s", true)]
     public void That_can_match_have_none_and_tell_whether_the_last_release_reads_them(string line, bool isNew)
     {
         PipelineDefinition definition = Definition(line);

@@ -42,7 +42,18 @@ public sealed class FilterTests
     [InlineData("status != 500, 503", false)]
     [InlineData("status != 500, 502", true)]
     [InlineData("path starts with \"/admin\", \"/shop\" and ms > 1", true)]
-    public void Take_the_records_for_which_all_conditions_hold(string filter, bool isTaken)
+    [InlineData("status = 500 or status = 503", true)]
+    [InlineData("absent = 1 OR path = '/shop/cart'", true)]
+    [InlineData("absent = 1 or ms > 20", false)]
+    [InlineData("status = 503 or ms > 20 and ok = true", true)]
+    [InlineData("(status = 503 or ms > 20) and ok = true", false)]
+    [InlineData("ok = false and(ms > 20 or(path contains cart))", true)]
+    [InlineData("((agent != Mozilla (X11)) and (status = 500, 503))", true)]
+    [InlineData("status in (500,503) and agent IN ['a, b', Mozilla Firefox]", true)]
+    [InlineData("(status not in (500, 503))", false)]
+    [InlineData("absent in (1, null)", true)]
+    [InlineData("agent != Portland OR and path != :) and (none) = null", true)]
+    public void Take_the_records_that_match(string filter, bool isTaken)
     {
         Assert.Equal(JsonSearch.Found, RecordFilter.Parse(filter).Check(Text.Bytes(Record), out bool taken));
         Assert.Equal(isTaken, taken);
@@ -65,8 +76,13 @@ public sealed class FilterTests
     [InlineData("status = ")]
     [InlineData("status = 500 and")]
     [InlineData("path = \"/shop")]
-    [InlineData("path = \"/shop\" or status = 500")]
-    [InlineData("status = 500 or status = 404")]
+    [InlineData("path = \"/shop\" or")]
+    [InlineData("status = 500 or 404")]
+    [InlineData("status = 500 or status = 404)")]
+    [InlineData("status in ()")]
+    [InlineData("status in (500, 502")]
+    [InlineData("status in 500")]
+    [InlineData("()")]
     [InlineData("method = GET && status = 500")]
     [InlineData("method = GET || status = 500")]
     [InlineData("status => 500")]

@@ -21,7 +21,8 @@ public sealed class Pipelines_that_are_killed
         var random = new Random(seed);
         var clock = new FakeTimeProvider(new DateTimeOffset(2026, 1, 31, 12, 0, 0, TimeSpan.Zero));
         PipelineDefinition definition = Text.Definition(
-            $"source = log\ntarget = out\nsketch = count\nwindow = 10s\ngrace = 2s\ntasks = {random.Next(1, 4)}\nfilter = n >= 0");
+            $"source = log\ntarget = out\nsketch = count\nwindow = 10s\ngrace = 2s\ntasks = {random.Next(1, 4)}\nfilter = n >= 0\n"
+            + (seed % 3 == 2 ? "disorder = 12s" : ""));
         var streams = new FakeStreams();
         streams.Create("log", Partitions);
         bool isRough = true;
@@ -81,7 +82,7 @@ public sealed class Pipelines_that_are_killed
         var covered = results.SelectMany(static r => Text.Offsets(r.First().Value)).Order().ToList();
         var all = Enumerable.Range(0, Partitions).SelectMany(
             p => Enumerable.Range(0, (int)streams.EndOf("log", p)).Select(o => (p, (long)o))).ToList();
-        Assert.Equal(all, covered);
+        Assert.Equal(all, definition.Disorder == TimeSpan.Zero ? covered : covered.Distinct());
         Assert.Equal(all.Count, results.Sum(static r => JsonDocument.Parse(r.First().Value).RootElement.GetProperty("count").GetInt64()));
     }
 

@@ -18,7 +18,8 @@ public sealed class Windows_of_a_partition
         counter.Take(Batch((0, "a"), (59_999, "b"), (60_000, "c")), Noon + 60_000);
         Assert.True(counter.HasEnded);
         Assert.Equal(new Place(0, Noon + 60_000, Noon, 2), counter.Place);
-        Assert.Equal((0, 2, 2), (counter.Part.First, counter.Part.End, counter.Part.Tally.Records));
+        WindowPart part = Assert.Single(counter.Parts());
+        Assert.Equal((0, 2, 2), (part.First, part.End, part.Tally.Records));
     }
 
     [Fact]
@@ -112,7 +113,7 @@ public sealed class Windows_of_a_partition
         RecordBatch.SetPlace(second, 2, 0);
         var again = new PartitionCounter(Minutes.Rules, 0, Place.Parse(0, counter.Place.Text), Text.NoDecompressor);
         again.Take([.. first, .. second], Noon + 100_000);
-        Assert.Equal(counter.Part.ToBytes(), again.Part.ToBytes());
+        Assert.Equal(counter.Parts().Single().ToBytes(), again.Parts().Single().ToBytes());
         again.Begin();
         again.Take([.. first, .. second], Noon + 100_000);
         Assert.Equal((1, 1), (again.Tally.Records, again.Tally.Late));
@@ -142,7 +143,7 @@ public sealed class Windows_of_a_partition
             (counter.Tally[RecordFate.Counted], counter.Tally[RecordFate.NotJson], counter.Tally[RecordFate.NoField],
                 counter.Tally[RecordFate.UnknownCodec], counter.Tally[RecordFate.Corrupt]));
         Assert.Equal(
-            "2 no JSON object, 2 without the field, 3 compressed by an unknown codec, 2 in a corrupt batch",
+            "2 no JSON object (1 truncated), 2 without the field, 3 compressed by an unknown codec, 2 in a corrupt batch",
             string.Join(", ", counter.Tally.Explain()));
     }
 

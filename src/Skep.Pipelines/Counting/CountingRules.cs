@@ -11,4 +11,14 @@ namespace Skep.Pipelines.Counting;
 /// <param name="Grace">How long a window waits for its last records, and how far a record's time may be ahead of the clock.</param>
 /// <param name="LeavesOutLate">Whether records from before the window are only reported as late, and not counted.</param>
 public sealed record CountingRules(
-    RecordFilter? Filter, JsonPath? Field, Func<Measure> Create, TimeSpan Window, TimeSpan Grace, bool LeavesOutLate = false);
+    RecordFilter? Filter, JsonPath? Field, Func<Measure> Create, TimeSpan Window, TimeSpan Grace, bool LeavesOutLate = false)
+{
+    /// <summary>The field with a record's time; null for its timestamp.</summary>
+    public JsonPath? Time { get; init; }
+
+    /// <summary>How much older than an earlier record of its partition a record may be, and still count in its own window.</summary>
+    public TimeSpan Disorder { get; init; }
+
+    /// <summary>How many windows of a partition can be open at once.</summary>
+    public int OpenWindows => 1 + (int)((Disorder.Ticks + Window.Ticks - 1) / Window.Ticks);
+}

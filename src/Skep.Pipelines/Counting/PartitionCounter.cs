@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Skep.Kafka;
+using Skep.Pipelines.Records;
 
 namespace Skep.Pipelines.Counting;
 
@@ -7,13 +8,19 @@ namespace Skep.Pipelines.Counting;
 /// Counts the records of one partition, window by window. The first record with a time after the open window closes it, and opens the next.
 /// A late record counts in the open window, so each record counts once.
 /// </summary>
+/// <remarks>
+/// A tolerance for disorder closes a window that much later, and meanwhile records also count in the windows after it. Each of those gets
+/// a part when the window closes, so that no state remains, and one offset still tells a successor where to resume.
+/// </remarks>
 public sealed class PartitionCounter
 {
     private readonly CountingRules _rules;
     private readonly BatchDecompressor _decompress;
     private readonly long _windowMs;
     private readonly long _graceMs;
-    private RecordCounter _counter = null!;
+    private readonly long _disorderMs;
+    private readonly RecordCounter?[] _windows;
+    private long _until;
     private long _first;
     private long _after;
     private long _start;
@@ -27,6 +34,7 @@ public sealed class PartitionCounter
     {
         (_rules, _decompress, Partition) = (rules, decompress, partition);
         (_windowMs, _graceMs) = ((long)rules.Window.TotalMilliseconds, (long)rules.Grace.TotalMilliseconds);
+        (_disorderMs, _windows) = ((long)rules.Disorder.TotalMilliseconds, new RecordCounter?[rules.OpenWindows]);
         Begin(place);
     }
 
@@ -45,15 +53,27 @@ public sealed class PartitionCounter
     public long After => _end >= 0 && !HasEnded ? _start : _after;
 
     /// <summary>What is to be committed: the window's end, or where the next one begins.</summary>
-    public Place Place => _end >= 0 ? new Place(_first, _after, _start, _end)
-        : HasEnded ? new Place(_first, _after, _start, Next)
-        : new Place(_first, _after);
+    public Place Place => _end >= 0 ? new Place(_first, _after, _start, _end, _until)
+        : HasEnded ? new Place(_first, _after, _start, Next, _until)
+        : new Place(_first, _after, Until: _until);
 
     /// <summary>The outcomes of the window's records.</summary>
-    public RecordTally Tally => _counter.Tally;
+    public RecordTally Tally => WindowAt(0).Tally;
 
-    /// <summary>What the ended window adds to the result.</summary>
-    public WindowPart Part => new(Partition, _start, _first, Next, _counter.Tally, _counter.Measure.ToBytes());
+    // From the window's start to the time of a record that closes it.
+    private long OpenMs => _windowMs + _disorderMs;
+
+    /// <summary>What the records up to the window's end add to its result, and to those of later windows.</summary>
+    public IEnumerable<WindowPart> Parts()
+    {
+        for (int i = 0; i < _windows.Length; i++)
+        {
+            if (_windows[i] is { Tally.Records: > 0 } window)
+            {
+                yield return new(Partition, _start + (i * _windowMs), _first, Next, window.Tally, window.Measure.ToBytes()) { Ahead = i };
+            }
+        }
+    }
 
     /// <summary>Counts records until they or the window end.</summary>
     /// <param name="batches">Whole batches; what was counted already is left out.</param>
@@ -91,9 +111,10 @@ public sealed class PartitionCounter
     /// <returns>Whether <see cref="After"/> has changed without a window's end.</returns>
     public bool AdvanceIdle(long nowMs, long othersAfter)
     {
+        OpenForTimeless(nowMs);
         if (IsOpen)
         {
-            if (_end < 0 && nowMs >= _start + _windowMs + _graceMs)
+            if (_end < 0 && nowMs >= _start + OpenMs + _graceMs)
             {
                 End(_start + _windowMs);
             }
@@ -101,7 +122,7 @@ public sealed class PartitionCounter
             return false;
         }
 
-        long after = Math.Min(othersAfter, Floor(nowMs - _graceMs));
+        long after = Math.Min(othersAfter, Floor(nowMs - _graceMs - _disorderMs));
         if (after <= _after)
         {
             return false;
@@ -119,7 +140,8 @@ public sealed class PartitionCounter
     /// <param name="nowMs">The time, in milliseconds since 1970.</param>
     public void EndOverdue(long nowMs)
     {
-        if (IsOpen && !HasEnded && _end < 0 && nowMs >= Math.Max(_start, _openedMs) + _windowMs + _graceMs)
+        OpenForTimeless(nowMs);
+        if (IsOpen && !HasEnded && _end < 0 && nowMs >= Math.Max(_start, _openedMs) + OpenMs + _graceMs)
         {
             End(_start + _windowMs);
         }
@@ -132,12 +154,30 @@ public sealed class PartitionCounter
     public void SkipTo(long offset) => Skip(offset, RecordFate.Deleted);
 
     /// <summary>Begins the next window.</summary>
-    public void Begin() => Begin(new Place(Next, _after));
+    public void Begin()
+    {
+        long until = Math.Max(_until, _start + ((Array.FindLastIndex(_windows, static w => w is not null) + 1) * _windowMs));
+        Begin(new Place(Next, _after, Until: until > _after ? until : 0));
+    }
+
+    /// <summary>
+    /// Opens a window to report records without a valid time, once the partition has no other record to open one. It is the earliest
+    /// possible window, so that they do not make the records after them late.
+    /// </summary>
+    internal void OpenForTimeless(long nowMs)
+    {
+        if (!IsOpen && _rules.Time is not null && Tally.Records > 0)
+        {
+            (_start, _openedMs) = (_after > 0 ? _after : Floor(nowMs - _disorderMs), nowMs);
+        }
+    }
+
+    private RecordCounter WindowAt(long index) => _windows[index] ??= new RecordCounter(_rules.Filter, _rules.Field, _rules.Create());
 
     private void Begin(Place place)
     {
-        _counter = new RecordCounter(_rules.Filter, _rules.Field, _rules.Create());
-        (_first, _after, _start, _end) = (place.Offset, place.After, place.Start, place.End);
+        Array.Clear(_windows);
+        (_first, _after, _start, _end, _until) = place;
         (Next, HasEnded) = (place.Offset, place.IsEnding && place.Offset >= place.End);
     }
 
@@ -166,7 +206,7 @@ public sealed class PartitionCounter
             // The rest of the batch cannot be read, and is counted as corrupt.
         }
 
-        if (!EndsBefore(Math.Max(Next, batch.BaseOffset), batch.BaseTimestamp, nowMs))
+        if (!EndsBefore(Math.Max(Next, batch.BaseOffset), TimeOf(default, batch.BaseTimestamp), nowMs))
         {
             Next = Math.Max(Next, batch.BaseOffset);
             Skip(batch.LastOffset + 1, fault);
@@ -188,7 +228,7 @@ public sealed class PartitionCounter
             ? BinaryPrimitives.ReadInt64BigEndian(batches[TimeAt..])
             : nowMs;
         batches = length < batches.Length ? batches[(int)length..] : default;
-        if (lastOffset >= Next && !EndsBefore(Next, timeMs, nowMs))
+        if (lastOffset >= Next && !EndsBefore(Next, TimeOf(default, timeMs), nowMs))
         {
             Skip(lastOffset + 1, RecordFate.Corrupt);
         }
@@ -200,7 +240,7 @@ public sealed class PartitionCounter
     private void Skip(long offset, RecordFate fate)
     {
         offset = _end >= 0 ? Math.Min(offset, _end) : offset;
-        _counter.Tally[fate] += offset - Next;
+        Tally[fate] += offset - Next;
         Advance(offset);
     }
 
@@ -217,19 +257,14 @@ public sealed class PartitionCounter
                 continue;
             }
 
-            long timeMs = batch.HasBrokerTimes ? batch.MaxTimestamp : batch.BaseTimestamp + records.Current.TimestampDelta;
+            long? timeMs = TimeOf(
+                records.Current.Value, batch.HasBrokerTimes ? batch.MaxTimestamp : batch.BaseTimestamp + records.Current.TimestampDelta);
             if (EndsBefore(offset, timeMs, nowMs))
             {
                 return true;
             }
 
-            _counter.Tally.Late += timeMs < _start ? 1 : 0;
-            _counter.Tally.Early += timeMs >= _start + _windowMs ? 1 : 0;
-            if (timeMs >= _start || !_rules.LeavesOutLate)
-            {
-                _counter.Add(records.Current.Value);
-            }
-
+            Count(records.Current.Value, timeMs);
             Advance(offset + 1);
         }
 
@@ -242,8 +277,25 @@ public sealed class PartitionCounter
         return true;
     }
 
+    private long? TimeOf(ReadOnlySpan<byte> record, long timestamp) => _rules.Time is not { } path ? timestamp
+        : path.Find(JsonRecord.ObjectOf(record, out _), out ReadOnlySpan<byte> value) == JsonSearch.Found ? EventTime.Parse(value)
+        : null;
+
+    // The clock plays no part here, so that a recount gives the same parts.
+    private void Count(ReadOnlySpan<byte> record, long? timeMs)
+    {
+        bool isLate = timeMs < _start, isEarly = timeMs >= _start + OpenMs;
+        RecordCounter window = WindowAt(timeMs is null || isLate || isEarly ? 0 : (timeMs.Value - _start) / _windowMs);
+        window.Tally.Late += isLate ? 1 : 0;
+        window.Tally.Early += isEarly ? 1 : 0;
+        if (!isLate || !_rules.LeavesOutLate)
+        {
+            window.Add(record, hasTime: timeMs is not null);
+        }
+    }
+
     // Whether a record is not in the open window. The first record opens one.
-    private bool EndsBefore(long offset, long timeMs, long nowMs)
+    private bool EndsBefore(long offset, long? time, long nowMs)
     {
         if (HasEnded || _end >= 0)
         {
@@ -255,20 +307,25 @@ public sealed class PartitionCounter
             return HasEnded;
         }
 
+        if (time is not { } timeMs)
+        {
+            return false;
+        }
+
         // A producer whose clock is far ahead must not end the windows of all others.
         bool isAhead = timeMs > nowMs + _graceMs;
         if (!IsOpen)
         {
-            (_start, _openedMs) = (Math.Max(_after, Floor(isAhead ? nowMs : timeMs)), nowMs);
+            (_start, _openedMs) = (Math.Max(_after, Floor(Math.Max(0, isAhead ? nowMs : timeMs) - _disorderMs)), nowMs);
             return false;
         }
 
-        if (isAhead || timeMs < _start + _windowMs)
+        if (isAhead || timeMs < _start + OpenMs)
         {
             return false;
         }
 
-        End(Floor(timeMs));
+        End(Floor(timeMs - _disorderMs));
         return true;
     }
 

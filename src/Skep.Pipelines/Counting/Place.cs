@@ -10,7 +10,8 @@ namespace Skep.Pipelines.Counting;
 /// <param name="After">The start of the earliest window that a further record can be in, in milliseconds since 1970.</param>
 /// <param name="Start">The start of the window that ends, or -1.</param>
 /// <param name="End">The offset after that window, or -1.</param>
-public readonly record struct Place(long Offset, long After, long Start = -1, long End = -1)
+/// <param name="Until">The end of the latest window with a part, if disorder has put that beyond <paramref name="After"/>; or 0.</param>
+public readonly record struct Place(long Offset, long After, long Start = -1, long End = -1, long Until = 0)
 {
     /// <summary>Whether a window has its end, and its result may not be written.</summary>
     public bool IsEnding => End >= 0;
@@ -20,29 +21,17 @@ public readonly record struct Place(long Offset, long After, long Start = -1, lo
         || (Offset, After, End).CompareTo((place.Offset, place.After, place.End)) > 0;
 
     /// <summary>The metadata that is committed with the offset.</summary>
-    public string Text => IsEnding
+    public string Text => (IsEnding
         ? string.Create(CultureInfo.InvariantCulture, $"after={After} window={Start} end={End}")
-        : string.Create(CultureInfo.InvariantCulture, $"after={After}");
+        : string.Create(CultureInfo.InvariantCulture, $"after={After}")) + NamedNumbers.Optional("until", Until);
 
     /// <summary>Parses a committed offset. Foreign metadata, such as that of <c>streams reset</c>, means that a window starts.</summary>
     public static Place Parse(long offset, string? text)
     {
-        long after = 0, start = -1, end = -1;
-        foreach (string part in (text ?? "").Split(' '))
-        {
-            string[] pair = part.Split('=');
-            if (pair.Length == 2 && long.TryParse(pair[1], NumberStyles.None, CultureInfo.InvariantCulture, out long value))
-            {
-                (after, start, end) = pair[0] switch
-                {
-                    "after" => (value, start, end),
-                    "window" => (after, value, end),
-                    "end" => (after, start, value),
-                    _ => (after, start, end),
-                };
-            }
-        }
-
-        return start >= 0 && end >= offset ? new Place(offset, after, start, end) : new Place(offset, after);
+        text ??= "";
+        var place = new Place(offset, NamedNumbers.Find(text, "after") ?? 0, Until: NamedNumbers.Find(text, "until") ?? 0);
+        return NamedNumbers.Find(text, "window") is { } start && NamedNumbers.Find(text, "end") is { } end && end >= offset
+            ? place with { Start = start, End = end }
+            : place;
     }
 }

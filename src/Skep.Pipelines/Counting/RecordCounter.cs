@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Skep.Kafka;
 using Skep.Pipelines.Measures;
 using Skep.Pipelines.Records;
@@ -14,32 +13,37 @@ public delegate ReadOnlyMemory<byte> BatchDecompressor(in RecordBatch batch);
 /// <param name="field">Whose values are counted; null for the whole record.</param>
 public sealed class RecordCounter(RecordFilter? filter, JsonPath? field, Measure measure)
 {
+    private readonly char[] _group = new char[measure is GroupedMeasure ? Grouping.MaxKeyLength : 0];
+
     public Measure Measure => measure;
 
     /// <summary>The outcomes of the records.</summary>
     public RecordTally Tally { get; } = new();
 
     /// <summary>Counts a record.</summary>
-    public void Add(ReadOnlySpan<byte> record)
+    /// <param name="hasTime">False if it lacks a valid time, and so belongs to no window.</param>
+    public void Add(ReadOnlySpan<byte> record, bool hasTime = true)
     {
-        RecordFate fate = Take(record);
+        RecordFate fate = Take(record, hasTime);
         Tally[fate]++;
     }
 
     private static RecordFate Of(JsonSearch search) => search == JsonSearch.Missing ? RecordFate.NoField : RecordFate.NotJson;
 
-    // So that 1.0 and 1 are one key, as they are equal in a filter.
-    private static ReadOnlySpan<byte> WithoutTrailingZeros(ReadOnlySpan<byte> number) =>
-        number.Contains((byte)'.') && !number.ContainsAny("eE"u8) ? number.TrimEnd((byte)'0').TrimEnd((byte)'.') : number;
-
-    private RecordFate Take(ReadOnlySpan<byte> record)
+    private RecordFate Take(ReadOnlySpan<byte> record, bool hasTime)
     {
-        if (filter is null && field is null)
+        if (filter is null && field is null && measure is not GroupedMeasure && hasTime)
         {
-            return Count(record);
+            return Count(record, group: default);
         }
 
-        ReadOnlySpan<byte> json = JsonRecord.ObjectOf(record);
+        ReadOnlySpan<byte> json = JsonRecord.ObjectOf(record, out bool isTruncated);
+        if (json.IsEmpty)
+        {
+            Tally.Truncated += isTruncated ? 1 : 0;
+            return RecordFate.NotJson;
+        }
+
         if (filter is not null)
         {
             JsonSearch search = filter.Check(json, out bool isTaken);
@@ -49,23 +53,36 @@ public sealed class RecordCounter(RecordFilter? filter, JsonPath? field, Measure
             }
         }
 
-        if (field is not { } path)
+        if (!hasTime)
         {
-            return Count(record);
+            return RecordFate.NoTime;
         }
 
-        JsonSearch found = path.Find(json, out ReadOnlySpan<byte> key, out JsonTokenType type);
-        return found == JsonSearch.Found ? Count(type == JsonTokenType.Number ? WithoutTrailingZeros(key) : key) : Of(found);
+        // The group comes first, because a field's value is valid only until the next search.
+        int length = 0;
+        if (measure is GroupedMeasure grouped && !grouped.Grouping.TryGetKey(json, _group, out length))
+        {
+            return RecordFate.NotJson;
+        }
+
+        ReadOnlySpan<byte> key = record;
+        JsonSearch found = field is { } path ? path.FindKey(json, out key) : JsonSearch.Found;
+        return found == JsonSearch.Found ? Count(key, _group.AsSpan(0, length)) : Of(found);
     }
 
-    private RecordFate Count(ReadOnlySpan<byte> key)
+    private RecordFate Count(ReadOnlySpan<byte> key, ReadOnlySpan<char> group)
     {
         if (key.Length > measure.MaxKeyBytes)
         {
             return RecordFate.KeyTooLong;
         }
 
-        measure.Add(key);
+        if (!measure.Accepts(key))
+        {
+            return RecordFate.NotNumber;
+        }
+
+        (group.IsEmpty ? measure : ((GroupedMeasure)measure).Of(group)).Add(key);
         return RecordFate.Counted;
     }
 }

@@ -27,15 +27,17 @@ public enum RecordFate
 
     /// <summary>The topic had deleted it before it was counted.</summary>
     Deleted,
+
+    /// <summary>Its field is not a number, though the statistics need one.</summary>
+    NotNumber,
+
+    /// <summary>Its time field is missing or invalid.</summary>
+    NoTime,
 }
 
 /// <summary>The number of records read, by outcome.</summary>
 public sealed class RecordTally
 {
-    // The last two are those that were counted in another window than that of their time.
-    private const int LateAt = (int)RecordFate.Deleted + 1;
-    private const int EarlyAt = LateAt + 1;
-
     private static readonly (RecordFate Fate, string Name, string Text)[] Reasons =
     [
         (RecordFate.NotJson, "not_json", "no JSON object"),
@@ -44,23 +46,28 @@ public sealed class RecordTally
         (RecordFate.UnknownCodec, "unknown_codec", "compressed by an unknown codec"),
         (RecordFate.Corrupt, "damaged", "in a corrupt batch"),
         (RecordFate.Deleted, "deleted", "deleted before they were counted"),
+        (RecordFate.NotNumber, "not_number", "with a value that is not a number"),
+        (RecordFate.NoTime, "no_time", "without a valid time"),
     ];
 
-    private readonly long[] _counts = new long[EarlyAt + 1];
+    private readonly long[] _counts = new long[(int)RecordFate.NoTime + 1];
 
-    public long Records => Sum(_counts.AsSpan(0, LateAt));
+    public long Records => Sum(_counts);
 
     /// <summary>The records that were left out because something is wrong with them.</summary>
-    public long Skipped => Sum(_counts.AsSpan((int)RecordFate.NotJson, LateAt - (int)RecordFate.NotJson));
+    public long Skipped => Sum(_counts.AsSpan((int)RecordFate.NotJson));
 
     /// <summary>The records whose time was before the window that they were counted in.</summary>
-    public long Late { get => _counts[LateAt]; set => _counts[LateAt] = value; }
+    public long Late { get; set; }
 
     /// <summary>The records whose time was after it, since their producer's clock is ahead.</summary>
-    public long Early { get => _counts[EarlyAt]; set => _counts[EarlyAt] = value; }
+    public long Early { get; set; }
 
-    /// <summary>The counts themselves, to save them.</summary>
-    internal Span<long> Counts => _counts;
+    /// <summary>Those among <see cref="RecordFate.NotJson"/> whose object begins but does not end.</summary>
+    public long Truncated { get; set; }
+
+    /// <summary>The counts of the outcomes that Skep 0.2.0 knows, to save them.</summary>
+    internal Span<long> Counts => _counts.AsSpan(0, (int)RecordFate.Deleted + 1);
 
     /// <summary>The number of records with an outcome.</summary>
     public long this[RecordFate fate] { get => _counts[(int)fate]; set => _counts[(int)fate] = value; }
@@ -68,6 +75,7 @@ public sealed class RecordTally
     /// <summary>Adds the counts of another one.</summary>
     public void Add(RecordTally other)
     {
+        (Late, Early, Truncated) = (Late + other.Late, Early + other.Early, Truncated + other.Truncated);
         for (int i = 0; i < _counts.Length; i++)
         {
             _counts[i] += other._counts[i];
@@ -81,17 +89,22 @@ public sealed class RecordTally
         writer.WriteNumber("counted", this[RecordFate.Counted]);
         writer.WriteNumber("filtered", this[RecordFate.Filtered]);
         writer.WriteStartObject("skipped");
-        foreach ((RecordFate fate, string name, _) in Reasons)
+        foreach ((RecordFate fate, string name, _) in Reasons.Where(r => r.Fate <= RecordFate.Deleted || this[r.Fate] > 0))
         {
             writer.WriteNumber(name, this[fate]);
         }
 
         writer.WriteEndObject();
+        if (Truncated > 0)
+        {
+            writer.WriteNumber("truncated", Truncated);
+        }
     }
 
     /// <summary>Describes the skipped records: each reason with its count.</summary>
     public IEnumerable<string> Explain() =>
-        Reasons.Where(r => this[r.Fate] > 0).Select(r => FormattableString.Invariant($"{this[r.Fate]:N0} {r.Text}"));
+        Reasons.Where(r => this[r.Fate] > 0).Select(r => FormattableString.Invariant($"{this[r.Fate]:N0} {r.Text}")
+            + (r.Fate == RecordFate.NotJson && Truncated > 0 ? FormattableString.Invariant($" ({Truncated:N0} truncated)") : ""));
 
     private static long Sum(ReadOnlySpan<long> counts)
     {

@@ -13,15 +13,34 @@ public sealed record WindowPart(int Partition, long Start, long First, long End,
 {
     private const byte Format = 1;
 
-    /// <summary>The record's key: a repeated part has the same.</summary>
-    public byte[] Key => Encoding.ASCII.GetBytes(FormattableString.Invariant($"{Partition}/{Start}"));
+    /// <summary>
+    /// How many earlier windows were still open. With disorder a partition adds several parts to a window, and this tells them apart.
+    /// </summary>
+    public long Ahead { get; init; }
+
+    /// <summary>
+    /// The record's key. It also carries the numbers that Skep 0.2.0 does not know: its tasks ignore the key, but reject any other value.
+    /// </summary>
+    public byte[] Key => Encoding.ASCII.GetBytes(FormattableString.Invariant($"{Partition}/{Start}")
+        + NamedNumbers.Optional("ahead", Ahead)
+        + NamedNumbers.Optional("truncated", Tally.Truncated)
+        + NamedNumbers.Optional("not_number", Tally[RecordFate.NotNumber])
+        + NamedNumbers.Optional("no_time", Tally[RecordFate.NoTime]));
 
     /// <summary>Reads a part.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a part.</exception>
-    public static WindowPart Read(ReadOnlySpan<byte> value)
+    public static WindowPart Read(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        var tally = new RecordTally();
-        int head = 1 + sizeof(int) + ((3 + tally.Counts.Length) * sizeof(long));
+        string named = Encoding.ASCII.GetString(key);
+        var tally = new RecordTally
+        {
+            Truncated = NamedNumbers.Find(named, "truncated") ?? 0,
+            [RecordFate.NotNumber] = NamedNumbers.Find(named, "not_number") ?? 0,
+            [RecordFate.NoTime] = NamedNumbers.Find(named, "no_time") ?? 0,
+        };
+        Span<long> places = stackalloc long[3];
+        Span<long> lateAndEarly = stackalloc long[2];
+        int head = 1 + sizeof(int) + ((places.Length + tally.Counts.Length + lateAndEarly.Length) * sizeof(long));
         if (value.Length < head || value[0] != Format)
         {
             throw new InvalidDataException(
@@ -29,10 +48,14 @@ public sealed record WindowPart(int Partition, long Start, long First, long End,
         }
 
         ReadOnlySpan<byte> at = value[(1 + sizeof(int))..];
-        Span<long> places = stackalloc long[3];
         ReadNumbers(ref at, places);
         ReadNumbers(ref at, tally.Counts);
-        return new WindowPart(BinaryPrimitives.ReadInt32LittleEndian(value[1..]), places[0], places[1], places[2], tally, at.ToArray());
+        ReadNumbers(ref at, lateAndEarly);
+        (tally.Late, tally.Early) = (lateAndEarly[0], lateAndEarly[1]);
+        return new WindowPart(BinaryPrimitives.ReadInt32LittleEndian(value[1..]), places[0], places[1], places[2], tally, at.ToArray())
+        {
+            Ahead = NamedNumbers.Find(named, "ahead") ?? 0,
+        };
     }
 
     /// <summary>The record's value.</summary>
@@ -43,7 +66,7 @@ public sealed record WindowPart(int Partition, long Start, long First, long End,
         bytes.WriteByte(Format);
         BinaryPrimitives.WriteInt32LittleEndian(number, Partition);
         bytes.Write(number[..sizeof(int)]);
-        foreach (long value in (ReadOnlySpan<long>)[Start, First, End, .. Tally.Counts])
+        foreach (long value in (ReadOnlySpan<long>)[Start, First, End, .. Tally.Counts, Tally.Late, Tally.Early])
         {
             BinaryPrimitives.WriteInt64LittleEndian(number, value);
             bytes.Write(number);

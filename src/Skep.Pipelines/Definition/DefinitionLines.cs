@@ -31,7 +31,7 @@ internal static class DefinitionLines
 
             int separator = line.AsSpan().IndexOfAny('=', ':');
             yield return separator > 0
-                ? new DefinitionLine(i + 1, line[..separator].Trim().ToLowerInvariant(), Unquoted(line[(separator + 1)..].Trim()))
+                ? new DefinitionLine(i + 1, KeyOf(line[..separator]), QuoteMarks.Strip(line[(separator + 1)..].Trim()))
                 : throw new DefinitionException(
                     $"line {i + 1}: \"{line}\" is not a setting: expected key = value, for instance source = requests");
         }
@@ -84,11 +84,9 @@ internal static class DefinitionLines
         return line;
     }
 
-    // Only quotes around the whole value are removed: those within a filter belong to it.
-    private static string Unquoted(string value)
-    {
-        return value.Length > 1 && value.AsSpan(1).IndexOfAny(QuoteMarks.ClosersOf(value[0])) == value.Length - 2
-            ? value[1..^1].Trim()
-            : value;
-    }
+    // Users also write group_by, group-by and groupBy.
+    private static string KeyOf(string text) =>
+        string.Concat(text.Where(char.IsLetterOrDigit)).Equals("groupby", StringComparison.OrdinalIgnoreCase)
+            ? "group by"
+            : text.Trim().ToLowerInvariant();
 }

@@ -1,5 +1,7 @@
+using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Security.Cryptography;
 using Skep.Api;
 using Skep.Pipelines.Measures;
 using Skep.Pipelines.Records;
@@ -12,11 +14,16 @@ public static class DefinitionReader
     private const int MaxNameLength = 50;
     private const int MaxTopicLength = 249;
     private const int MaxTasks = 1000;
+    private const int DefaultGroups = 100;
+    private const int MaxWindowsOfDisorder = 60;
     private const string DefaultMemory = "256m";
     private static readonly TimeSpan ShortestWindow = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxWindow = TimeSpan.FromDays(1);
+
+    // Skep 0.2.0 refuses these.
+    private static readonly string[] NewKeys = ["group by", "groups", "time", "disorder"];
     private static readonly string[] Keys =
-        ["name", "source", "filter", "field", "sketch", "window", "target", "start", "grace", "tasks", "memory"];
+        ["name", "source", "filter", "field", "sketch", "window", "target", "start", "grace", "tasks", "memory", .. NewKeys];
 
     /// <summary>Reads a definition.</summary>
     /// <param name="file">The bytes of the file.</param>
@@ -55,12 +62,43 @@ public static class DefinitionReader
             Field = Optional(given, "field", static v => v.Length == 0 ? null : new JsonPath(v), (JsonPath?)null),
             Start = Optional(given, "start", static v => v, "beginning"),
             Grace = Optional(given, "grace", static v => Time(v, ShortestWindow, TimeSpan.FromHours(1)), TimeSpan.FromSeconds(10)),
-            Tasks = Optional(given, "tasks", Count, 1),
+            Tasks = Optional(given, "tasks", static v => Count(v, MaxTasks), 1),
+            GroupBy = Optional(given, "group by", static v => v.Length == 0 ? null : Grouping.Parse(v), null),
+            Time = Optional(given, "time", static v => v.Length == 0 ? null : JsonPath.ParseStrictly(v), (JsonPath?)null),
+            Disorder = Optional(given, "disorder", static v => Time(v, TimeSpan.Zero, MaxWindow), TimeSpan.Zero),
+            HasNewKeys = NewKeys.Any(given.ContainsKey),
+            Revision = (BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(file.Span)) & long.MaxValue) | 1,
             MemoryBytes = Optional(given, "memory", ByteSizes.Parse, ByteSizes.Parse(DefaultMemory)),
         };
-        return definition.Source != definition.Target
+        Check(definition, given);
+        int limit = definition.Sketch.MaxGroups;
+        return definition.GroupBy is null
             ? definition
-            : throw Wrong(given["target"], "is also the source: results would be counted again; choose another topic");
+            : definition with { MaxGroups = Optional(given, "groups", v => Count(v, limit), Math.Min(DefaultGroups, limit)) };
+    }
+
+    // Settings that are valid alone, but not together.
+    private static void Check(PipelineDefinition definition, Dictionary<string, DefinitionLine> given)
+    {
+        if (definition.Source == definition.Target)
+        {
+            throw Wrong(given["target"], "is also the source: results would be counted again; choose another topic");
+        }
+
+        if (definition.Sketch.IsNumeric && definition.Field is null)
+        {
+            throw Wrong(given["sketch"], "needs a field with numbers: specify one, for instance field = price");
+        }
+
+        if (definition.GroupBy is null && given.TryGetValue("groups", out DefinitionLine groups))
+        {
+            throw Wrong(groups, "limits the number of groups, but there are none: specify their field, for instance group by = path");
+        }
+
+        if (definition.Disorder > definition.Window * MaxWindowsOfDisorder)
+        {
+            throw Wrong(given["disorder"], $"expected at most {MaxWindowsOfDisorder} windows: lower it, or choose a longer window");
+        }
     }
 
     private static string NameOf(Dictionary<string, DefinitionLine> given, string? defaultName)
@@ -111,8 +149,8 @@ public static class DefinitionReader
             : throw new FormatException(
                 $"expected a duration from {GoDuration.Format(min)} to {GoDuration.Format(max)}, such as 30s, 1m or 1h30m");
 
-    private static int Count(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count is > 0 and <= MaxTasks
+    private static int Count(string text, int max) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0 && count <= max
             ? count
-            : throw new FormatException($"expected a number from 1 to {MaxTasks}");
+            : throw new FormatException($"expected a number from 1 to {max}");
 }

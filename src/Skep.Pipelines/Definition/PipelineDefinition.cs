@@ -31,6 +31,21 @@ public sealed record PipelineDefinition
     /// <summary>What is counted.</summary>
     public required MeasureChoice Sketch { get; init; }
 
+    /// <summary>The fields whose values each get their own result; null for one result.</summary>
+    public Grouping? GroupBy { get; init; }
+
+    /// <summary>The most groups that a result lists.</summary>
+    public int MaxGroups { get; init; }
+
+    /// <inheritdoc cref="CountingRules.Time"/>
+    public JsonPath? Time { get; init; }
+
+    /// <inheritdoc cref="CountingRules.Disorder"/>
+    public TimeSpan Disorder { get; init; }
+
+    /// <summary>A positive hash of the file, by which tasks notice that the pipeline was updated.</summary>
+    public long Revision { get; init; }
+
     /// <summary>The length of a window.</summary>
     public required TimeSpan Window { get; init; }
 
@@ -56,11 +71,19 @@ public sealed record PipelineDefinition
         : Filter?.Problem is { } ofFilter ? $"filter: {ofFilter}"
         : null;
 
-    /// <summary>Whether tasks of Skep 0.2.0 would misread its field or filter.</summary>
-    public bool IsNewSyntax => Field?.IsNewSyntax == true || Filter?.IsNewSyntax == true;
+    /// <summary>Whether tasks of Skep 0.2.0 would refuse or misread it.</summary>
+    public bool IsNewSyntax => Field?.IsNewSyntax == true || Filter?.IsNewSyntax == true || Sketch.IsNumeric || HasNewKeys;
+
+    internal bool HasNewKeys { get; init; }
 
     /// <summary>What its tasks count.</summary>
-    public CountingRules Rules => new(Filter, Field, Sketch.Create, Window, Grace);
+    public CountingRules Rules => new(Filter, Field, CreateMeasure, Window, Grace) { Time = Time, Disorder = Disorder };
+
+    /// <summary>The most memory that a window of one partition needs, in bytes.</summary>
+    public long WindowBytes => GroupBy is null ? Sketch.WindowBytes : (MaxGroups + 1) * Sketch.GroupBytes;
+
+    /// <summary>The transactional ID of the task that writes the results.</summary>
+    public string MergerId => Group + ".merge";
 
     /// <summary>The name of its service, its config, and its consumer group.</summary>
     public string Group => GroupOf(Name);
@@ -74,19 +97,29 @@ public sealed record PipelineDefinition
     /// <summary>The topic for the parts of a pipeline's windows.</summary>
     public static string PartsOf(string name) => GroupOf(name) + ".parts";
 
+    /// <summary>The transactional ID of the task that counts a slot's partitions.</summary>
+    public string CounterId(int slot) => FormattableString.Invariant($"{Group}.{slot}");
+
+    /// <summary>The measure of a window that has no records yet.</summary>
+    public Measure CreateMeasure() => GroupBy is null ? Sketch.Create() : new GroupedMeasure(GroupBy, MaxGroups, Sketch);
+
+    /// <inheritdoc cref="MeasureChoice.Read"/>
+    public Measure ReadMeasure(ReadOnlySpan<byte> saved) =>
+        GroupBy is null ? Sketch.Read(saved) : new GroupedMeasure(GroupBy, MaxGroups, Sketch).Load(saved);
+
     /// <summary>The memory that a task needs at most.</summary>
     /// <param name="partitions">The partitions of the source.</param>
     public long BytesNeeded(int partitions)
     {
         // The task in slot 1 also merges the windows of all partitions, each of which can have one more that is further on.
-        long windows = ((partitions + Tasks - 1) / Tasks) + partitions + MinAhead + 1;
-        return FixedBytes + (windows * Sketch.WindowBytes);
+        long windows = ((((partitions + Tasks - 1) / Tasks) + partitions + 1L) * Rules.OpenWindows) + MinAhead;
+        return FixedBytes + (windows * WindowBytes);
     }
 
     /// <summary>How many windows a partition may be ahead of the results: as many as half of the free memory holds.</summary>
     /// <param name="partitions">The partitions of the source.</param>
     public long WindowsAhead(int partitions) =>
-        Math.Clamp(MinAhead + ((MemoryBytes - BytesNeeded(partitions)) / 2 / Sketch.WindowBytes), MinAhead, MaxAhead);
+        Math.Clamp(MinAhead + ((MemoryBytes - BytesNeeded(partitions)) / 2 / WindowBytes), MinAhead, MaxAhead);
 
     /// <summary>The key of a window's result in the target.</summary>
     /// <param name="start">The window's start, in milliseconds since 1970.</param>

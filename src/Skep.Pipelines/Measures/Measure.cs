@@ -8,6 +8,9 @@ public abstract class Measure
     /// <summary>The maximum key length.</summary>
     public virtual int MaxKeyBytes => int.MaxValue;
 
+    /// <summary>Whether it can count a value. Statistics need a number.</summary>
+    public virtual bool Accepts(ReadOnlySpan<byte> key) => true;
+
     /// <summary>Counts a record.</summary>
     public abstract void Add(ReadOnlySpan<byte> key);
 

@@ -15,6 +15,8 @@ public sealed class WindowMerger(PipelineDefinition definition, long written)
     /// <summary>The results of all windows before this time are written.</summary>
     public long Written { get; private set; } = written;
 
+    public int OpenWindows => _open.Count;
+
     /// <summary>The first part that is in no written result.</summary>
     /// <param name="next">The offset of the next part.</param>
     public long FirstNeeded(long next) => _open.Count == 0 ? next : _open.Values.Min(static w => w.FirstPart);
@@ -31,12 +33,14 @@ public sealed class WindowMerger(PipelineDefinition definition, long written)
 
         if (!_open.TryGetValue(part.Start, out OpenWindow? window))
         {
-            _open[part.Start] = window = new OpenWindow(offset, definition.Sketch.Create());
+            _open[part.Start] = window = new OpenWindow(offset, definition.CreateMeasure());
         }
 
-        if (window.Offsets.TryAdd(part.Partition, new OffsetRange(part.Partition, part.First, part.End - 1)))
+        if (window.Parts.Add((part.Partition, part.Ahead)))
         {
-            window.Measure.Merge(definition.Sketch.Read(part.Measure.Span));
+            long first = window.Offsets.TryGetValue(part.Partition, out OffsetRange earlier) ? earlier.First : part.First;
+            window.Offsets[part.Partition] = new OffsetRange(part.Partition, first, part.End - 1);
+            window.Measure.Merge(definition.ReadMeasure(part.Measure.Span));
             window.Tally.Add(part.Tally);
         }
     }
@@ -59,6 +63,8 @@ public sealed class WindowMerger(PipelineDefinition definition, long written)
     private sealed record OpenWindow(long FirstPart, Measure Measure)
     {
         public RecordTally Tally { get; } = new();
+
+        public HashSet<(int Partition, long Ahead)> Parts { get; } = [];
 
         public SortedDictionary<int, OffsetRange> Offsets { get; } = [];
     }

@@ -10,13 +10,17 @@ internal sealed class FilterValue
 
     public FilterValue(string text, bool isQuoted)
     {
-        Bytes = Encoding.UTF8.GetBytes(text);
+        (Text, Bytes, IsQuoted) = (text, Encoding.UTF8.GetBytes(text), isQuoted);
         (Number, _exact) = (NumberOf(Bytes), ExactOf(Bytes));
         IsNull = !isQuoted && text.Equals("null", StringComparison.OrdinalIgnoreCase);
         IsBoolean = !isQuoted && bool.TryParse(text, out _);
     }
 
+    public string Text { get; }
+
     public byte[] Bytes { get; }
+
+    public bool IsQuoted { get; }
 
     /// <summary>Its number; null if it is none.</summary>
     public double? Number { get; }

@@ -72,6 +72,26 @@ public readonly struct JsonPath
     /// <summary>Whether Skep 0.2.0 finds other values by it.</summary>
     internal bool IsNewSyntax => _steps is not null;
 
+    /// <summary>Reads a path, and also refuses one that has a <see cref="Problem"/>.</summary>
+    /// <exception cref="FormatException">The path is invalid.</exception>
+    internal static JsonPath ParseStrictly(string text)
+    {
+        var path = new JsonPath(text);
+        return path.Problem is { } problem ? throw new FormatException(problem) : path;
+    }
+
+    /// <summary>Finds the field without a number's trailing zeros, so that 1.0 and 1 are one key, as they are equal in a filter.</summary>
+    internal JsonSearch FindKey(ReadOnlySpan<byte> record, out ReadOnlySpan<byte> key)
+    {
+        JsonSearch search = Find(record, out key, out JsonTokenType type);
+        if (type == JsonTokenType.Number && key.Contains((byte)'.') && !key.ContainsAny("eE"u8))
+        {
+            key = key.TrimEnd((byte)'0').TrimEnd((byte)'.');
+        }
+
+        return search;
+    }
+
     /// <summary>Finds the field in a record.</summary>
     /// <param name="value">Its value, until this thread searches again.</param>
     public JsonSearch Find(ReadOnlySpan<byte> record, out ReadOnlySpan<byte> value) => Find(record, out value, out _);

@@ -14,4 +14,8 @@ internal static class QuoteMarks
         '«' => "»",
         _ => "",
     };
+
+    /// <summary>Removes quotes only if they are around the whole value: those within a filter belong to it.</summary>
+    public static string Strip(string value) =>
+        value.Length > 1 && value.AsSpan(1).IndexOfAny(ClosersOf(value[0])) == value.Length - 2 ? value[1..^1].Trim() : value;
 }

@@ -1,61 +1,59 @@
 namespace Skep.Pipelines.Records;
 
 /// <summary>
-/// Which records are counted: conditions on fields of JSON objects, all of which must hold, such as
-/// <c>status &gt;= 500 and path starts with /shop</c>.
+/// Which records are counted: conditions on fields of JSON objects, such as
+/// <c>(status &gt;= 500 or ms &gt; 1000) and method in (GET, HEAD)</c>.
 /// </summary>
 public sealed class RecordFilter
 {
-    private const int MaxConditions = 16;
+    private readonly FilterExpression _expression;
 
-    private readonly FilterCondition[] _conditions;
-
-    private RecordFilter(string text, FilterCondition[] conditions) => (Text, _conditions) = (text, conditions);
+    private RecordFilter(string text, bool hasBrackets, string? problem)
+    {
+        var parser = new FilterParser(text, hasBrackets);
+        _expression = parser.Parse();
+        (Text, Problem, IsNewSyntax) = (text, problem ?? _expression.Problem, parser.IsNewSyntax);
+    }
 
     /// <summary>The filter as it was written.</summary>
     public string Text { get; }
 
     /// <summary>Why the filter is probably a mistake that matches no record; null if it is none.</summary>
-    public string? Problem => _conditions.Select(static c => c.Problem).FirstOrDefault(static p => p is not null)
-        ?? (Array.Find(_conditions, c => _conditions.Any(c.Excludes)) is { } excluding
-            ? $"the conditions on {excluding.Field.Text} exclude each other; for one of several values, write status = 500, 502"
-            : null);
+    public string? Problem { get; }
 
     /// <summary>Whether Skep 0.2.0 refuses it, or selects other records with it.</summary>
-    internal bool IsNewSyntax => _conditions.Any(static c => c.IsNewSyntax);
+    internal bool IsNewSyntax { get; }
 
     /// <summary>Reads a filter.</summary>
     /// <exception cref="FormatException">It is invalid; the message says what was expected.</exception>
     public static RecordFilter Parse(string text)
     {
-        var conditions = new List<FilterCondition>();
-        ReadOnlySpan<char> rest = text.AsSpan().Trim();
-        do
+        try
         {
-            conditions.Add(FilterCondition.Read(ref rest));
+            return new RecordFilter(text, hasBrackets: true, problem: null);
         }
-        while (!rest.IsEmpty);
-        return conditions.Count <= MaxConditions
-            ? new RecordFilter(text, [.. conditions])
-            : throw new FormatException($"a filter has at most {MaxConditions} conditions, not {conditions.Count}");
+        catch (FormatException e) when (IsValidWithoutBrackets(text))
+        {
+            // Skep 0.2.0 read a bracket as part of a field's name, and its stored filters must still open.
+            return new RecordFilter(text, hasBrackets: false, e.Message);
+        }
     }
 
     /// <summary>Whether a record is to be counted.</summary>
-    /// <param name="isTaken">Whether all conditions hold.</param>
+    /// <param name="isTaken">Whether the filter matches.</param>
     /// <returns>Whether the record has the fields that decide.</returns>
-    public JsonSearch Check(ReadOnlySpan<byte> record, out bool isTaken)
-    {
-        isTaken = false;
-        foreach (FilterCondition condition in _conditions)
-        {
-            JsonSearch search = condition.Check(record, out bool holds);
-            if (!holds)
-            {
-                return search;
-            }
-        }
+    public JsonSearch Check(ReadOnlySpan<byte> record, out bool isTaken) => _expression.Check(record, out isTaken);
 
-        isTaken = true;
-        return JsonSearch.Found;
+    private static bool IsValidWithoutBrackets(string text)
+    {
+        try
+        {
+            _ = new FilterParser(text, hasBrackets: false).Parse();
+            return true;
+        }
+        catch (FormatException)
+        {
+            return false;
+        }
     }
 }

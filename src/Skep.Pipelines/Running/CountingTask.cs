@@ -4,8 +4,8 @@ using Skep.Pipelines.Definition;
 namespace Skep.Pipelines.Running;
 
 /// <summary>
-/// Counts the partitions of one slot. At a window's end it commits which records the window has, then writes what it counted of them, then
-/// commits where the next one begins. Wherever it is killed, its successor repeats the same count.
+/// Counts the partitions of one slot. At a window's end it writes what it counted and commits where the next one begins, in one
+/// transaction. Without transactions it first commits which records the window has, so that a successor repeats the same count.
 /// </summary>
 /// <param name="slot">The slot of the service, from 1 on.</param>
 /// <param name="decompress">Decompresses batches.</param>
@@ -41,7 +41,7 @@ public sealed class CountingTask(
                 _places = await PipelinePlaces.ReadAsync(definition, streams, ct);
             }
 
-            await CommitAsync(await WithoutOvertakenAsync(Take(fetched), ct), ct);
+            await CommitAsync(await WithoutOvertakenAsync(Take(fetched), ct), [], ct);
             while (_partitions.Values.Where(static p => p.Counter.HasEnded).ToList() is { Count: > 0 } ended)
             {
                 await EndAsync(await WithoutOvertakenAsync(ended, ct), ct);
@@ -71,6 +71,11 @@ public sealed class CountingTask(
         if (time.GetUtcNow() - _partitionsAt < LookForPartitions)
         {
             return;
+        }
+
+        if (_partitions.Count == 0)
+        {
+            await streams.FenceAsync(ct);
         }
 
         int count = await streams.PartitionsAsync(definition.Source, ct);
@@ -152,7 +157,7 @@ public sealed class CountingTask(
     private static Place PlaceIn(FetchedRecords records, long first, Counted partition) =>
         partition.Committed is not { } known ? new Place(first, partition.Counter.After)
         : known.Offset < records.End ? known with { End = Math.Min(known.End, records.End) }
-        : new Place(records.End, known.After);
+        : new Place(records.End, known.After, Until: known.Until);
 
     // A task that was frozen or partitioned finds here that another one has advanced.
     private async Task<List<Counted>> WithoutOvertakenAsync(List<Counted> partitions, CancellationToken ct)
@@ -166,6 +171,8 @@ public sealed class CountingTask(
         _placesAt = time.GetUtcNow();
         foreach (Counted overtaken in partitions.Where(p => _places.Of(p.Counter.Partition)?.IsBehind(p.Committed) == true))
         {
+            // With transactions it exits here, unless the offsets were reset by hand.
+            await streams.FenceAsync(ct);
             Load(overtaken.Counter.Partition);
         }
 
@@ -174,23 +181,31 @@ public sealed class CountingTask(
 
     private async Task EndAsync(List<Counted> ended, CancellationToken ct)
     {
-        await CommitAsync(ended, ct);
-        WindowPart[] parts = [.. ended.Select(static p => p.Counter.Part)];
-        await streams.WriteAsync(
-            definition.PartsTopic, [.. parts.Select(static p => KeyValuePair.Create(p.Key, p.ToBytes()))], ct);
-        ended.ForEach(static p => p.Counter.Begin());
+        if (!streams.IsTransactional)
+        {
+            await CommitAsync(ended, [], ct);
+        }
 
-        await CommitAsync(ended, ct);
+        var parts = new List<KeyValuePair<byte[], byte[]>>();
+        foreach (Counted partition in ended)
+        {
+            parts.AddRange(partition.Counter.Parts().Select(static p => KeyValuePair.Create(p.Key, p.ToBytes())));
+            partition.Counter.Begin();
+        }
+
+        await CommitAsync(ended, parts, ct);
     }
 
-    private async Task CommitAsync(List<Counted> partitions, CancellationToken ct)
+    private async Task CommitAsync(List<Counted> partitions, List<KeyValuePair<byte[], byte[]>> parts, CancellationToken ct)
     {
         if (partitions.Count == 0)
         {
             return;
         }
 
-        await streams.CommitAsync(
+        await streams.WriteAsync(
+            definition.PartsTopic,
+            parts,
             [.. partitions.Select(p => new CommittedText(
                 definition.Source, p.Counter.Partition, p.Counter.Place.Offset, p.Counter.Place.Text))],
             ct);

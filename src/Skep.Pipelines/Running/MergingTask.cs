@@ -1,4 +1,3 @@
-using Skep.Kafka;
 using Skep.Pipelines.Counting;
 using Skep.Pipelines.Definition;
 using Skep.Pipelines.Merging;
@@ -13,7 +12,10 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
     private const int MaxBytes = 1024 * 1024;
 
     private WindowMerger? _merger;
-    private long _next;
+    private PartReader? _parts;
+
+    // The windows before this time are complete once the reader has caught up.
+    private long? _closedBefore;
 
     /// <summary>Reads the parts that there are, and writes the results that are complete.</summary>
     /// <exception cref="IOException">A broker is unreachable. Retry shortly.</exception>
@@ -21,17 +23,26 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
     {
         try
         {
+            if (_merger is null)
+            {
+                await streams.FenceAsync(ct);
+            }
+
             // The positions are read first: every window that they mark as closed is then in the topic for parts.
             PipelinePlaces places = await PipelinePlaces.ReadAsync(definition, streams, ct);
-            int partitions = await streams.PartitionsAsync(definition.Source, ct);
             if (_merger is null || _merger.Written < places.Written)
             {
                 // This task is starting, or another one has written results meanwhile.
-                (_merger, _next) = (new WindowMerger(definition, places.Written), places.NextPart);
+                (_merger, _closedBefore) = (new WindowMerger(definition, places.Written), null);
+                _parts = new PartReader(definition.PartsTopic, places.NextPart, streams, decompress, _merger.Take);
             }
 
-            await ReadPartsAsync(_merger, ct);
-            await WriteAsync(_merger, places.Earliest(partitions), ct);
+            _closedBefore ??= places.Earliest(await streams.PartitionsAsync(definition.Source, ct));
+            if (await _parts!.TryCatchUpAsync(ct))
+            {
+                await WriteAsync(_merger, _closedBefore.Value, places.Revision, ct);
+                _closedBefore = null;
+            }
         }
         catch
         {
@@ -40,44 +51,7 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
         }
     }
 
-    private async Task ReadPartsAsync(WindowMerger merger, CancellationToken ct)
-    {
-        long end;
-        do
-        {
-            FetchedRecords fetched = (await streams.FetchAsync(
-                definition.PartsTopic, new Dictionary<int, long> { [0] = _next }, ct)).Single();
-            end = fetched.End;
-            if (fetched.First is { } first)
-            {
-                _next = first;
-            }
-
-            Take(merger, fetched.Batches.Span);
-        }
-        while (_next < end);
-    }
-
-    private void Take(WindowMerger merger, ReadOnlySpan<byte> batches)
-    {
-        while (RecordBatch.TryRead(batches, out RecordBatch batch))
-        {
-            batches = batches[batch.Bytes.Length..];
-            var records = new RecordReader(batch.Compression == KafkaCompression.None ? batch.Payload : decompress(batch).Span);
-            while (records.MoveNext())
-            {
-                long offset = batch.BaseOffset + records.Current.OffsetDelta;
-                if (offset >= _next)
-                {
-                    merger.Take(offset, WindowPart.Read(records.Current.Value));
-                }
-            }
-
-            _next = Math.Max(_next, batch.LastOffset + 1);
-        }
-    }
-
-    private async Task WriteAsync(WindowMerger merger, long after, CancellationToken ct)
+    private async Task WriteAsync(WindowMerger merger, long after, long revision, CancellationToken ct)
     {
         for (long written = merger.Written; ; written = merger.Written)
         {
@@ -94,15 +68,9 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
                 return;
             }
 
-            if (results.Count > 0)
-            {
-                await streams.WriteAsync(definition.Target, results, ct);
-            }
-
-            // This unblocks partitions that wait for the results, even if no window had records.
-            await streams.CommitAsync(
-                [new CommittedText(definition.PartsTopic, 0, merger.FirstNeeded(_next), new Place(0, merger.Written).Text)],
-                ct);
+            // The position unblocks partitions that wait for the results, even if no window had records.
+            CommittedText place = PipelinePlaces.OfMerger(definition, merger.FirstNeeded(_parts!.Next), merger.Written, revision);
+            await streams.WriteAsync(definition.Target, results, [place], ct);
         }
     }
 }

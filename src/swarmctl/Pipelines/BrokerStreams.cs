@@ -8,7 +8,8 @@ namespace Swarmctl.Pipelines;
 
 /// <summary>Implements a pipeline task's access to topics with the Kafka client.</summary>
 /// <param name="client">A client that nothing else uses concurrently.</param>
-internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition definition) : IPipelineStreams
+/// <param name="transactionalId">null to write without transactions.</param>
+internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition definition, string? transactionalId = null) : IPipelineStreams
 {
     // Below the default maximum batch size of a topic.
     private const int BatchBytes = 900_000;
@@ -18,7 +19,22 @@ internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition defin
     private const short Gzip = 1;
 
     private readonly Dictionary<string, MetadataTopic> _topics = [];
+    private readonly TransactionalProducer? _producer = transactionalId is null ? null : new(client, transactionalId);
     private int? _coordinator;
+
+    public bool IsTransactional => _producer is not null;
+
+    public async Task FenceAsync(CancellationToken ct)
+    {
+        try
+        {
+            await (_producer?.InitAsync(ct) ?? Task.CompletedTask);
+        }
+        catch (ProducerFencedException e)
+        {
+            throw new ReplacedException(e.Message);
+        }
+    }
 
     public async Task<int> PartitionsAsync(string topic, CancellationToken ct) =>
         (_topics[topic] = await client.TopicAsync(topic, ct)).Partitions.Length;
@@ -81,27 +97,14 @@ internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition defin
             : throw new IOException(whyNone ?? $"{topic} has no partition {offsets.Keys.Min()}");
     }
 
-    public async Task WriteAsync(string topic, IReadOnlyList<KeyValuePair<byte[], byte[]>> records, CancellationToken ct)
+    public async Task WriteAsync(
+        string topic, IReadOnlyList<KeyValuePair<byte[], byte[]>> records, IReadOnlyList<CommittedText> places, CancellationToken ct)
     {
-        // Refreshed each time, since the leader may have changed.
-        MetadataTopic known = await client.TopicAsync(topic, ct);
-        foreach (IGrouping<int, KeyValuePair<byte[], byte[]>> partition in records.GroupBy(
-            r => Partitioner.Of(r.Key, known.Partitions.Length)))
+        if (records.Count > 0)
         {
-            var batch = new RecordBatchBuilder();
-            int bytes = 0;
-            foreach ((byte[] key, byte[] value) in partition)
-            {
-                if (bytes > 0 && bytes + value.Length > BatchBytes)
-                {
-                    known = await SendAsync(known, partition.Key, batch, bytes, ct);
-                    (batch, bytes) = (new RecordBatchBuilder(), 0);
-                }
-                batch.Add(client.Time.GetUtcNow().ToUnixTimeMilliseconds(), key, value);
-                bytes += key.Length + value.Length;
-            }
-            known = await SendAsync(known, partition.Key, batch, bytes, ct);
+            await ProduceAsync(topic, records, ct);
         }
+        await CommitAsync(places, ct);
     }
 
     public async Task<IReadOnlyList<CommittedText>> CommittedAsync(CancellationToken ct)
@@ -114,6 +117,17 @@ internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition defin
 
     public async Task CommitAsync(IReadOnlyList<CommittedText> places, CancellationToken ct)
     {
+        if (_producer is not null)
+        {
+            TxnCommitTopic[] offsets = [.. places.GroupBy(static p => p.Topic).Select(static t => new TxnCommitTopic
+            {
+                Name = t.Key,
+                Partitions =
+                    [.. t.Select(static p => new TxnCommitPartition { Index = p.Partition, Offset = p.Offset, Metadata = p.Text })],
+            })];
+            await _producer.CommitAsync(definition.Group, offsets, ct);
+            return;
+        }
         var request = new OffsetCommitRequest
         {
             GroupId = definition.Group,
@@ -141,9 +155,36 @@ internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition defin
         return response;
     }
 
-    private async Task<MetadataTopic> SendAsync(
-        MetadataTopic topic, int partition, RecordBatchBuilder batch, int bytes, CancellationToken ct) => await RecordWriter.SendAsync(
-            client, topic, new() { [partition] = bytes > MinCompressedBytes ? batch.Build(Gzip, Compress) : batch.Build() }, ct);
+    private async Task ProduceAsync(string topic, IReadOnlyList<KeyValuePair<byte[], byte[]>> records, CancellationToken ct)
+    {
+        // Refreshed each time, since the leader may have changed.
+        MetadataTopic known = await client.TopicAsync(topic, ct);
+        foreach (IGrouping<int, KeyValuePair<byte[], byte[]>> partition in records.GroupBy(
+            r => Partitioner.Of(r.Key, known.Partitions.Length)))
+        {
+            var batch = new RecordBatchBuilder();
+            int bytes = 0;
+            foreach ((byte[] key, byte[] value) in partition)
+            {
+                if (bytes > 0 && bytes + value.Length > BatchBytes)
+                {
+                    known = await SendAsync(known, partition.Key, batch, bytes, ct);
+                    (batch, bytes) = (new RecordBatchBuilder(), 0);
+                }
+                batch.Add(client.Time.GetUtcNow().ToUnixTimeMilliseconds(), key, value);
+                bytes += key.Length + value.Length;
+            }
+            known = await SendAsync(known, partition.Key, batch, bytes, ct);
+        }
+    }
+
+    private Task<MetadataTopic> SendAsync(MetadataTopic topic, int partition, RecordBatchBuilder records, int bytes, CancellationToken ct)
+    {
+        byte[] batch = bytes > MinCompressedBytes ? records.Build(Gzip, Compress) : records.Build();
+        return _producer is null
+            ? RecordWriter.SendAsync(client, topic, new() { [partition] = batch }, ct)
+            : _producer.WriteAsync(topic, partition, batch, ct);
+    }
 
     private async Task<long> OffsetAsync(MetadataTopic topic, int partition, long timestamp, CancellationToken ct)
     {

@@ -26,6 +26,14 @@ internal static class DefinitionFile
         }
     }
 
+    /// <summary>Also refuses a definition that is probably a mistake. A stored one must keep running.</summary>
+    public static async Task<(byte[] Bytes, PipelineDefinition Definition)> ReadNewAsync(
+        string path, CommandEnvironment around, CancellationToken ct)
+    {
+        (byte[] bytes, PipelineDefinition definition) = await ReadAsync(path, around, ct);
+        return definition.Problem is { } problem ? throw new UserException($"{path}: {problem}") : (bytes, definition);
+    }
+
     private static async Task<byte[]> ReadAllAsync(Stream input)
     {
         using var bytes = new MemoryStream();

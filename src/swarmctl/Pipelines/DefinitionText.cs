@@ -16,6 +16,10 @@ internal static class DefinitionText
         writer.WriteString("filter", definition.Filter?.Text);
         writer.WriteString("field", definition.Field?.Text);
         writer.WriteString("sketch", definition.Sketch.ToString());
+        writer.WriteString("group_by", definition.GroupBy?.Text);
+        writer.WriteNumber("groups", definition.MaxGroups);
+        writer.WriteString("time", definition.Time?.Text);
+        writer.WriteString("disorder", Time(definition.Disorder));
         writer.WriteString("window", Time(definition.Window));
         writer.WriteString("target", definition.Target);
         writer.WriteNumber("tasks", definition.Tasks);
@@ -28,6 +32,9 @@ internal static class DefinitionText
         .LineIf("Filter", KeyText.Printable(definition.Filter?.Text ?? ""))
         .LineIf("Field", KeyText.Printable(definition.Field?.Text ?? ""))
         .Line($"Sketch\t: {definition.Sketch}")
+        .LineIf("Group by", definition.GroupBy is { } by ? $"{KeyText.Printable(by.Text)} (up to {definition.MaxGroups} groups)" : null)
+        .LineIf("Time", KeyText.Printable(definition.Time?.Text ?? ""))
+        .LineIf("Disorder", definition.Disorder > TimeSpan.Zero ? Time(definition.Disorder) : null)
         .Line($"Window\t: {Time(definition.Window)}")
         .Line($"Target\t: {definition.Target}");
 

@@ -30,12 +30,14 @@ internal static class InspectCommand
             l => l.Topic == definition.Source)];
         JsonElement? last = await LastResult.FindAsync(streams, definition, ct);
         double? rate = last?.GetProperty("records").GetInt64() / definition.Window.TotalSeconds;
+        bool isExactlyOnce = PipelineService.IsExactlyOnce(pipeline.Service.Spec);
         if (s.Json)
         {
             streams.WriteJson(w =>
             {
                 w.WriteStartObject();
                 DefinitionText.Write(w, definition);
+                w.WriteBoolean("exactly_once", isExactlyOnce);
                 w.WriteNumber("running", tasks.Count(down.IsRunning));
                 w.WriteNumber("lag", lags.Sum(static l => l.Lag));
                 WriteNumber(w, "records_per_second", rate);
@@ -55,6 +57,7 @@ internal static class InspectCommand
         var table = TabText.ForObject();
         DefinitionText.Write(table, definition);
         table.Line($"Tasks\t: {ServiceCount.Of(pipeline.Service, tasks, down)}")
+            .Line($"Delivery\t: {(isExactlyOnce ? "exactly once" : "at least once")}")
             .Line($"Lag\t: {lags.Sum(static l => l.Lag):N0} records, including the open window")
             .LineIf("Rate", rate is null ? null : $"{rate:N1} records per second in the last window");
         s.Output.Write(table);

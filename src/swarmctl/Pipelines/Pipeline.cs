@@ -10,10 +10,15 @@ namespace Swarmctl.Pipelines;
 /// A pipeline of the cluster: its service, and the config with its definition. One of them is missing where <c>create</c> or <c>rm</c> was
 /// interrupted.
 /// </summary>
-internal sealed record Pipeline(string Name, Service? Service, Config? Config)
+/// <param name="Configs">All its configs: an interrupted <c>update</c> leaves a second one.</param>
+internal sealed record Pipeline(string Name, Service? Service, Config[] Configs)
 {
     /// <summary>The label of a pipeline's service and config; its value is the pipeline's name.</summary>
     public static readonly string Label = SkepLabels.Pipeline.Name;
+
+    /// <summary>The config that its service uses.</summary>
+    public Config? Config { get; } =
+        Array.Find(Configs, c => Service?.Spec.Task?.ResourceReferences.Any(r => r.ResourceId == c.Id) == true) ?? Configs.FirstOrDefault();
 
     /// <summary>All pipelines, by name.</summary>
     public static async Task<List<Pipeline>> AllAsync(Session s, CancellationToken ct)
@@ -23,7 +28,7 @@ internal sealed record Pipeline(string Name, Service? Service, Config? Config)
         ILookup<string, Service> services = (await s.Control.ListServicesAsync(new(), cancellationToken: ct)).Services
             .Where(static x => x.Spec.Annotations.Labels.ContainsKey(Label)).ToLookup(static x => x.Spec.Annotations.Labels[Label]);
         return [.. configs.Select(static c => c.Key).Union(services.Select(static x => x.Key)).Order(StringComparer.Ordinal)
-            .Select(n => new Pipeline(n, services[n].FirstOrDefault(), configs[n].FirstOrDefault()))];
+            .Select(n => new Pipeline(n, services[n].FirstOrDefault(), [.. configs[n]]))];
     }
 
     /// <summary>The pipeline of a name.</summary>

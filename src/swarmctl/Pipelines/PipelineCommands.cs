@@ -19,6 +19,8 @@ internal static class PipelineCommands
         CommandFactory.Make("ls", "List pipelines", ListAsync),
         RemovePipelineCommand.Make(),
         RunCommand.Make(),
+        TryCommand.Make(),
+        UpdatePipelineCommand.Make(),
         WhyPipelineCommand.Make());
 
     /// <summary>Creates a command that calls both managers and brokers.</summary>

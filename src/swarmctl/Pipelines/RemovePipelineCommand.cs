@@ -10,8 +10,6 @@ namespace Swarmctl.Pipelines;
 /// <summary><c>pipeline rm</c>: removes what <c>pipeline create</c> created, except the results and their topic.</summary>
 internal static class RemovePipelineCommand
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
     private static readonly Argument<string[]> Words = CommandFactory.Words("NAME");
 
     public static Command Make() => PipelineCommands.Make(
@@ -30,15 +28,14 @@ internal static class RemovePipelineCommand
         }
 
         // A task that still runs would commit its offsets again.
-        long begin = s.Time.GetTimestamp();
-        while ((await s.Control.ListTasksAsync(new(), cancellationToken: ct)).Tasks.Any(t => t.ServiceAnnotations?.Name == group)
-            && s.Time.GetElapsedTime(begin) < Timeout)
-        {
-            await Task.Delay(Look, s.Time, ct);
-        }
+        await PipelineService.WaitForExitAsync(s, group, ct);
         await PipelineConnection.ForgetAsync(s, name, ct);
         try
         {
+            if (pipeline.Service is { } removed && PipelineService.IsExactlyOnce(removed.Spec))
+            {
+                await FenceAsync(streams, pipeline.Read(), ct);
+            }
             await streams.Kafka.SendAsync<DeleteTopicsResponse>(
                 new DeleteTopicsRequest { TopicNames = [parts], TimeoutMs = 30_000 }, version: 5, ct);
             await streams.Kafka.SendAsync<DeleteGroupsResponse>(
@@ -50,10 +47,19 @@ internal static class RemovePipelineCommand
         }
 
         // The config is removed last, so that an interrupted removal can still find the pipeline.
-        if (pipeline.Config is { } config)
+        foreach (string id in pipeline.Configs.Select(static c => c.Id))
         {
-            await s.Control.RemoveConfigAsync(new() { ConfigId = config.Id }, cancellationToken: ct);
+            await s.Control.RemoveConfigAsync(new() { ConfigId = id }, cancellationToken: ct);
         }
         s.Output.WriteLine(name);
+    }
+
+    // A transaction that a task left open would hold back the target's consumers until it timed out.
+    private static async Task FenceAsync(StreamsRun streams, PipelineDefinition definition, CancellationToken ct)
+    {
+        foreach (string id in Enumerable.Range(1, definition.Tasks).Select(definition.CounterId).Prepend(definition.MergerId))
+        {
+            await BrokerRetry.RunAsync(() => new BrokerStreams(streams.Kafka, definition, id).FenceAsync(ct), streams.Around.Time, ct);
+        }
     }
 }

@@ -11,7 +11,7 @@ using Swarmctl.Streams;
 namespace Swarmctl.Pipelines;
 
 /// <summary>
-/// <c>pipeline run</c>: the entry point of a pipeline's tasks. It runs until it is stopped, and retries all broker failures.
+/// <c>pipeline run</c>: the entry point of a pipeline's tasks. It runs until it is stopped or replaced, and retries all broker failures.
 /// </summary>
 internal static class RunCommand
 {
@@ -21,11 +21,19 @@ internal static class RunCommand
     // Decompression needs about three times the size of its output.
     private const int PartOfMemory = 8;
 
+    public static readonly Option<bool> ExactlyOnce = new("--exactly-once")
+    {
+        Description = "Write in transactions, and fence any earlier task of the same slot",
+    };
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private static readonly Argument<string[]> File = CommandFactory.Words("FILE");
 
     public static Command Make() => StreamsRun.Command(
-        "run", $"Run a pipeline task in the foreground (${SlotVariable} selects the slot)", RunAsync, File);
+        "run", $"Run a pipeline task in the foreground (${SlotVariable} selects the slot)", RunAsync, File, ExactlyOnce);
+
+    public static BatchDecompressor DecompressorOf(PipelineDefinition definition) =>
+        BatchContent.Within(definition.MemoryBytes / PartOfMemory);
 
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
@@ -37,9 +45,10 @@ internal static class RunCommand
 
         // Counting and merging run concurrently, so each has its own client.
         using var ofMerging = new StreamsRun(run.Flags);
-        BatchDecompressor decompress = BatchContent.Within(definition.MemoryBytes / PartOfMemory);
-        var counting = new CountingTask(definition, slot, new BrokerStreams(run.Kafka, definition), decompress, run.Around.Time);
-        var merging = new MergingTask(definition, new BrokerStreams(ofMerging.Kafka, definition), BatchContent.Of);
+        BrokerStreams Connect(KafkaClient client, string id) => new(client, definition, run.Flags.GetValue(ExactlyOnce) ? id : null);
+        var counting = new CountingTask(
+            definition, slot, Connect(run.Kafka, definition.CounterId(slot)), DecompressorOf(definition), run.Around.Time);
+        var merging = new MergingTask(definition, Connect(ofMerging.Kafka, definition.MergerId), BatchContent.Of);
         Task first = RepeatAsync(run, counting.StepAsync, ct);
         if (slot == 1)
         {
@@ -79,6 +88,10 @@ internal static class RunCommand
         {
             await stepAsync(ct);
             return null;
+        }
+        catch (ReplacedException e)
+        {
+            throw new UserException($"this task stops: {e.Message}");
         }
         catch (Exception e) when (e is IOException or KafkaException or UserException or InvalidDataException or KafkaFormatException)
         {

@@ -64,6 +64,14 @@ internal static class WhyPipelineCommand
             reasons.Add(KeyText.Printable(
                 $"The last result, of {last.GetProperty("start").GetString()}, has {records} records: {filtered} were "
                 + $"filtered out, and {skipped} were skipped{(skipped == 0 ? "" : ": " + Skipped(last))}."));
+            if (last.TryGetProperty("truncated", out JsonElement truncated))
+            {
+                reasons.Add(KeyText.Printable($"{truncated} of its records were truncated: check their producer's size limit."));
+            }
+            if (last.TryGetProperty("other_groups", out _))
+            {
+                reasons.Add($"It has other_groups: there are more than groups = {definition.MaxGroups}, or their values are too long.");
+            }
         }
     }
 

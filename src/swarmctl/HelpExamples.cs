@@ -47,7 +47,8 @@ internal static class HelpExamples
         ["node drain"] = ["swarmctl node drain node-2 --deadline 5m", "swarmctl node drain node-2 --move-volumes"],
         ["node update"] = ["swarmctl node update node-2 --label-add zone=eu-1", "swarmctl node update node-2 --allow-router"],
         ["node why"] = ["swarmctl node why node-2"],
-        ["pipeline"] = ["swarmctl pipeline create visitors.pipeline", "swarmctl pipeline inspect visitors"],
+        ["pipeline"] =
+            ["swarmctl pipeline try visitors.pipeline", "swarmctl pipeline create visitors.pipeline", "swarmctl pipeline inspect visitors"],
         ["registry"] = ["swarmctl registry login registry.example --username ci --password-stdin < token.txt"],
         ["port-forward"] = ["swarmctl port-forward web.1 8080:80"],
         ["route"] = ["swarmctl route ls", "swarmctl route renew shop.example.com", "swarmctl route ca > skep-ca.crt"],

@@ -55,6 +55,27 @@ public sealed class Pipelines_with_a_backlog
             _streams.Read("out").SelectMany(static r => Text.Offsets(r.Value)));
     }
 
+    [Fact]
+    public async Task Close_no_window_by_a_fetch_from_before_they_were_frozen()
+    {
+        PipelineDefinition definition = Text.Definition("source = log\ntarget = out\nsketch = count\nwindow = 1m");
+        _streams.Create("log", 1);
+        _streams.Write("log", 0, (Noon.ToUnixTimeMilliseconds(), null, [1]));
+        TimeSpan frozen = TimeSpan.Zero;
+        Task PauseAsync()
+        {
+            _clock.Advance(frozen);
+            return Task.CompletedTask;
+        }
+        var counting = new CountingTask(definition, 1, _streams.Connect(static () => false, PauseAsync), Text.NoDecompressor, _clock);
+        await counting.StepAsync(TestContext.Current.CancellationToken);
+
+        frozen = TimeSpan.FromHours(1);
+        await counting.StepAsync(TestContext.Current.CancellationToken);
+
+        Assert.Empty(_streams.Read(definition.PartsTopic));
+    }
+
     private (CountingTask Counting, MergingTask Merging) Start(PipelineDefinition definition)
     {
         IPipelineStreams streams = _streams.Connect(static () => false, static () => Task.CompletedTask);

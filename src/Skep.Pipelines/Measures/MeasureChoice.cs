@@ -22,7 +22,8 @@ public sealed class MeasureChoice
     private readonly string _kind;
     private readonly int _keys;
 
-    private MeasureChoice(string kind, int keys = 0, params Statistic[] statistics) => (_kind, _keys, _statistics) = (kind, keys, statistics);
+    private MeasureChoice(string kind, int keys = 0, params Statistic[] statistics) =>
+        (_kind, _keys, _statistics) = (kind, keys, statistics);
 
     /// <summary>The most memory that a window of one partition needs, in bytes.</summary>
     public long WindowBytes => _kind == Top ? TopMeasure.BytesFor(_keys) : DistinctBytes;

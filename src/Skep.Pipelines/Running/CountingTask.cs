@@ -33,6 +33,7 @@ public sealed class CountingTask(
         await FindPartitionsAsync(ct);
         await LookAtOthersAsync(ct);
         var wanted = _partitions.Values.Where(p => !Waits(p)).ToDictionary(static p => p.Counter.Partition, static p => p.Counter.Next);
+        DateTimeOffset fetchedAt = time.GetUtcNow();
         IReadOnlyList<FetchedRecords> fetched = await streams.FetchAsync(definition.Source, wanted, ct);
         try
         {
@@ -41,7 +42,7 @@ public sealed class CountingTask(
                 _places = await PipelinePlaces.ReadAsync(definition, streams, ct);
             }
 
-            await CommitAsync(await WithoutOvertakenAsync(Take(fetched), ct), [], ct);
+            await CommitAsync(await WithoutOvertakenAsync(Take(fetched, fetchedAt), ct), [], ct);
             while (_partitions.Values.Where(static p => p.Counter.HasEnded).ToList() is { Count: > 0 } ended)
             {
                 await EndAsync(await WithoutOvertakenAsync(ended, ct), ct);
@@ -105,8 +106,9 @@ public sealed class CountingTask(
         }
     }
 
-    // Returns the partitions that have no open window, and go as far as the others.
-    private List<Counted> Take(IReadOnlyList<FetchedRecords> fetched)
+    // Returns the partitions that have no open window, and go as far as the others. Windows close by the time before the fetch: if the
+    // task was frozen since, it knows nothing of the records that arrived meanwhile.
+    private List<Counted> Take(IReadOnlyList<FetchedRecords> fetched, DateTimeOffset fetchedAt)
     {
         var moved = new List<Counted>();
         foreach (FetchedRecords records in fetched)
@@ -136,10 +138,11 @@ public sealed class CountingTask(
                 partition.QuietSince = time.GetUtcNow();
                 if (counter.Next >= records.End)
                 {
-                    counter.EndOverdue(NowMs);
+                    counter.EndOverdue(fetchedAt.ToUnixTimeMilliseconds());
                 }
             }
-            else if (time.GetUtcNow() - partition.QuietSince >= definition.Grace && counter.AdvanceIdle(NowMs, _places!.Latest))
+            else if (fetchedAt - partition.QuietSince >= definition.Grace
+                && counter.AdvanceIdle(fetchedAt.ToUnixTimeMilliseconds(), _places!.Latest))
             {
                 moved.Add(partition);
             }

@@ -11,6 +11,9 @@ using Skep.Streams.Access;
 using Skep.Streams.Brokers;
 using Skep.Streams.Clients;
 using Skep.Streams.Metadata;
+using Skep.Streams.Mirrors;
+using Skep.Streams.Mirrors.Copying;
+using Skep.Streams.Mirrors.Source;
 
 namespace Skep.Streams;
 
@@ -26,6 +29,7 @@ public sealed class StreamsBroker : IAsyncDisposable
     private readonly StreamsBrokerOptions _options;
     private readonly LocalBroker _broker;
     private readonly RequestRouter _router;
+    private readonly MirrorLoop _mirrors;
     private readonly TcpServer _peers;
     private readonly TcpServer _clients;
     private readonly RelayedClients _relayed;
@@ -60,6 +64,7 @@ public sealed class StreamsBroker : IAsyncDisposable
         _broker.OnBrokers += EndRemoved;
         _broker.OnBrokers += _ => _router.ReserveProducerIds();
         _idleCheck = time.CreateTimer(static me => ((StreamsBroker)me!).CloseIdle(), this, IdleCheckPeriod, IdleCheckPeriod);
+        _mirrors = MirrorCopier.Start(_broker, SourceConnection.OpenAsync);
 
         _broker.Start(options.AdvertisedPort ?? _clients.Endpoint.Port, _peers.Endpoint.Port);
     }
@@ -75,6 +80,8 @@ public sealed class StreamsBroker : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await _mirrors.DisposeAsync();
+
         // Leaderships are handed over first. Clients learn of it from their responses.
         await _broker.DisposeAsync();
         await _idleCheck.DisposeAsync();

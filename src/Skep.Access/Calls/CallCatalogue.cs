@@ -243,6 +243,9 @@ public static class CallCatalogue
         .. Own(
             nameof(StreamsRights), static () => StreamsRights.Descriptor,
             ("List", AtLeader(Everywhere(View))), ("Change", Write(Everywhere(Administer)))),
+        .. Own(
+            nameof(StreamsMirrors), static () => StreamsMirrors.Descriptor,
+            ("List", AtLeader(Everywhere(View))), ("Create Promote Remove", Write(Everywhere(Administer)))),
         .. Own(nameof(Audit), static () => Audit.Descriptor, ("List", Read(Everywhere(Administer))), ("Record", OfManagers)),
         .. Own(
             nameof(ConsoleTunnel), static () => ConsoleTunnel.Descriptor, ("Locate", Local),

@@ -15,6 +15,7 @@ using Skep.Store;
 using Skep.Store.Groups;
 using Skep.Store.Members;
 using Skep.Streams.Managers;
+using Skep.Streams.Mirrors;
 using Skep.Streams.Overview;
 using Skep.V1;
 
@@ -25,6 +26,7 @@ internal sealed class StreamsOnManager : IManagerService
 {
     private readonly StreamsService _service;
     private readonly StreamsOverviewService _overview;
+    private readonly MirrorService _mirrors;
     private readonly ManagerMetrics _metrics;
 
     public StreamsOnManager(ServiceContext node)
@@ -48,6 +50,7 @@ internal sealed class StreamsOnManager : IManagerService
             node.Time);
         Credentials = new ScramCredentials(_service, node.Time);
         _overview = new StreamsOverviewService(_service, _service.NameOfNode);
+        _mirrors = new MirrorService(_service, node.Time, node.Logs);
         Groups =
         [
             new ServiceGroupPlan(
@@ -65,13 +68,14 @@ internal sealed class StreamsOnManager : IManagerService
     public Task Failure { get; private set; } = Task.CompletedTask;
 
     public void AddRouteServices(IServiceCollection services) =>
-        services.AddSingleton(_service).AddSingleton(_overview).AddSingleton(new StreamsAclService(_service));
+        services.AddSingleton(_service).AddSingleton(_overview).AddSingleton(_mirrors).AddSingleton(new StreamsAclService(_service));
 
     public void MapRoutes(IEndpointRouteBuilder routes)
     {
         routes.MapGrpcService<StreamsService>();
         routes.MapGrpcService<StreamsAclService>();
         routes.MapGrpcService<StreamsOverviewService>();
+        routes.MapGrpcService<MirrorService>();
     }
 
     public Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
@@ -112,9 +116,10 @@ internal sealed class StreamsOnManager : IManagerService
         : members.View.OfNode(nodeId) is { } member ? members.IsConnected(member.Id)
         : null;
 
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _metrics.Dispose();
-        return _service.DisposeAsync();
+        await _mirrors.DisposeAsync();
+        await _service.DisposeAsync();
     }
 }

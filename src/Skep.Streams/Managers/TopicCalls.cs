@@ -146,12 +146,18 @@ internal sealed class TopicCalls(
         return given;
     }
 
-    private static Outcome? SettingsRefusal(IEnumerable<(string Name, string? Value)> settings)
+    private Outcome? SettingsRefusal(IEnumerable<(string Name, string? Value)> settings)
     {
-        string? refusal = settings.Select(static s => s.Value is null ? null : KnownSetting.Refusal(s.Name, s.Value))
+        string? refusal = settings
+            .Select(s => s.Value is null ? null : KnownSetting.Refusal(s.Name, s.Value) ?? LevelRefusal(s.Name, s.Value))
             .FirstOrDefault(static r => r is not null);
         return refusal is null ? null : new Outcome(KafkaError.InvalidConfig, refusal);
     }
+
+    private string? LevelRefusal(string name, string value) =>
+        name == "cleanup.policy" && value.Contains("compact", StringComparison.Ordinal) && metadata().Level < StreamsLevel.Third
+            ? $"{name} = {value}: compaction needs all managers and brokers upgraded"
+            : null;
 
     private async Task<DeleteTopicsResponse> DeleteAsync(
         DeleteTopicsRequest request, short version, Func<StreamsOperation, string, Outcome?> refusal)
@@ -219,6 +225,11 @@ internal sealed class TopicCalls(
         if (now.Find(requested.Name) is not { } topic)
         {
             return new Outcome(KafkaError.UnknownTopicOrPartition, "there is no such topic");
+        }
+
+        if (now.Mirrors.WriteRefusal(topic) is { } readOnly)
+        {
+            return new Outcome(KafkaError.PolicyViolation, $"add the partitions in the source; {readOnly}");
         }
 
         int more = requested.Count - topic.Partitions.Length;
@@ -297,9 +308,9 @@ internal sealed class TopicCalls(
         var reset = new List<string>();
         foreach (IncrementalConfig change in changes)
         {
-            string[] values = (change.Value ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries);
+            string[] values = (change.Value ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
             string[] now = (given.GetValueOrDefault(change.Name) ?? KnownSetting.Find(change.Name)?.Default ?? "")
-                .Split(',', StringSplitOptions.RemoveEmptyEntries);
+                .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
             switch (change.Operation)
             {
                 case DeleteSetting:
@@ -346,6 +357,13 @@ internal sealed class TopicCalls(
         if (SettingsRefusal(set.Select(static s => (s.Key, (string?)s.Value))) is { } refusal)
         {
             return refusal;
+        }
+
+        if (metadata().Mirrors.WriteRefusal(topic) is { } readOnly
+            && set.Except(topic.Settings.Given).Select(static s => s.Key).Concat(reset).FirstOrDefault(MirrorRules.Settings.Contains)
+                is { } copied)
+        {
+            return new Outcome(KafkaError.PolicyViolation, $"change {copied} in the source; {readOnly}");
         }
 
         var command = new ChangeSettings { Topic = Wire.Bytes(topic.Id), Reset = { reset } };

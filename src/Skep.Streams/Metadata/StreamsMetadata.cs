@@ -56,6 +56,12 @@ internal sealed record StreamsMetadata
     /// <summary>The topic of an id; null if there is none.</summary>
     public Topic? Find(Guid id) => Topics.GetValueOrDefault(id);
 
+    /// <summary>The topics that a mirror writes, by name.</summary>
+    public IEnumerable<(Topic Topic, MirroredTopic Mirrored)> TopicsOf(string mirror) => Mirrors.Topics
+        .Where(t => t.Value.Mirror == mirror)
+        .Select(t => (Topic: Topics[t.Key], t.Value))
+        .OrderBy(static t => t.Topic.Name, StringComparer.Ordinal);
+
     /// <summary>Whether a broker serves.</summary>
     public bool IsAlive(int broker) => Brokers.TryGetValue(broker, out Broker? known) && known.Record.IsAlive;
 
@@ -73,6 +79,7 @@ internal sealed record StreamsMetadata
         int highestRemoved = from.HighestRemoved;
         int level = from.Level;
         ClusterDefaults defaults = from.Defaults;
+        MirrorState mirrors = from.Mirrors;
         var partitions = new Dictionary<Guid, ImmutableArray<PartitionState>.Builder>();
         foreach (StreamsRecord record in changes.Records)
         {
@@ -98,6 +105,10 @@ internal sealed record StreamsMetadata
                     }
 
                     deletedInOrder = deleted.Add(gone) ? deletedInOrder.Enqueue(gone) : deletedInOrder;
+                    mirrors = mirrors.Without(gone);
+                    break;
+                case StreamsRecord.RecordOneofCase.Mirror:
+                    mirrors = mirrors.With(record.Mirror);
                     break;
                 case StreamsRecord.RecordOneofCase.NextProducerId:
                     nextProducerId = record.NextProducerId;
@@ -150,6 +161,7 @@ internal sealed record StreamsMetadata
             HighestRemoved = highestRemoved,
             Level = level,
             Defaults = defaults,
+            Mirrors = mirrors,
         };
     }
 
@@ -177,6 +189,11 @@ internal sealed record StreamsMetadata
         foreach (Guid deleted in DeletedInOrder)
         {
             yield return new StreamsRecord { DeletedTopic = Wire.Bytes(deleted) };
+        }
+
+        foreach (MirrorRecord record in Mirrors.ToRecords())
+        {
+            yield return new StreamsRecord { Mirror = record };
         }
 
         foreach (Guid id in Names.Values)

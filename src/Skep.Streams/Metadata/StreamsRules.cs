@@ -41,6 +41,7 @@ internal static class StreamsRules
             StreamsCommand.CommandOneofCase.Defaults when now.Level >= StreamsLevel.Second => SetDefaults(now, command.Defaults, changes),
             StreamsCommand.CommandOneofCase.Acls when now.Level >= StreamsLevel.Second =>
                 AccessRecords.Change(now.Access, command.Acls, changes, allowsUnknownUsers: true),
+            StreamsCommand.CommandOneofCase.Mirror => MirrorRules.Apply(now, command.Mirror, changes),
             _ => new Outcome(KafkaError.UnsupportedVersion),
         };
         return (changes, outcome);
@@ -144,6 +145,11 @@ internal static class StreamsRules
         if ((TopicName.Refusal(now, name) ?? PlaceRefusal(now, command.Partitions)) is { } refusal)
         {
             return refusal;
+        }
+
+        if (command.Mirrored is { } mirrored && MirrorRules.AddTopic(now, mirrored, changes) is { Error: not 0 } failure)
+        {
+            return failure;
         }
 
         changes.Records.Add(new StreamsRecord { Topic = command.Topic });

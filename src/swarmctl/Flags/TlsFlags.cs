@@ -64,6 +64,25 @@ internal static class TlsFlags
         return tls;
     }
 
+    /// <summary>The contents of the files, for a connection that another process opens. What is not given is empty.</summary>
+    /// <returns>null where none of the flags is given.</returns>
+    /// <exception cref="UserException">A flag or its file is invalid.</exception>
+    public static (string Ca, string Certificate, string Key, string ServerName)? ReadPem(ParseResult flags)
+    {
+        string Text(Option<string> flag, Func<string, string> read) => flags.GetValue(flag) is not { } file ? ""
+            : read(file) is { Length: > 0 } text ? text : throw new UserException($"{flag.Name} {file}: the file is empty");
+        try
+        {
+            (string, string, string, string) pem = (
+                Text(TlsCa, File.ReadAllText), Text(TlsCert, File.ReadAllText), Text(TlsKey, ReadKey), flags.GetValue(TlsServerName) ?? "");
+            return pem is ("", "", "", "") && !flags.GetValue(Tls) ? null : pem;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new UserException(e.Message);
+        }
+    }
+
     // The key file of a node has PEM headers (name: value), which .NET does not accept.
     private static string ReadKey(string file) =>
         string.Join('\n', File.ReadLines(file).Where(static l => !l.Contains(':', StringComparison.Ordinal)));

@@ -4,7 +4,7 @@ using Swarmctl.Connection;
 namespace Swarmctl.Streams;
 
 /// <summary>
-/// <c>swarmctl streams …</c>: commands for Skep's or Kafka's brokers. Broker discovery and the ACL commands use a manager's control socket.
+/// <c>swarmctl streams …</c>: commands for Skep's or Kafka's brokers. Broker discovery, ACLs and mirrors use a manager's control socket.
 /// </summary>
 internal static class StreamsCommands
 {
@@ -25,6 +25,7 @@ internal static class StreamsCommands
         GroupCommands.List(),
         GroupCommands.Lag(),
         TopicCommands.List(),
+        MirrorCommands.All(),
         ReassignCommand.Make(),
         ProduceCommand.Make(),
         GroupCommands.Reset(),

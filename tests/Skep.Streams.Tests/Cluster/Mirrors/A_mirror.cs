@@ -1,0 +1,155 @@
+using Skep.Kafka;
+using Skep.Streams.Metadata;
+using Skep.V1;
+using static Skep.Streams.Tests.Cluster.Mirrors.SimulatedMirror;
+
+namespace Skep.Streams.Tests.Cluster.Mirrors;
+
+[Integration]
+public sealed class A_mirror
+{
+    [Theory]
+    [InlineData(2)]
+    [InlineData(5)]
+    public void Starts_where_the_source_does_within_a_batch_or_at_its_end(int deleted) => Run(m =>
+    {
+        const long Far = 5_000_000_000;
+        m.Orders.Write(5, gap: Far);
+        m.Orders.Start = Far + deleted;
+        m.Create();
+        m.CatchUp();
+
+        Assert.Equal(m.Orders.Committed(Far + deleted), m.Read());
+        Assert.DoesNotContain(m.Cluster.Log.Lines, static l => l.Contains("before they were copied"));
+    });
+
+    [Fact]
+    public void Follows_new_topics_partitions_and_settings_but_keeps_syncing() => Run(static m =>
+    {
+        m.Create(["orders", "shop-*"]);
+        m.Source.Create("other");
+        m.Source.Create("shop-carts");
+        m.Source.Topics["orders"].Logs.Add(new SourceLog());
+        m.Source.Topics["orders"].Logs[1].Write(3);
+        m.Source.Settings["retention.ms"] = "86400000";
+        m.CatchUp();
+
+        Assert.Equal(["orders", "shop-carts"], m.Metadata.Names.Keys);
+        Assert.Equal((3, TimeSpan.FromDays(1), false), (m.Read(1).Length, m.Copy.Settings.Retention, m.Copy.Settings.Log.IsLazy));
+    });
+
+    [Fact]
+    public void Is_not_created_for_a_topic_that_exists_here_or_not_there() => Run(static m =>
+    {
+        m.Cluster.Create([1]);
+        m.Source.Create("topic1");
+
+        Assert.Contains("already has a topic of that name", Refusal(() => m.Create()));
+        Assert.Contains("the source has no topic odrers", Refusal(() => m.Create(["odrers"])));
+        Assert.Contains("invalid topic", Refusal(() => m.Create(["a*b"])));
+        Assert.Empty(m.Metadata.Mirrors.ByName);
+    });
+
+    [Fact]
+    public void Takes_a_new_password_shows_none_and_is_in_snapshots() => Run(static m =>
+    {
+        m.CopyTen();
+        MirrorStatus status = m.Create(password: "hunter3", replaces: true);
+        m.Cluster.Scheduler.Run(3);
+        m.Orders.Write(1);
+        m.CatchUp();
+        StreamsMetadata restored = StreamsMetadata.Empty.With(new StreamsRecords { Records = { m.Metadata.ToRecords() } });
+
+        Assert.DoesNotContain("hunter", status + string.Concat(m.Cluster.Log.Lines));
+        Assert.Equal("hunter3", restored.Mirrors.ByName["old"].Spec.Source.Password);
+        Assert.NotNull(restored.Mirrors.WriteRefusal(m.Copy));
+    });
+
+    [Fact]
+    public void Follows_a_rewound_group_unless_that_has_committed_here() => Run(static m =>
+    {
+        m.CopyTen();
+        foreach (long offset in (long[])[7, 3])
+        {
+            m.Source.Offsets[("orders", 0)] = offset;
+            m.Cluster.Until("the offset is copied", () => m.Offset()?.Offset == offset);
+        }
+
+        var commit = new OffsetCommitRequest
+        {
+            GroupId = SimulatedSource.Group,
+            MemberId = "",
+            Topics = [new CommitTopic { Name = "orders", Partitions = [new CommitPartition { Offset = 9 }] }],
+        };
+        m.AtManager(() => m.Cluster.Managers.Leader.Service.Groups.CommitAsync(commit, version: 8));
+        m.Promote();
+
+        Assert.Equal(9, m.Offset()!.Offset);
+    });
+
+    [Fact]
+    public void Is_promoted_only_when_the_source_is_unused_and_copied() => Run(static m =>
+    {
+        m.CopyTen();
+        m.Cluster.Scheduler.After(TimeSpan.FromSeconds(1), null, () => m.Orders.Write(1));
+        Assert.Contains("orders-0 is still being written", Refusal(m.Promote));
+
+        m.Orders.Write(2, transaction: 2);
+        Assert.Contains("open transaction at offset 11", Refusal(m.Promote));
+
+        m.Source.HoldsFetches = true;
+        m.Orders.EndTransaction(2, commits: false);
+        Assert.Contains("ends at offset 11, and the source at 14", Refusal(m.Promote));
+
+        (m.Source.HoldsFetches, m.Source.GroupHasMembers, m.Source.Offsets[("orders", 0)]) = (false, true, 4);
+        Assert.Contains("group billing is still consuming", Refusal(m.Promote));
+
+        m.Source.Offsets[("orders", 0)] = 14;
+        m.Promote();
+        Assert.Equal((14L, 14L, 11), (m.Offset()!.Offset, m.Leader()!.End, m.Read().Length));
+        Assert.Null(m.Metadata.Mirrors.WriteRefusal(m.Copy));
+    });
+
+    [Fact]
+    public void Is_forced_without_the_source_by_a_new_leader_that_knows_the_last_lag() => Run(static m =>
+    {
+        m.CopyTen();
+        m.Source.HoldsFetches = true;
+        m.Orders.Write(7);
+        m.Source.Offsets[("orders", 0)] = 15;
+        m.Cluster.Scheduler.Run(40);
+        m.Source.IsDown = true;
+        m.Cluster.Managers.Leader.Process.Freeze();
+        m.Cluster.Scheduler.Run(15);
+
+        Assert.Contains("use --force", Refusal(m.Promote));
+        Assert.Equal(7, m.Force().Topics.Single().Lag);
+        Assert.Equal(10, m.Offset()!.Offset);
+    });
+
+    [Fact]
+    public void Appends_nothing_that_arrives_after_its_promotion() => Run(seeds: 4, test: static m =>
+    {
+        m.CopyTen();
+        m.Source.HoldsFetches = true;
+        m.Orders.Write(7);
+        m.Force();
+        m.Cluster.Until("the brokers know", () => m.Cluster.Brokers.All(static b => b.Broker!.Metadata.Mirrors.ByName.IsEmpty));
+        m.Source.HoldsFetches = false;
+        m.Cluster.Scheduler.Run(3);
+
+        Assert.Equal(10, m.Leader()!.End);
+    });
+
+    [Fact]
+    public void Deletes_its_topics_only_on_request() => Run(static m =>
+    {
+        m.CopyTen();
+        Assert.Contains("--delete-topics", Refusal(() => m.Remove(deletesTopics: false)));
+
+        m.Remove(deletesTopics: true);
+        m.Cluster.Scheduler.Run(10);
+        Assert.Empty(m.Metadata.Topics);
+        Assert.Empty(m.Metadata.Mirrors.ToRecords());
+    });
+}

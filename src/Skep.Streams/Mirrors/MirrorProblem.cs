@@ -16,5 +16,7 @@ internal sealed record MirrorProblem(string Kind, string? Topic, string Text)
     public static readonly IReadOnlyList<string> Kinds = [Unreachable, Truncated, Recreated, Missing, NotCopied, Groups];
 
     public static MirrorProblem Stopped(string kind, string topic, string cause) => new(
-        kind, topic, $"{cause}. The copy keeps its records, and has stopped. To discard it and follow the source: swarmctl streams delete {topic}");
+        kind,
+        topic,
+        $"{cause}. The copy keeps its records, and has stopped. To discard it and follow the source: swarmctl streams delete {topic}");
 }

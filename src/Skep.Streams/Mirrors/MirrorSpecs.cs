@@ -26,7 +26,8 @@ internal static class MirrorSpecs
         : Refusal(spec.Source ?? new MirrorSource());
 
     private static string? Refusal(MirrorSource source) =>
-        source.CalculateSize() > MaxSourceBytes ? $"the certificates and the login are too large: expected {MaxSourceBytes >> 10} KiB or less"
+        source.CalculateSize() > MaxSourceBytes
+            ? $"the certificates and the login are too large: expected {MaxSourceBytes >> 10} KiB or less"
         : source.Servers.Count is 0 or > MaxServers || source.Servers.Any(static s => SourceConnection.ParseServer(s) is null)
             ? $"invalid source: expected 1 to {MaxServers} brokers as host:port, such as --from kafka-1:9092,kafka-2:9092"
         : source.User.Length == 0 != (source.Password.Length == 0) ? "a login needs both --user and a password"

@@ -39,7 +39,8 @@ internal static class MirrorCommands
             "create", "Start to copy topics: names, prefixes such as 'shop-*', or all if none is specified", CreateAsync,
             [Topics, From, Name, User, Password, Mechanism, Replace, .. TlsFlags.All]),
         CommandFactory.Make("ls", "List mirrored topics and their lag", ListAsync),
-        CommandFactory.Make("promote", "Check that a mirror is complete, end it, and make its topics writable", PromoteAsync, Mirror, Force),
+        CommandFactory.Make(
+            "promote", "Check that a mirror is complete, end it, and make its topics writable", PromoteAsync, Mirror, Force),
         CommandFactory.Make("rm", "Remove a mirror and its copies", RemoveAsync, Mirror, DeleteTopics));
 
     private static async Task CreateAsync(Session s, CancellationToken ct)
@@ -50,8 +51,9 @@ internal static class MirrorCommands
             Source = SourceOf(s.Flags),
             Topics = { s.Flags.GetValue(Topics) ?? [] },
         };
-        MirrorStatus status = await ClientOf(s).CreateAsync(new() { Spec = spec, Replace = s.Flags.GetValue(Replace) }, cancellationToken: ct);
-        Write(s, status, $"Mirror {status.Name} copies {Counted(status.Topics.Count, "topic")}. See its lag with swarmctl streams mirror ls");
+        MirrorStatus status = await ClientOf(s).CreateAsync(
+            new() { Spec = spec, Replace = s.Flags.GetValue(Replace) }, cancellationToken: ct);
+        Write(s, status, $"Mirror {status.Name} copies {Counted(status.Topics.Count, "topic")}: see swarmctl streams mirror ls");
     }
 
     private static async Task ListAsync(Session s, CancellationToken ct)

@@ -14,7 +14,8 @@ public sealed class A_group_that_moves_through_a_mirror(BrokerWithUsers source) 
         string[] records = ["apples", .. Enumerable.Range(1, 299).Select(static i => $"order {i}")];
         _ = (await source.StreamsAsync("admin", null, "config", "orders", "retention.ms=123456789")).Ok;
         _ = (await source.StreamsAsync("writer", string.Join('\n', records[1..100]), "produce", "orders")).Ok;
-        await Wait.Until("a wrong password is rejected", async () => (await CreateAsync(target, "wrong")).Errors.Contains("rejected the login"));
+        await Wait.Until(
+            "a wrong password is rejected", async () => (await CreateAsync(target, "wrong")).Errors.Contains("rejected the login"));
         _ = (await CreateAsync(target, "admin" + BrokerWithUsers.Password)).Ok;
         _ = (await source.StreamsAsync("writer", string.Join('\n', records[100..200]), "produce", "orders")).Ok;
         List<(long, string)> read = Consume(130, new ConsumerConfig
@@ -44,7 +45,8 @@ public sealed class A_group_that_moves_through_a_mirror(BrokerWithUsers source) 
     private static async Task AssertReadOnlyAsync(SkepCluster target)
     {
         Assert.Contains("read-only until its mirror is promoted", await Brokers.OkAsync(target, "why", "orders"));
-        Assert.Contains("change retention.ms in the source", (await Brokers.CtlAsync(target, null, "config", "orders", "retention.ms=1")).Errors);
+        Assert.Contains(
+            "change retention.ms in the source", (await Brokers.CtlAsync(target, null, "config", "orders", "retention.ms=1")).Errors);
         using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(
             new ProducerConfig { BootstrapServers = Brokers.AllOf(target), MessageSendMaxRetries = 0 }).Build();
         ProduceException<Null, string> refused = await Assert.ThrowsAsync<ProduceException<Null, string>>(
@@ -70,5 +72,6 @@ public sealed class A_group_that_moves_through_a_mirror(BrokerWithUsers source) 
 
     private Task<Said> CreateAsync(SkepCluster target, string password) => target.CtlWithInputAsync(
         password,
-        "streams", "mirror", "create", "--from", source.Address, "--tls-ca", source.AuthorityFile, "--user", "admin", "--password-file", "-");
+        "streams", "mirror", "create", "--from", source.Address, "--tls-ca", source.AuthorityFile,
+        "--user", "admin", "--password-file", "-");
 }

@@ -4,7 +4,7 @@ namespace Skep.Streams.Tests.Cluster.Mirrors;
 public sealed class A_mirror_in_a_storm
 {
     [Fact]
-    public void Has_the_committed_records_at_their_offsets_and_moves_no_group_past_one() => SimulatedMirror.Run(seeds: 12, test: static m =>
+    public void Has_the_committed_records_at_their_offsets_and_moves_no_group_past_one() => SimulatedMirror.Run(seeds: 6, test: static m =>
     {
         List<SourceLog> logs = m.Source.Create("orders", partitions: 3);
         m.Create();

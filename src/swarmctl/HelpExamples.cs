@@ -108,6 +108,7 @@ internal static class HelpExamples
         ["streams produce"] = ["echo 'ann:2 books' | swarmctl streams produce orders --key-separator :"],
         ["streams reassign"] = ["swarmctl streams reassign orders --partition 2 --to 3,1,2"],
         ["streams reset"] = ["swarmctl streams reset billing --topic orders --to 2026-01-31T12:00:00Z"],
+        ["streams transaction"] = ["swarmctl streams transaction ls", "swarmctl streams transaction abort billing-1"],
         ["streams top"] = ["swarmctl streams top requests --window 5m --json path --filter 'status >= 500'"],
         ["task"] = ["swarmctl task ls --all", "swarmctl task why web.1"],
         ["task cp"] = ["swarmctl task cp web.1:/etc/nginx/nginx.conf ."],

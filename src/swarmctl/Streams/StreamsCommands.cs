@@ -32,5 +32,6 @@ internal static class StreamsCommands
         AclCommands.Revoke(),
         AclCommands.List(),
         TopicSketchCommands.Top(),
+        TransactionCommands.All(),
         WhyCommand.Make());
 }

@@ -31,6 +31,8 @@ internal sealed class BrokerMetrics : IDisposable
         _meter.CreateObservableGauge("skep.streams.active_faults", ActiveFaults, description: "Unresolved faults of this broker");
         _meter.CreateObservableCounter(
             "skep.streams.faults", () => ByKind(broker.Faults.Total), description: "Faults that this broker has found since its start");
+        _meter.CreateObservableCounter(
+            "skep.streams.compactions", () => broker.Cleaner.Rounds, description: "Compaction rounds that this broker has completed");
         broker.Traffic.Durations = _meter.CreateHistogram(
             "skep.streams.request.duration", "s", "Time from reading a client's request to writing its response", tags: null, Buckets);
     }

@@ -20,6 +20,7 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
     private readonly long _epoch;
     private readonly ConcurrentQueue<(PartitionId Partition, Replica? Replica, ReplicaRequest Request)> _ready = [];
     private readonly HashSet<Replica> _fetched = [];
+    private PeerPurpose _purpose;
     private int _pieceBytes = FirstPieceBytes;
 
     /// <param name="find">Finds a partition of this broker.</param>
@@ -29,14 +30,15 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
 
     /// <summary>Serves until the follower goes away.</summary>
     /// <exception cref="KafkaFormatException">The follower violates the protocol.</exception>
-    public async Task RunAsync(bool isVersion1, CancellationToken ct)
+    public async Task RunAsync(PeerPurpose purpose, CancellationToken ct)
     {
+        _purpose = purpose;
         try
         {
             while (await _frames.NextAsync(ct) is { } frame)
             {
                 using var outgoing = Outgoing.Defer();
-                Take(frame, isVersion1);
+                Take(frame);
             }
         }
         finally
@@ -74,12 +76,12 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
 
     protected override void OnBroken() => _stream.Dispose();
 
-    private void Take(ReadOnlyMemory<byte> frame, bool isVersion1)
+    private void Take(ReadOnlyMemory<byte> frame)
     {
         var reader = new KafkaReader(frame);
         while (reader.Left > 0)
         {
-            (PartitionId partition, ReplicaRequest request) = PeerMessages.ReadRequest(ref reader, _broker, _epoch, isVersion1);
+            (PartitionId partition, ReplicaRequest request) = PeerMessages.ReadRequest(ref reader, _broker, _epoch, _purpose);
             if (_find(partition) is { } replica)
             {
                 _fetched.Add(replica);
@@ -98,7 +100,7 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
     private void Write(KafkaWriter writer, PartitionId partition, Replica? replica, ReplicaRequest request)
     {
         int start = writer.Length;
-        int records = start + PeerMessages.ResponseBytes + sizeof(int);
+        int records = start + PeerMessages.ResponseBytes(_purpose) + sizeof(int);
         while (true)
         {
             writer.Room(records - start);
@@ -112,7 +114,7 @@ internal sealed class FollowerLink : FrameSender, IFollowerLink
                 continue;
             }
 
-            PeerMessages.Write(writer, partition, response);
+            PeerMessages.Write(writer, partition, response, _purpose);
             writer.Int32(length);
             writer.Room(length);
             _pieceBytes = Math.Clamp(2 * length, FirstPieceBytes, PieceBytes);

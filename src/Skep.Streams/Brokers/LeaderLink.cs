@@ -41,6 +41,13 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 
     private FaultKey Unreachable => new(BrokerFault.Types.Kind.UnreachableLeader, Peer: _leader);
 
+    private PeerPurpose Purpose => _broker.Metadata.Brokers.GetValueOrDefault(_leader)?.Start.Level switch
+    {
+        >= StreamsLevel.Third => PeerPurpose.FollowCompacted,
+        StreamsLevel.Second => PeerPurpose.Follow,
+        _ => PeerPurpose.Version1,
+    };
+
     public void Add(Replica replica)
     {
         _replicas[replica.Id] = replica;
@@ -114,8 +121,8 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
     private async Task FollowAsync(Stream stream, Action onResponse, CancellationToken ct)
     {
         using var frames = new FrameReader(stream, PeerMessages.MaxFrameBytes);
-        bool isVersion1 = !(_broker.Metadata.Brokers.GetValueOrDefault(_leader)?.Start.Level >= StreamsLevel.Second);
-        var sender = new FetchSender(stream, _self, isVersion1)
+        PeerPurpose purpose = Purpose;
+        var sender = new FetchSender(stream, _self, purpose)
         {
             OnUnexpected = e => _broker.Faults.Unexpected($"the connection to broker {_leader}", e),
         };
@@ -129,20 +136,21 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             }
         }
 
-        while (await frames.NextAsync(ct) is { } frame)
+        // An upgraded leader may accept the connection before its new level is known here.
+        while (await frames.NextAsync(ct) is { } frame && purpose == Purpose)
         {
             onResponse();
             using var outgoing = Outgoing.Defer();
-            Take(frame, isVersion1);
+            Take(frame, purpose);
         }
     }
 
-    private void Take(ReadOnlyMemory<byte> frame, bool isVersion1)
+    private void Take(ReadOnlyMemory<byte> frame, PeerPurpose purpose)
     {
         var reader = new KafkaReader(frame);
         while (reader.Left > 0)
         {
-            (PartitionId partition, LeaderResponse response) = PeerMessages.ReadResponse(ref reader, _self.Id, _self.Epoch);
+            (PartitionId partition, LeaderResponse response) = PeerMessages.ReadResponse(ref reader, _self.Id, _self.Epoch, purpose);
             ReadOnlyMemory<byte> records = reader.Bytes(isFlexible: false);
             if (!_replicas.TryGetValue(partition, out Replica? replica))
             {
@@ -157,7 +165,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             TimeSpan? pause = MaxPause;
             try
             {
-                pause = replica.Take(response with { IsUnchecked = isVersion1 }, records.Span);
+                pause = replica.Take(response, records.Span);
             }
             catch (Exception e)
             {
@@ -190,7 +198,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
     private static partial void LogBroken(ILogger logger, int leader, string reason);
 
     // Sends the replicas' fetch requests; only a replica's latest request is sent.
-    private sealed class FetchSender(Stream stream, BrokerIdentity self, bool isVersion1) : FrameSender(stream)
+    private sealed class FetchSender(Stream stream, BrokerIdentity self, PeerPurpose purpose) : FrameSender(stream)
     {
         private readonly Stream _stream = stream;
         private readonly ConcurrentQueue<Replica> _fetching = [];
@@ -208,7 +216,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             if (!_hasSentHello)
             {
                 _hasSentHello = true;
-                PeerMessages.WriteHello(writer, self, isVersion1 ? PeerPurpose.Version1 : PeerPurpose.Follow);
+                PeerMessages.WriteHello(writer, self, purpose);
                 writer.EndFrame(frame);
                 return;
             }
@@ -218,7 +226,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             {
                 if (replica != last && replica.NextRequest() is { } request)
                 {
-                    PeerMessages.Write(writer, replica.Id, request, isVersion1);
+                    PeerMessages.Write(writer, replica.Id, request, purpose);
                 }
 
                 last = replica;

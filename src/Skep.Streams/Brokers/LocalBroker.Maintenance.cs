@@ -71,6 +71,7 @@ internal sealed partial class LocalBroker
             Every(OrphanPeriod, "the check of open transactions", CheckOpenTransactions),
             Every(DiskPeriod, "retention", WatchDisk),
             Every(Scrubber.Period, "the scrubber", () => scrubber.Step(Now)),
+            Every(LogCleaner.Period, "compaction", Cleaner.Step),
             Every(RebuildPeriod, "the transaction index", RebuildTransactions),
         ];
     }

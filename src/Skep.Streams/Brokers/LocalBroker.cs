@@ -47,6 +47,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
         Guard = new AccessGuard(() => Metadata.Access, time, logger);
         _throttle = new MoveThrottle(options.MoveBytesPerSecond, () => Now, () => Disk);
         _repair = new RangeRepair(this, _stopping.Token);
+        Cleaner = new LogCleaner(this, options.CompactionBytesPerSecond, options.MaxCompactionKeys);
         NoteCorruption();
         _timers = StartTimers();
     }
@@ -60,6 +61,8 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
 
     /// <summary>The faults that this broker has found.</summary>
     public BrokerFaults Faults { get; }
+
+    public LogCleaner Cleaner { get; }
 
     /// <summary>Authorizes clients.</summary>
     public AccessGuard Guard { get; }
@@ -262,7 +265,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             : new FollowerLink(stream, frames, Find, broker, epoch)
             {
                 OnUnexpected = e => Faults.Unexpected($"the connection from broker {broker}", e),
-            }.RunAsync(isVersion1: purpose == PeerPurpose.Version1, ct));
+            }.RunAsync(purpose, ct));
     }
 
     // Replication bypasses the ACLs, and a proxy names its client's certificate, so a node's certificate alone is not enough.
@@ -327,6 +330,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             await timer.DisposeAsync();
         }
 
+        Try("compaction", Cleaner, static cleaner => cleaner.Dispose());
         _stopping.Cancel();
         await _repair.Idle;
         _stopping.Dispose();

@@ -14,6 +14,9 @@ internal enum PeerPurpose : sbyte
     Follow,
 
     Repair,
+
+    /// <summary>Replication with the fields for compaction, from a broker of the third feature level.</summary>
+    FollowCompacted,
 }
 
 /// <summary>
@@ -25,7 +28,8 @@ internal static class PeerMessages
     public const int MaxFrameBytes = 160 * 1024 * 1024;
 
     /// <summary>The length of a response without its records.</summary>
-    public const int ResponseBytes = 74;
+    public static int ResponseBytes(PeerPurpose purpose) => purpose == PeerPurpose.FollowCompacted ? 90 : 74;
+
     /// <summary>Opens a connection that proxies a client; its Kafka requests follow.</summary>
     public static void WriteHello(KafkaWriter writer, BrokerIdentity self, ClientPeer client) =>
         WriteHello(writer, self, PeerPurpose.Version1, client);
@@ -68,7 +72,7 @@ internal static class PeerMessages
             : null);
     }
 
-    public static void Write(KafkaWriter writer, PartitionId partition, ReplicaRequest request, bool isVersion1)
+    public static void Write(KafkaWriter writer, PartitionId partition, ReplicaRequest request, PeerPurpose purpose)
     {
         writer.Uuid(partition.Topic);
         writer.Int32(partition.Index);
@@ -76,43 +80,60 @@ internal static class PeerMessages
         writer.Int64(request.End);
         writer.Int64(request.Synced);
         writer.Int32(request.LastEpoch);
-        if (!isVersion1)
+        if (purpose != PeerPurpose.Version1)
         {
             writer.Int64(request.LogStart);
             writer.Int64(request.HighWatermark);
             writer.Boolean(request.WantsVerification);
             writer.Boolean(request.IsFull);
         }
+
+        if (purpose == PeerPurpose.FollowCompacted)
+        {
+            writer.Int64(request.ExpiredBefore);
+        }
     }
 
     public static (PartitionId Partition, ReplicaRequest Request) ReadRequest(
-        ref KafkaReader reader, int broker, long epoch, bool isVersion1) => (
+        ref KafkaReader reader, int broker, long epoch, PeerPurpose purpose) => (
         new PartitionId(reader.Uuid(), reader.Int32()),
         new ReplicaRequest(broker, epoch, reader.Int32(), reader.Int64(), reader.Int64(), reader.Int32())
         {
-            LogStart = isVersion1 ? long.MaxValue : reader.Int64(),
-            HighWatermark = isVersion1 ? long.MaxValue : reader.Int64(),
-            WantsVerification = isVersion1 || reader.Boolean(),
-            IsFull = !isVersion1 && reader.Boolean(),
-            IsVersion1 = isVersion1,
+            LogStart = purpose == PeerPurpose.Version1 ? long.MaxValue : reader.Int64(),
+            HighWatermark = purpose == PeerPurpose.Version1 ? long.MaxValue : reader.Int64(),
+            WantsVerification = purpose == PeerPurpose.Version1 || reader.Boolean(),
+            IsFull = purpose != PeerPurpose.Version1 && reader.Boolean(),
+            ExpiredBefore = purpose == PeerPurpose.FollowCompacted ? reader.Int64() : 0,
+            IsVersion1 = purpose == PeerPurpose.Version1,
         });
 
     /// <summary>Writes a response without its records, which follow.</summary>
-    public static void Write(KafkaWriter writer, PartitionId partition, in LeaderResponse response)
+    public static void Write(KafkaWriter writer, PartitionId partition, in LeaderResponse response, PeerPurpose purpose)
     {
-        Write(writer, partition, response.Response.To, isVersion1: true);
+        Write(writer, partition, response.Response.To, PeerPurpose.Version1);
         writer.Byte((sbyte)response.Response.Result);
         writer.Int64(response.Response.HighWatermark);
         writer.Int32(response.Response.Epoch);
         writer.Int64(response.Response.EpochEnd);
         writer.Int64(response.LogStart);
         writer.Boolean(response.HasMore);
+        if (purpose == PeerPurpose.FollowCompacted)
+        {
+            writer.Int64(response.PurgeableBefore);
+            writer.Int64(response.PurgedBefore);
+        }
     }
 
-    public static (PartitionId Partition, LeaderResponse Response) ReadResponse(ref KafkaReader reader, int broker, long epoch)
+    public static (PartitionId Partition, LeaderResponse Response) ReadResponse(
+        ref KafkaReader reader, int broker, long epoch, PeerPurpose purpose)
     {
-        (PartitionId partition, ReplicaRequest request) = ReadRequest(ref reader, broker, epoch, isVersion1: true);
+        (PartitionId partition, ReplicaRequest request) = ReadRequest(ref reader, broker, epoch, PeerPurpose.Version1);
         var response = new ReplicaResponse(request, (ReplicaResult)reader.Byte(), reader.Int64(), reader.Int32(), reader.Int64());
-        return (partition, new LeaderResponse(response, reader.Int64(), reader.Boolean()));
+        return (partition, new LeaderResponse(response, reader.Int64(), reader.Boolean())
+        {
+            PurgeableBefore = purpose == PeerPurpose.FollowCompacted ? reader.Int64() : 0,
+            PurgedBefore = purpose == PeerPurpose.FollowCompacted ? reader.Int64() : 0,
+            IsUnchecked = purpose == PeerPurpose.Version1,
+        });
     }
 }

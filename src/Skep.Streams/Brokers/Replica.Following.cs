@@ -19,6 +19,12 @@ internal readonly record struct LeaderResponse(ReplicaResponse Response, long Lo
 {
     /// <summary>Whether the leader is of Skep 0.2.0, which verifies nothing, and skips records that its log lacks.</summary>
     public bool IsUnchecked { get; init; }
+
+    /// <summary>The offset below which no replica needs tombstones and markers now.</summary>
+    public long PurgeableBefore { get; init; }
+
+    /// <summary>The offset below which the leader may lack them.</summary>
+    public long PurgedBefore { get; init; }
 }
 
 internal sealed partial class Replica
@@ -70,6 +76,7 @@ internal sealed partial class Replica
                 HighWatermark = _isMatched ? HighWatermark : -1,
                 WantsVerification = _wantsVerification,
                 IsFull = _log.Space.IsFull,
+                ExpiredBefore = _log.Compaction.ExpiredBefore,
             };
         }
     }
@@ -106,10 +113,17 @@ internal sealed partial class Replica
                 return null;
             }
 
+            if (MayMissTombstones(leader))
+            {
+                _log.Restart(leader.LogStart);
+                return null;
+            }
+
             (_isMatched, _leaderWatermark) = (true, response.HighWatermark);
             _log.Delete(leader.LogStart);
             TimeSpan? pause = !records.IsEmpty ? Store(leader, records) : leader.HasMore && _log.Space.IsFull ? RefusalPause : null;
             _log.Commit(response.HighWatermark);
+            NotePurging(leader.PurgeableBefore, leader.PurgedBefore);
             IsCopying = pause is null && leader.HasMore && State is { IsMoving: true } state && !state.InSync.Contains(_self!.Id)
                 && !state.Before.Contains(_self.Id);
             if (pause is null && (leader.HasMore || _log.IsSynced))

@@ -36,6 +36,7 @@ internal sealed partial class Replica
             if (response.Result == ReplicaResult.Records)
             {
                 _followerStarts[request.Broker] = request.LogStart;
+                _followersExpired[request.Broker] = request.ExpiredBefore;
             }
 
             Commit();
@@ -90,7 +91,11 @@ internal sealed partial class Replica
 
             ReplicaResponse result = leader.Respond(request);
             response = new LeaderResponse(
-                result.HighWatermark < HighWatermark ? result with { HighWatermark = HighWatermark } : result, Start, HasMore: false);
+                result.HighWatermark < HighWatermark ? result with { HighWatermark = HighWatermark } : result, Start, HasMore: false)
+            {
+                PurgeableBefore = _purgeableBefore,
+                PurgedBefore = _log.Compaction.PurgedBefore,
+            };
             if (result.Result != ReplicaResult.Records || request.End < Start || request.End >= End)
             {
                 return response;

@@ -96,6 +96,11 @@ internal sealed partial class Replica
             }
 
             (Settings, _log.Settings) = (topic.Settings, topic.Settings.Log with { IsLazy = isLazy });
+            if (IsCompacted)
+            {
+                _log.UseCompaction();
+            }
+
             _leader?.MinInSync = topic.MinInSync(Id.Index);
             if (ReferenceEquals(self, _self) && state.Version <= State?.Version)
             {
@@ -118,6 +123,8 @@ internal sealed partial class Replica
                 return;
             }
 
+            _followersExpired.Clear();
+            _purgeableBefore = 0;
             if (_leader is not null && state.Leader == self.Id)
             {
                 // It stays the leader in a new epoch, so pending writes keep waiting.

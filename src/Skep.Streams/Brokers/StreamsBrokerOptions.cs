@@ -37,6 +37,12 @@ public sealed record StreamsBrokerOptions
     /// <summary>How fast the logs are read in the background to find corruption; 0 for not at all.</summary>
     public long ScrubBytesPerSecond { get; init; } = 16 * 1024 * 1024;
 
+    /// <summary>How fast compaction reads and writes, both together.</summary>
+    public long CompactionBytesPerSecond { get; init; } = 32 * 1024 * 1024;
+
+    /// <summary>The keys that one round of compaction maps.</summary>
+    internal int MaxCompactionKeys { get; init; } = Compaction.KeyMap.DefaultCapacity;
+
     /// <summary>A simulated disk in place of <see cref="Directory"/>.</summary>
     internal Linux.IDisk? Disk { get; init; }
 

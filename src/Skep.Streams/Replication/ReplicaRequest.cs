@@ -20,6 +20,9 @@ public sealed record ReplicaRequest(int Broker, long BrokerEpoch, int LeaderEpoc
     /// <summary>Whether its disk is full, so that it takes no records.</summary>
     internal bool IsFull { get; init; }
 
+    /// <summary>The offset below which it no longer needs tombstones and markers.</summary>
+    internal long ExpiredBefore { get; init; }
+
     /// <summary>Whether it is of Skep 0.2.0, and cannot repair a placeholder.</summary>
     internal bool IsVersion1 { get; init; }
 }

@@ -217,7 +217,7 @@ internal sealed class DataDirectory : IDisposable
         catch (DiskException e) when (e.IsFull)
         {
             // Something else has used the reserve. After a crash at this point, a start finds files missing, and salvages the logs.
-            DeleteSegments(long.MaxValue);
+            DeleteSegments(null);
         }
     }
 
@@ -248,12 +248,14 @@ internal sealed class DataDirectory : IDisposable
         _checkpointed = full;
         _files.Free(full);
         DeleteSegments(full);
+        Journal.NoteCheckpoint(full);
     }
 
-    private void DeleteSegments(long full) => Array.ForEach(Journal.TakeDoomed(full), segment => LogSegment.DeleteFiles(Disk, segment));
+    private void DeleteSegments(long? full) => Array.ForEach(Journal.TakeDoomed(full), segment => LogSegment.DeleteFiles(Disk, segment));
 
     private void WritePartitions(long journal, bool hasJournal) => Disk.WriteMetadata(
-        DataRecovery.PartitionsFile, DataRecovery.WriteList([.. _logs.Values], journal, hasJournal), Space);
+        DataRecovery.PartitionsFile, DataRecovery.WriteList([.. _logs.Values], journal, hasJournal), Space,
+        needsThirdLevel: _logs.Values.Any(static l => l.Compaction.IsUsed || l.Transactions.IsUsed));
 
     private void ReadIdentity(out bool isCorrupt)
     {

@@ -10,6 +10,9 @@ internal static class DiskFiles
     // Later builds add fields at the end of a file, which earlier ones ignore.
     private const short Version = 1;
 
+    // The same layout, for content that they must refuse: they would delete compacted segments, and serve aborted records.
+    private const short ThirdLevelVersion = 2;
+
     /// <summary>Reads a file with metadata.</summary>
     /// <param name="isCorrupt">Whether its checksum is wrong.</param>
     /// <returns>null if it is missing or corrupt.</returns>
@@ -33,16 +36,17 @@ internal static class DiskFiles
         }
 
         short version = MemoryMarshal.Read<short>(content);
-        return version == Version
+        return version is Version or ThirdLevelVersion
             ? content.AsMemory(2..^4)
-            : throw new InvalidDataException($"the file {name} in {disk.Directory} has format {version}, and this build reads {Version}");
+            : throw new InvalidDataException(
+                $"the file {name} in {disk.Directory} has format {version}, and this build reads up to {ThirdLevelVersion}");
     }
 
     /// <summary>Replaces a file with metadata, using the reserve if necessary.</summary>
-    public static void WriteMetadata(this IDisk disk, string name, KafkaWriter content, DiskSpace space)
+    public static void WriteMetadata(this IDisk disk, string name, KafkaWriter content, DiskSpace space, bool needsThirdLevel = false)
     {
         byte[] whole = new byte[sizeof(short) + content.Length + sizeof(uint)];
-        MemoryMarshal.Write(whole, Version);
+        MemoryMarshal.Write(whole, needsThirdLevel ? ThirdLevelVersion : Version);
         content.Written.CopyTo(whole.AsMemory(sizeof(short)));
         MemoryMarshal.Write(whole.AsSpan(^4..), Crc32C.Compute(whole.AsSpan(..^4)));
         space.WithReserve(() => disk.Replace(name, whole));

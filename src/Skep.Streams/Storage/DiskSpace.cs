@@ -37,6 +37,16 @@ internal sealed class DiskSpace
     /// <summary>Whether so many bytes of records may be written.</summary>
     public bool TryTake(long bytes) => !_isFull && (Interlocked.Add(ref _allowance, -bytes) >= 0 || Measure(bytes));
 
+    /// <summary>
+    /// Whether compaction may write so many bytes. It never makes the disk full. On one that is, it may use half of the margin, since it
+    /// may be the only way to free space.
+    /// </summary>
+    public bool CanLend(long bytes)
+    {
+        DiskCapacity now = _measure();
+        return now.FreeBytes - bytes >= (_isFull ? now.MarginBytes / 2 : now.MarginBytes + (now.MarginBytes / 8));
+    }
+
     /// <summary>A write has found no space.</summary>
     public void NoteFull() => _isFull = true;
 

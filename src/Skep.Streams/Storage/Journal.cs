@@ -20,6 +20,10 @@ internal sealed class Journal : IDisposable
 
     // The segments to delete, each with the last journal file that may name it.
     private readonly Dictionary<string, long> _doomed = [];
+
+    // Those of them that compaction has replaced. Their records are still needed until the partition list names the new files.
+    private readonly HashSet<string> _replaced = [];
+    private readonly List<(long Number, Action Action)> _afterCheckpoint = [];
     private JournalRound _filling = new();
     private JournalRound _writing = new();
     private HashSet<string> _unsynced = [];
@@ -105,6 +109,7 @@ internal sealed class Journal : IDisposable
         lock (_gate)
         {
             _doomed.Remove(name);
+            _replaced.Remove(name);
             _filling.HasNewFiles = true;
         }
     }
@@ -129,6 +134,46 @@ internal sealed class Journal : IDisposable
         }
     }
 
+    /// <summary>Deletes segments once the partition list no longer names them.</summary>
+    public void DeleteReplaced(string[] segments)
+    {
+        lock (_gate)
+        {
+            _replaced.UnionWith(segments);
+            DeleteLater(segments);
+        }
+    }
+
+    /// <summary>Requests a checkpoint after which a start replays nothing that is queued now, and calls back then.</summary>
+    public void AfterCheckpoint(Action action)
+    {
+        lock (_gate)
+        {
+            _filling.Then.Add(() =>
+            {
+                lock (_gate)
+                {
+                    _afterCheckpoint.Add((_files.Number, action));
+                }
+            });
+        }
+
+        _wake?.Signal();
+    }
+
+    /// <summary>A checkpoint has covered the journal's files up to a number.</summary>
+    public void NoteCheckpoint(long number)
+    {
+        List<(long Number, Action Action)> due;
+        lock (_gate)
+        {
+            due = _afterCheckpoint.FindAll(a => a.Number <= number);
+            _afterCheckpoint.RemoveRange(0, due.Count);
+        }
+
+        due.ForEach(static a => a.Action());
+    }
+
     /// <summary>Makes the next <see cref="EndFile"/> trigger a checkpoint.</summary>
     public void WantCheckpoint() => _wantsCheckpoint = true;
 
@@ -137,7 +182,7 @@ internal sealed class Journal : IDisposable
     {
         lock (_gate)
         {
-            _filling.EndsFile |= _doomed.Count > 0 || _wantsCheckpoint;
+            _filling.EndsFile |= _doomed.Count + _afterCheckpoint.Count > 0 || _wantsCheckpoint;
             _wantsCheckpoint = false;
         }
 
@@ -145,12 +190,15 @@ internal sealed class Journal : IDisposable
     }
 
     /// <summary>The segments to delete, once the journal's files up to a number are free.</summary>
-    public string[] TakeDoomed(long number)
+    /// <param name="number">null if no checkpoint was possible: all segments whose records are deleted.</param>
+    public string[] TakeDoomed(long? number)
     {
         lock (_gate)
         {
-            string[] doomed = [.. _doomed.Where(d => d.Value <= number).Select(static d => d.Key)];
+            string[] doomed =
+                [.. _doomed.Where(d => number is null ? !_replaced.Contains(d.Key) : d.Value <= number).Select(static d => d.Key)];
             Array.ForEach(doomed, segment => _doomed.Remove(segment));
+            _replaced.ExceptWith(doomed);
             return doomed;
         }
     }

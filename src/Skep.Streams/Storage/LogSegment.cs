@@ -3,7 +3,7 @@ using Skep.Linux;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>A file of a log. It holds batches as clients sent them, and nothing else.</summary>
+/// <summary>A file of a log. It holds batches as clients sent them or compaction left them, and nothing else.</summary>
 /// <param name="baseOffset">The offset of its first record.</param>
 /// <param name="patchEnd">
 /// For a patch, the offset after its last record. A patch holds repaired records that a segment has no space for.
@@ -15,6 +15,18 @@ internal sealed class LogSegment(long baseOffset, long? patchEnd = null)
     public long BaseOffset => baseOffset;
 
     public long? PatchEnd => patchEnd;
+
+    /// <summary>Makes the name of a file that compaction has written unique, and is higher in a later one; 0 for other files.</summary>
+    public long Generation { get; set; }
+
+    public bool IsCompacted => Generation > 0;
+
+    /// <summary>Whether it takes no more batches, even as the log's last segment.</summary>
+    public bool IsClosed
+    {
+        get => field || IsCompacted;
+        set;
+    }
 
     /// <summary>The bytes that count; the file may be longer after a crash.</summary>
     public long Length { get; set; }
@@ -33,6 +45,7 @@ internal sealed class LogSegment(long baseOffset, long? patchEnd = null)
 
     public string FileName(PartitionId partition) => patchEnd is { } end
         ? string.Create(CultureInfo.InvariantCulture, $"{partition}.{baseOffset:d20}-{end:d20}{PatchExtension}")
+        : IsCompacted ? string.Create(CultureInfo.InvariantCulture, $"{partition}.{baseOffset:d20}-{Generation}.compacted")
         : FileName(partition, baseOffset);
 
     public static string FileName(PartitionId partition, long baseOffset) =>
@@ -51,6 +64,8 @@ internal sealed class LogSegment(long baseOffset, long? patchEnd = null)
         [_, _, var from, "log"] when long.TryParse(from, out long offset) => new LogSegment(offset),
         [_, _, var from, var to, "repaired"] when long.TryParse(from, out long offset) && long.TryParse(to, out long end) =>
             new LogSegment(offset, end),
+        [_, _, var from, var number, "compacted"] when long.TryParse(from, out long offset) && long.TryParse(number, out long generation) =>
+            new LogSegment(offset) { Generation = generation },
         _ => null,
     };
 

@@ -13,6 +13,11 @@ internal sealed partial class PartitionLog
         {
             Restart(offset);
         }
+        else if (offset < CompactedEnd)
+        {
+            // After an unclean election. The records to truncate may have replaced earlier ones, which the leader still has.
+            Restart(Start);
+        }
         else if (offset < End.Offset)
         {
             // Within corrupt bytes, the offsets before the truncation point stay missing and are repaired.
@@ -93,6 +98,7 @@ internal sealed partial class PartitionLog
     private void NoteTruncation(JournalKind kind, string[] gone)
     {
         IsBusy = true;
+        Compaction.Truncate(End.Offset);
         _storedCommitted = Committed = Math.Min(Committed, End.Offset);
         (LogPlace end, int truncations) = (End, Truncations);
         _journal!.Note(this, kind, end, () =>
@@ -156,7 +162,7 @@ internal sealed partial class PartitionLog
         var gone = new List<string>();
         while (_segments is [.., var last] && last.BaseOffset > segment)
         {
-            gone.Add(LogSegment.FileName(Id, last.BaseOffset));
+            gone.Add(last.FileName(Id));
             Forget(last);
         }
 
@@ -171,14 +177,14 @@ internal sealed partial class PartitionLog
         List<string> gone = [.. DropRepairsOutside(Start, End.Offset)];
         while (_segments.Count > 1 && _segments[1].BaseOffset <= Start)
         {
-            gone.Add(LogSegment.FileName(Id, _segments[0].BaseOffset));
+            gone.Add(_segments[0].FileName(Id));
             Forget(_segments[0]);
         }
 
         if (_segments is [{ Length: > 0 } only] && Start == End.Offset && _journal is not null)
         {
             // The newest segment is deleted too, and the next record starts a new one. During recovery the journal may still continue it.
-            gone.Add(LogSegment.FileName(Id, only.BaseOffset));
+            gone.Add(only.FileName(Id));
             Forget(only);
             End = new LogPlace(Start, Start, 0);
         }

@@ -125,6 +125,14 @@ internal sealed partial class PartitionLog
     {
         Producers.WriteMarkers(writer);
         Transactions.Write(writer);
+        Compaction.Write(writer);
+        List<LogSegment> compacted = _segments.FindAll(static s => s.IsCompacted);
+        writer.Int32(compacted.Count);
+        foreach (LogSegment segment in compacted)
+        {
+            writer.Int64(segment.BaseOffset);
+            writer.Int64(segment.Generation);
+        }
     }
 
     public void ReadThirdLevel(ref KafkaReader reader)
@@ -133,6 +141,12 @@ internal sealed partial class PartitionLog
         Transactions = TransactionIndex.Read(ref reader);
         Producers.Truncate(End.Offset);
         Transactions.Truncate(End.Offset);
+        Compaction.Read(ref reader, NowMs);
+        for (int left = reader.Int32(); left > 0; left--)
+        {
+            (long baseOffset, long generation) = (reader.Int64(), reader.Int64());
+            _segments.Find(s => s.BaseOffset == baseOffset)?.Generation = generation;
+        }
     }
 
     /// <summary>Replays a journal entry during recovery.</summary>
@@ -165,6 +179,7 @@ internal sealed partial class PartitionLog
                 _expected = (place.Offset, (int)place.Position);
                 break;
             case JournalKind.Truncate or JournalKind.Restart:
+                Compaction.Truncate(place.Offset);
                 DoubtTransactions(place.Offset);
                 _ = entry.Kind == JournalKind.Restart ? DropAll(place.Offset) : place.Offset <= End.Offset ? TruncateTo(place) : null;
                 (_isReadOn, _expected, Committed) = (false, (place.Offset, null), Math.Min(Committed, place.Offset));
@@ -210,7 +225,7 @@ internal sealed partial class PartitionLog
         bool isComplete = End.Offset >= _expected.Offset;
         if (!isComplete || salvages)
         {
-            Salvage([.. found.Where(static s => s.PatchEnd is null).Select(static s => s.BaseOffset)], skipsCorruption || !isComplete);
+            Salvage([.. found.Where(static s => s.PatchEnd is null)], skipsCorruption || !isComplete);
         }
         else if (_isLazy && _segments is [.., var unsynced])
         {
@@ -225,6 +240,9 @@ internal sealed partial class PartitionLog
         (Synced, SyncedStart, _isLazy, _expected) = (End, Start, false, default);
         _storedCommitted = Committed = Math.Clamp(Committed, Start, End.Offset);
         _stranded.Clear();
+        _generation = found.Concat(_segments).Select(static s => s.Generation).DefaultIfEmpty().Max();
+        Compaction.IsUsed |= _generation > 0;
+        Compaction.Truncate(End.Offset);
         LoadPatches(found.Where(s => s.PatchEnd > Start && s.BaseOffset < End.Offset));
         FindMissing([.. files]);
         CloseFiles();
@@ -232,8 +250,9 @@ internal sealed partial class PartitionLog
     }
 
     // Adopts the records that the files have after the log's end.
-    private void Salvage(SortedSet<long> onDisk, bool skipsCorruption)
+    private void Salvage(LogSegment[] files, bool skipsCorruption)
     {
+        SortedSet<long> onDisk = [.. files.Select(static s => s.BaseOffset)];
         foreach ((long segment, long position, byte[] data) in _stranded)
         {
             string name = LogSegment.FileName(Id, segment);
@@ -258,9 +277,10 @@ internal sealed partial class PartitionLog
         {
             if (_segments is not [.., var known] || known.BaseOffset < baseOffset)
             {
-                var segment = new LogSegment(baseOffset);
+                // A compacted file is complete, and covers the segments that it replaced, some of which may be left.
+                LogSegment segment = files.Where(s => s.BaseOffset == baseOffset).MaxBy(static s => s.Generation) ?? new(baseOffset);
                 _segments.Add(segment);
-                ReadOn(segment, skipsCorruption, NextAfter(baseOffset));
+                ReadOn(segment, skipsCorruption, segment.IsCompacted ? null : NextAfter(baseOffset));
                 if (segment.Length == 0)
                 {
                     Forget(segment);
@@ -274,7 +294,7 @@ internal sealed partial class PartitionLog
         foreach (LogSegment patch in patches)
         {
             patch.Length = FileOf(patch).LengthBytes;
-            _patches.Add(patch);
+            NotePatch(patch);
             using BatchScanner scanner = Scan(patch, new SegmentIndex(), default, verifies: false);
             while (scanner.Next(out StoredBatch batch))
             {

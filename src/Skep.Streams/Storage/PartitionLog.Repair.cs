@@ -5,7 +5,7 @@ namespace Skep.Streams.Storage;
 
 /// <summary>
 /// Records that are corrupt or missing in the middle of a log. The log keeps its end, so it never makes another replica truncate. Repaired
-/// records overwrite the corrupt bytes; where the segment never had them, they go into a patch beside it.
+/// records overwrite the corrupt bytes; where the segment never had them, or the topic is compacted, they go into a patch beside it.
 /// </summary>
 internal sealed partial class PartitionLog
 {
@@ -68,7 +68,7 @@ internal sealed partial class PartitionLog
             && !Placeholder.Is(batch) && Epochs.TryBackdate(batch.LeaderEpoch, batch.BaseOffset))
         {
             Transactions.IsUsed |= batch.IsTransactional;
-            if (Producers.Knows(batch.ProducerId) || batch.IsTransactional)
+            if (Producers.Knows(batch.ProducerId) || (batch.IsTransactional && Transactions.StaleFrom is not null))
             {
                 // The batch may be its latest. Of a producer that has expired, it would make a later one look out of order.
                 Producers.Add(batch, TimeOf(batch));
@@ -92,7 +92,7 @@ internal sealed partial class PartitionLog
         }
 
         (LogPlace Place, long Length)? rest = null;
-        if (segment is not null && range.Bytes is var (place, space) && place.Offset == from && length <= space)
+        if (segment is not null && range.Bytes is var (place, space) && place.Offset == from && length <= space && !Compaction.IsUsed)
         {
             Overwrite(segment, place, batches[..length], latest);
             rest = (place with { Offset = to, Position = place.Position + length }, space - length);
@@ -100,12 +100,13 @@ internal sealed partial class PartitionLog
         else
         {
             var patch = new LogSegment(from, to) { Length = length, MaxTimestamp = latest };
+            _journal!.NoteNewFile(patch.FileName(Id));
             Disk.Replace(patch.FileName(Id), batches[..length]);
             _patches.FindAll(p => p.BaseOffset == from && p.PatchEnd == to).ForEach(Forget);
-            _patches.Add(patch);
+            NotePatch(patch);
 
             // Its epochs count only once they are in the partition list.
-            _journal!.WantCheckpoint();
+            _journal.WantCheckpoint();
         }
 
         int index = _missing.IndexOf(range);

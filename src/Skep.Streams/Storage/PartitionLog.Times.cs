@@ -49,7 +49,7 @@ internal sealed partial class PartitionLog
             latest = scanner.Position > 0 ? Math.Max(latest, index.MaxTimestampBefore(scanner.Position)) : latest;
             while (scanner.Next(out StoredBatch batch) && batch.EndOffset <= limit)
             {
-                if (batch.MaxTimestamp > latest && batch.EndOffset > Start)
+                if (batch.MaxTimestamp > latest && batch.EndOffset > Start && batch.Length > RecordBatch.HeaderBytes)
                 {
                     latest = batch.BaseOffset >= Start ? batch.MaxTimestamp
                         : TimesOf(scanner.Read(batch)).Where(r => r.Offset >= Start).Select(static r => r.Timestamp).Append(latest).Max();

@@ -261,27 +261,32 @@ internal sealed partial class PartitionLog
 
     private LogSegment SegmentFor(in RecordBatch batch)
     {
-        if (_segments is [.., var last] && (last.Length == 0 || Fits(last, last.Length, batch)))
+        if (_segments is [.., var last] && (last.Length == 0 || (!last.IsClosed && Fits(last, last.Length, batch))))
         {
             return last;
         }
 
         if (_segments is [.., var full])
         {
-            TrimOnce(full, FileOf(full));
-            SaveIndex(full);
-            _indexes.Remove(full);
-            if (_isLazy)
-            {
-                // The journal names only the segment in which unsynced writes began.
-                FileOf(full).Sync();
-                _isLazy = false;
-            }
+            Roll(full);
         }
 
         var segment = new LogSegment(End.Offset);
         _segments.Add(segment);
         return segment;
+    }
+
+    private void Roll(LogSegment full)
+    {
+        TrimOnce(full, FileOf(full));
+        SaveIndex(full);
+        _indexes.Remove(full);
+        if (_isLazy)
+        {
+            // The journal names only the segment in which unsynced writes began.
+            FileOf(full).Sync();
+            _isLazy = false;
+        }
     }
 
     private bool Fits(LogSegment segment, long length, in RecordBatch batch) =>

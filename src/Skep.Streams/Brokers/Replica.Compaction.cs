@@ -1,0 +1,66 @@
+using Skep.Streams.Compaction;
+using Skep.Streams.Storage;
+
+namespace Skep.Streams.Brokers;
+
+/// <summary>
+/// Each replica compacts its own log, but a tombstone or marker is removed only when every replica, in sync or not, has removed the records
+/// that it deletes. A log that took no part in this agreement, and ends before such a tombstone, is copied again from its start.
+/// </summary>
+internal sealed partial class Replica
+{
+    // Each follower's CompactionProgress.ExpiredBefore, as it has reported in this epoch.
+    private readonly Dictionary<int, long> _followersExpired = [];
+
+    // The lowest ExpiredBefore of all replicas, according to the leader.
+    private long _purgeableBefore;
+
+    // The leader that this log has been copied from since it was empty.
+    private (int LeaderEpoch, long PurgedBefore)? _copiedFrom;
+
+    public bool IsCompacted => Settings.Log.Compaction is not null;
+
+    /// <summary>Lets tombstones expire, and begins a round if one is due.</summary>
+    public CompactionRound? BeginCompaction()
+    {
+        lock (_log.Gate)
+        {
+            if (State is not { } state || _log.Settings.Compaction is not { } settings)
+            {
+                return null;
+            }
+
+            CompactionProgress progress = _log.Compaction;
+            if (progress.Expire(_log.NowMs, settings.DeleteRetentionMs))
+            {
+                FetchFromLeader();
+            }
+
+            long ExpiredAt(int replica) => replica == _self!.Id ? progress.ExpiredBefore : _followersExpired.GetValueOrDefault(replica);
+            if (_leader is not null && state.Replicas.Min(ExpiredAt) is var everywhere && everywhere != _purgeableBefore)
+            {
+                NotePurging(everywhere, everywhere);
+                HearFollowers();
+                SendToFollowers();
+                _needsTick = true;
+            }
+
+            long purgeable = Math.Min(_purgeableBefore, progress.ExpiredBefore);
+            return _log.PrepareCompaction(settings, purgeable) is { } limit ? new CompactionRound(_log, limit, purgeable) : null;
+        }
+    }
+
+    private void NotePurging(long purgeableBefore, long purgedBefore)
+    {
+        _purgeableBefore = purgeableBefore;
+        _log.Compaction.PurgedBefore = Math.Max(_log.Compaction.PurgedBefore, Math.Min(purgedBefore, End));
+    }
+
+    // Such a log lacks committed records, so no election relies on it.
+    private bool MayMissTombstones(in LeaderResponse leader)
+    {
+        (int, long) source = (State!.LeaderEpoch, leader.PurgedBefore);
+        _copiedFrom = End == Start ? source : _copiedFrom;
+        return End < leader.PurgedBefore && _copiedFrom != source;
+    }
+}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# eng/plant-faults.sh [TEXT]: checks the simulation of streams. It plants each fault of planted-faults.tsv, or those with TEXT in their
+# eng/plant-faults.sh [TEXT]: checks the simulation of streams. It plants each fault of planted-*.tsv, or those with TEXT in their
 # name, in a copy of the sources, and prints the test and the seed that find it. It fails if a fault goes unnoticed.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -34,10 +34,10 @@ while IFS= read -r line; do
     $'\t'*)
       IFS=$'\t' read -r file text replacement <<<"$line"
       source=$(<"src/Skep.Streams/$file")
-      [[ $source == *"$text"* ]] || { echo "$file does not have '$text': update planted-faults.tsv" >&2; exit 1; }
+      [[ $source == *"$text"* ]] || { echo "$file does not have '$text': update planted-*.tsv" >&2; exit 1; }
       printf '%s\n' "${source/"$text"/"$replacement"}" >"src/Skep.Streams/$file"
       ;;
     *) name=$line; cp -a sound/. src/Skep.Streams ;;
   esac
-done < <(cat tests/Skep.Streams.Tests/Cluster/planted-faults.tsv; echo)
+done < <(for list in tests/Skep.Streams.Tests/Cluster/planted-*.tsv; do cat "$list"; echo; done)
 [ "$missed" = 0 ]

@@ -166,7 +166,7 @@ internal sealed partial class Replica
     }
 
     // Completes the result if the batch does not fit its producer's transaction.
-    private bool FitsTransaction(in RecordBatch batch, VerificationGuard? guard, Acknowledgement result)
+    private bool FitsTransaction(in RecordBatch batch, VerificationGuard? guard, bool mayBeDeposed, Acknowledgement result)
     {
         if (batch.IsTransactional && !KnowsTransactions(result))
         {
@@ -185,7 +185,8 @@ internal sealed partial class Replica
             : null;
         if (refusal is var (error, message))
         {
-            result.Complete(error, message);
+            // A deposed leader may lack a marker, and clients treat InvalidTxnState as fatal.
+            result.Complete(mayBeDeposed ? KafkaError.LeaderNotAvailable : error, message);
         }
 
         return refusal is null;

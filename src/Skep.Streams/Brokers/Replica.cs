@@ -207,7 +207,7 @@ internal sealed partial class Replica
                     break;
             }
 
-            if (FitsTransaction(read, guard, result))
+            if (FitsTransaction(read, guard, mayBeDeposed, result))
             {
                 AppendAtEnd(batch.Span, acks, expires, result);
             }

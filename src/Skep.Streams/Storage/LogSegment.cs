@@ -64,7 +64,8 @@ internal sealed class LogSegment(long baseOffset, long? patchEnd = null)
         [_, _, var from, "log"] when long.TryParse(from, out long offset) => new LogSegment(offset),
         [_, _, var from, var to, "repaired"] when long.TryParse(from, out long offset) && long.TryParse(to, out long end) =>
             new LogSegment(offset, end),
-        [_, _, var from, var number, "compacted"] when long.TryParse(from, out long offset) && long.TryParse(number, out long generation) =>
+        [_, _, var from, var number, "compacted"]
+            when long.TryParse(from, out long offset) && long.TryParse(number, out long generation) =>
             new LogSegment(offset) { Generation = generation },
         _ => null,
     };

@@ -38,8 +38,8 @@ public sealed class Brokers_in_a_storm
     public void Can_be_given_each_planted_fault()
     {
         static string Directory([System.Runtime.CompilerServices.CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
-        string[][] edits = [.. File.ReadLines(Path.Combine(Directory(), "planted-faults.tsv")).Select(static l => l.Split('\t'))
-            .Where(static fields => fields.Length > 1)];
+        string[][] edits = [.. System.IO.Directory.GetFiles(Directory(), "planted-*.tsv").SelectMany(File.ReadLines)
+            .Select(static l => l.Split('\t')).Where(static fields => fields.Length > 1)];
 
         Assert.NotEmpty(edits);
         Assert.All(edits, static edit => Assert.Contains(

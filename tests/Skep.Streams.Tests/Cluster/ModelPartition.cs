@@ -268,7 +268,7 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
             }
         })));
 
-    private void AtALeader(Action<Replica> request)
+    public void AtALeader(Action<Replica> request)
     {
         SimulatedBroker[] leaders = [.. cluster.Brokers.Where(b => b.Process.Runs && b.Broker?.Find(id) is { Leads: true })];
         if (leaders.Length > 0 && leaders[Random.Next(leaders.Length)] is var broker)

@@ -54,6 +54,7 @@ internal sealed class SimulatedBroker(SimulatedCluster cluster, int id)
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
             ListenPeers = new IPEndPoint(IPAddress.Loopback, 0),
             PeersHost = Machine,
+            MaxCompactionKeys = 25,
             ScrubBytesPerSecond = 1L << 30,
             ConnectManagers = wasGood => (cluster.Managers.Connect(process, id + (wasGood ? _failures : ++_failures)), Stream.Null),
             DialPeer = (machine, _, _) => cluster.Brokers.Single(b => b.Machine == machine).AcceptAsync(process),

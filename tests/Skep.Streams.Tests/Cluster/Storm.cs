@@ -11,6 +11,9 @@ internal sealed class Storm(SimulatedCluster cluster)
     // Half of the runs have no corruption, so that nothing is repaired which should never have been wrong.
     private readonly bool _corrupts = cluster.Random.Next(2) == 0;
 
+    /// <summary>A step of other clients than the partitions' own.</summary>
+    public Action? Clients { get; init; }
+
     private Random Random => cluster.Random;
 
     public void Run(double seconds)
@@ -20,6 +23,8 @@ internal sealed class Storm(SimulatedCluster cluster)
             ModelPartition partition = Any(cluster.Partitions);
             Action step = Random.Next(100) switch
             {
+                < 95 when Clients is not null => Clients,
+                < 98 when Clients is not null => Recover,
                 < 30 => partition.Produce,
                 < 55 => partition.ProduceOnce,
                 < 92 => partition.Consume,

@@ -1,0 +1,86 @@
+using Skep.Kafka;
+using Skep.Streams.Brokers;
+using Skep.Streams.Storage;
+
+namespace Skep.Streams.Tests.Brokers;
+
+public sealed class Transactions_in_a_partition
+{
+    private const long Producer = 7;
+
+    private readonly ReplicatedPartition _partition = new(3);
+
+    private Replica Leader => _partition.Leader;
+
+    [Fact]
+    public void Hold_consumers_back_until_their_marker_is_committed()
+    {
+        Send(0, Leader.BeginVerification(Producer, 0));
+        Write marker = End(1, isCommit: false);
+        Assert.True(marker.Waits);
+        Assert.Equal(0, Leader.FindOffset(-1, -1, isStableOnly: true).Offset);
+        Assert.Equal(0, Leader.ReadCommitted(0, 1000, -1, true, isStableOnly: true).Length);
+
+        _partition.Settle();
+
+        Assert.Equal(2, Leader.LastStableOffset);
+        Assert.Equal([new AbortedRange(Producer, 0, 1)], Leader.ReadCommitted(0, 1000, -1, true, isStableOnly: true).Aborted!);
+    }
+
+    [Fact]
+    public void Need_a_verification_that_no_marker_has_passed()
+    {
+        Assert.Equal(KafkaError.InvalidTxnState, Send(0, guard: null).Error);
+        VerificationGuard? guard = Leader.BeginVerification(Producer, 0);
+
+        End(1, isCommit: false);
+
+        Assert.Equal(KafkaError.InvalidTxnState, Send(0, guard).Error);
+    }
+
+    [Fact]
+    public void Are_not_ended_by_the_marker_of_an_earlier_one()
+    {
+        End(1, isCommit: true);
+        Send(0, Leader.BeginVerification(Producer, 0));
+        _partition.Miss(1);
+
+        Write late = End(1, isCommit: true);
+        _partition.Settle();
+
+        Assert.Equal((false, 0), (late.Waits, (int)late.Error));
+        Assert.Equal(1, Assert.Single(Leader.ListOpenTransactions()).TransactionStart);
+    }
+
+    [Fact]
+    public void Are_open_again_in_the_former_epoch_when_a_fencing_marker_is_truncated()
+    {
+        Send(0, Leader.BeginVerification(Producer, 0));
+        _partition.Truncate(1);
+        End(1, isCommit: false, epoch: 1);
+        Assert.Equal(KafkaError.InvalidProducerEpoch, Send(1, guard: null).Error);
+
+        _partition.Miss(1);
+        _partition.Return(1);
+        _partition.Settle();
+
+        Assert.Equal(Assert.Single(Leader.ListOpenTransactions()), Assert.Single(_partition[1].ListOpenTransactions()));
+    }
+
+    private Write Send(int sequence, VerificationGuard? guard)
+    {
+        byte[] batch = KeyedRecord.Batch([(1, 1)], Batches.NowMs, isTransactional: true);
+        RecordBatch.SetProducer(batch, Producer, 0, sequence);
+        var write = new Write();
+        Leader.Append(batch, -1, TimeSpan.MaxValue, write, guard: guard);
+        _partition.Settle();
+        return write;
+    }
+
+    private Write End(long number, bool isCommit, short epoch = 0)
+    {
+        var write = new Write();
+        Leader.AppendMarker(new TransactionMarker(Producer, epoch, isCommit, 1, number), TimeSpan.MaxValue, write);
+        return write;
+    }
+}

@@ -78,6 +78,7 @@ internal sealed partial class BrokerOnNode(NodeContext node, IPEndPoint listen) 
             ListenPeers = peers,
             PeersHost = HostOf(peers),
             Rack = flags.GetValue(StreamsFlags.Rack) ?? "",
+            CompactionBytesPerSecond = StreamsFlags.CompactionBytesPerSecond(flags),
             MoveBytesPerSecond = StreamsFlags.MoveBytesPerSecond(flags),
             ScrubBytesPerSecond = StreamsFlags.ScrubBytesPerSecond(flags),
             Tls = StreamsFlags.Listener.Tls(flags, _ => tls.ForClients()),

@@ -34,11 +34,14 @@ internal static class StreamsFlags
         "50MiB");
     private static readonly Option<string> ScrubRate = Flag.Text(
         "--streams-scrub-rate", "Bytes per second at which stored records are verified in the background; 0 to disable", "16MiB");
+    private static readonly Option<string> CompactionRate = Flag.Text(
+        "--streams-compaction-rate", "Maximum bytes per second that log compaction reads and writes, together", "32MiB");
     private static readonly Option<string> ReplaceAfter = Flag.Text(
         "--streams-replace-after", "Re-replicate an unreachable broker's partitions after this time. Set it on all managers", "10m");
 
     public static readonly ServiceDefinition Service = new(
-        "Streams (Kafka)", [.. Listener.All, Login, Advertise, Peers, Directory, Rack, MoveRate, ScrubRate, ReplaceAfter], Check, Ports)
+        "Streams (Kafka)", [.. Listener.All, Login, Advertise, Peers, Directory, Rack, MoveRate, ScrubRate, CompactionRate, ReplaceAfter],
+        Check, Ports)
     {
         Labels = Labels,
         TaskEnvironment = static flags => Listener.Listen(flags) is { } listen ? [$"{StreamsLabel.Variable}={FromHere(listen)}"] : [],
@@ -85,6 +88,12 @@ internal static class StreamsFlags
         ? bytes
         : throw new NodeStartException($"--streams-scrub-rate {flags.GetValue(ScrubRate)}: expected bytes per second, for example 16MiB");
 
+    public static long CompactionBytesPerSecond(ParseResult flags) =>
+        ByteSizes.TryParse(flags.GetValue(CompactionRate)!, out long bytes) && bytes > 0
+            ? bytes
+            : throw new NodeStartException(
+                $"--streams-compaction-rate {flags.GetValue(CompactionRate)}: expected bytes per second, for example 32MiB");
+
     /// <summary>The time after which lost replicas are replaced.</summary>
     /// <exception cref="NodeStartException">It is invalid.</exception>
     public static TimeSpan TimeToReplace(ParseResult flags)
@@ -102,7 +111,8 @@ internal static class StreamsFlags
 
     private static void Check(ParseResult flags)
     {
-        _ = (TimeToReplace(flags), MoveBytesPerSecond(flags), ScrubBytesPerSecond(flags), Advertised(flags), Ports(flags));
+        _ = (TimeToReplace(flags), MoveBytesPerSecond(flags), ScrubBytesPerSecond(flags), CompactionBytesPerSecond(flags));
+        _ = (Advertised(flags), Ports(flags));
         Listener.RejectTwoCertificates(flags);
         Listener.Check(flags, Service.Flags.Except([Peers, ReplaceAfter]));
     }

@@ -12,6 +12,7 @@ internal sealed partial class LocalBroker
 {
     private const int MaxReportedSizes = 1000;
     private static readonly TimeSpan TickPeriod = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RebuildPeriod = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan DiskPeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxTickTime = TimeSpan.FromSeconds(8);
@@ -67,8 +68,11 @@ internal sealed partial class LocalBroker
                 Try("the broker's timer", this, static broker => broker.Tick());
                 Volatile.Write(ref _tickBegan, 0);
             }),
+            Every(OrphanPeriod, "the check of open transactions", CheckOpenTransactions),
             Every(DiskPeriod, "retention", WatchDisk),
             Every(Scrubber.Period, "the scrubber", () => scrubber.Step(Now)),
+            Every(LogCleaner.Period, "compaction", Cleaner.Step),
+            Every(RebuildPeriod, "the transaction index", RebuildTransactions),
         ];
     }
 
@@ -158,6 +162,14 @@ internal sealed partial class LocalBroker
         if (replica.HasMissing)
         {
             _repair.Tick(replica);
+        }
+    }
+
+    private void RebuildTransactions()
+    {
+        foreach ((_, Replica replica) in _replicas)
+        {
+            Try("the transaction index", replica, static r => r.RebuildTransactions());
         }
     }
 

@@ -36,6 +36,7 @@ internal sealed partial class Replica
             if (response.Result == ReplicaResult.Records)
             {
                 _followerStarts[request.Broker] = request.LogStart;
+                _followersExpired[request.Broker] = request.ExpiredBefore;
             }
 
             Commit();
@@ -90,7 +91,11 @@ internal sealed partial class Replica
 
             ReplicaResponse result = leader.Respond(request);
             response = new LeaderResponse(
-                result.HighWatermark < HighWatermark ? result with { HighWatermark = HighWatermark } : result, Start, HasMore: false);
+                result.HighWatermark < HighWatermark ? result with { HighWatermark = HighWatermark } : result, Start, HasMore: false)
+            {
+                PurgeableBefore = _purgeableBefore,
+                PurgedBefore = _log.Compaction.PurgedBefore,
+            };
             if (result.Result != ReplicaResult.Records || request.End < Start || request.End >= End)
             {
                 return response;
@@ -107,7 +112,7 @@ internal sealed partial class Replica
             {
                 // The follower continues after the range, and looks for its records as this replica does.
                 length = Placeholder.Bytes;
-                return response with { HasMore = WritePlaceholder(buffer, request.End, missing.To) < End };
+                return response with { HasMore = _log.WritePlaceholder(buffer, request.End, missing.To) < End };
             }
         }
 

@@ -13,6 +13,11 @@ internal sealed partial class PartitionLog
         {
             Restart(offset);
         }
+        else if (offset < CompactedEnd)
+        {
+            // After an unclean election. The records to truncate may have replaced earlier ones, which the leader still has.
+            Restart(Start);
+        }
         else if (offset < End.Offset)
         {
             // Within corrupt bytes, the offsets before the truncation point stay missing and are repaired.
@@ -26,6 +31,7 @@ internal sealed partial class PartitionLog
             }
             else
             {
+                DoubtTransactions(place.Offset);
                 NoteTruncation(JournalKind.Truncate, TruncateTo(place));
             }
         }
@@ -92,6 +98,7 @@ internal sealed partial class PartitionLog
     private void NoteTruncation(JournalKind kind, string[] gone)
     {
         IsBusy = true;
+        Compaction.Truncate(End.Offset);
         _storedCommitted = Committed = Math.Min(Committed, End.Offset);
         (LogPlace end, int truncations) = (End, Truncations);
         _journal!.Note(this, kind, end, () =>
@@ -129,6 +136,7 @@ internal sealed partial class PartitionLog
         _places.AsSpan().Clear();
         Epochs.Truncate(place.Offset);
         Producers.Truncate(place.Offset);
+        Transactions.Truncate(place.Offset);
         End = place;
         Synced = Synced.Offset > place.Offset ? place : Synced;
         Truncations++;
@@ -142,6 +150,7 @@ internal sealed partial class PartitionLog
         _places.AsSpan().Clear();
         Epochs.Truncate(long.MinValue); // it stays the same one, which the replica's leader or follower has, too
         (Producers, Start) = (new ProducerTable(), offset);
+        Transactions = new TransactionIndex();
         End = Synced = new LogPlace(offset, offset, 0);
         Committed = offset;
         Truncations++;
@@ -153,7 +162,7 @@ internal sealed partial class PartitionLog
         var gone = new List<string>();
         while (_segments is [.., var last] && last.BaseOffset > segment)
         {
-            gone.Add(LogSegment.FileName(Id, last.BaseOffset));
+            gone.Add(last.FileName(Id));
             Forget(last);
         }
 
@@ -164,17 +173,18 @@ internal sealed partial class PartitionLog
     {
         Start = Math.Min(offset, End.Offset);
         Committed = Math.Max(Committed, Start);
+        Transactions.DeleteBefore(Start);
         List<string> gone = [.. DropRepairsOutside(Start, End.Offset)];
         while (_segments.Count > 1 && _segments[1].BaseOffset <= Start)
         {
-            gone.Add(LogSegment.FileName(Id, _segments[0].BaseOffset));
+            gone.Add(_segments[0].FileName(Id));
             Forget(_segments[0]);
         }
 
         if (_segments is [{ Length: > 0 } only] && Start == End.Offset && _journal is not null)
         {
             // The newest segment is deleted too, and the next record starts a new one. During recovery the journal may still continue it.
-            gone.Add(LogSegment.FileName(Id, only.BaseOffset));
+            gone.Add(only.FileName(Id));
             Forget(only);
             End = new LogPlace(Start, Start, 0);
         }

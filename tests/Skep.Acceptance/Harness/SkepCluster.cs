@@ -302,7 +302,8 @@ internal sealed partial class SkepCluster : IAsyncDisposable
                 await OkAsync("service", "remove", id);
             }
             using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-            for (int i = 0; i < 150 && HasTasksOfServices(await OkAsync("task", "ls", "--all")); i++)
+            long deadline = Environment.TickCount64 + 15_000;
+            while (Environment.TickCount64 < deadline && HasTasksOfServices(await OkAsync("task", "ls", "--all")))
             {
                 await timer.WaitForNextTickAsync();
             }
@@ -313,9 +314,10 @@ internal sealed partial class SkepCluster : IAsyncDisposable
         }
     }
 
-    // The ended tasks of frameworks stay for their logs.
+    // The ended tasks of frameworks stay for their logs, and no node removes lost tasks.
     private static bool HasTasksOfServices(string table) =>
-        table.Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(2).Any(row => !row.Contains("(framework)", StringComparison.Ordinal));
+        table.Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(2)
+            .Any(row => !row.Contains("(framework)", StringComparison.Ordinal) && !row.Contains(" LOST", StringComparison.Ordinal));
 
     private Control.ControlClient ControlAt(string socket) => new(ChannelAt(socket));
 

@@ -26,6 +26,7 @@ public sealed class PartitionCounter
     private long _start;
     private long _end;
     private long _openedMs;
+    private bool _hasTimes;
 
     /// <summary>Resumes from a committed position.</summary>
     /// <param name="place">The committed position.</param>
@@ -122,7 +123,7 @@ public sealed class PartitionCounter
             return false;
         }
 
-        long after = Math.Min(othersAfter, Floor(nowMs - _graceMs - _disorderMs));
+        long after = IdleAfter(nowMs, othersAfter);
         if (after <= _after)
         {
             return false;
@@ -138,12 +139,13 @@ public sealed class PartitionCounter
     /// own windows.
     /// </summary>
     /// <param name="nowMs">The time, in milliseconds since 1970.</param>
-    public void EndOverdue(long nowMs)
+    /// <param name="othersAfter">How far the other partitions are. One whose records have no times follows them, as if idle.</param>
+    public void EndOverdue(long nowMs, long othersAfter = 0)
     {
         OpenForTimeless(nowMs);
         if (IsOpen && !HasEnded && _end < 0 && nowMs >= Math.Max(_start, _openedMs) + OpenMs + _graceMs)
         {
-            End(_start + _windowMs);
+            End(Math.Max(_start + _windowMs, _hasTimes ? 0 : IdleAfter(nowMs, othersAfter)));
         }
     }
 
@@ -177,6 +179,7 @@ public sealed class PartitionCounter
     private void Begin(Place place)
     {
         Array.Clear(_windows);
+        _hasTimes = false;
         (_first, _after, _start, _end, _until) = place;
         (Next, HasEnded) = (place.Offset, place.IsEnding && place.Offset >= place.End);
     }
@@ -286,6 +289,7 @@ public sealed class PartitionCounter
     {
         bool isLate = timeMs < _start, isEarly = timeMs >= _start + OpenMs;
         RecordCounter window = WindowAt(timeMs is null || isLate || isEarly ? 0 : (timeMs.Value - _start) / _windowMs);
+        _hasTimes |= timeMs is not null;
         window.Tally.Late += isLate ? 1 : 0;
         window.Tally.Early += isEarly ? 1 : 0;
         if (!isLate || !_rules.LeavesOutLate)
@@ -336,6 +340,8 @@ public sealed class PartitionCounter
         Next = _end >= 0 ? Math.Min(next, _end) : next;
         HasEnded |= _end >= 0 && next >= _end;
     }
+
+    private long IdleAfter(long nowMs, long othersAfter) => Math.Min(othersAfter, Floor(nowMs - _graceMs - _disorderMs));
 
     private long Floor(long timeMs) => Math.Max(0, timeMs) / _windowMs * _windowMs;
 }

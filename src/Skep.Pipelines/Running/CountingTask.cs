@@ -138,7 +138,7 @@ public sealed class CountingTask(
                 partition.QuietSince = time.GetUtcNow();
                 if (counter.Next >= records.End)
                 {
-                    counter.EndOverdue(fetchedAt.ToUnixTimeMilliseconds());
+                    counter.EndOverdue(fetchedAt.ToUnixTimeMilliseconds(), _places!.Latest);
                 }
             }
             else if (fetchedAt - partition.QuietSince >= definition.Grace

@@ -13,6 +13,7 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
 
     private WindowMerger? _merger;
     private PartReader? _parts;
+    private int _partitions;
 
     // The windows before this time are complete once the reader has caught up.
     private long? _closedBefore;
@@ -30,14 +31,15 @@ public sealed class MergingTask(PipelineDefinition definition, IPipelineStreams 
 
             // The positions are read first: every window that they mark as closed is then in the topic for parts.
             PipelinePlaces places = await PipelinePlaces.ReadAsync(definition, streams, ct);
-            if (_merger is null || _merger.Written < places.Written)
+            int partitions = await streams.PartitionsAsync(definition.Source, ct);
+            if (_merger is null || _merger.Written < places.Written || partitions != _partitions)
             {
-                // This task is starting, or another one has written results meanwhile.
-                (_merger, _closedBefore) = (new WindowMerger(definition, places.Written), null);
+                // This task is starting, another one has written results meanwhile, or a new partition can add to closed windows.
+                (_merger, _closedBefore, _partitions) = (new WindowMerger(definition, places.Written), null, partitions);
                 _parts = new PartReader(definition.PartsTopic, places.NextPart, streams, decompress, _merger.Take);
             }
 
-            _closedBefore ??= places.Earliest(await streams.PartitionsAsync(definition.Source, ct));
+            _closedBefore ??= places.Earliest(partitions);
             if (await _parts!.TryCatchUpAsync(ct))
             {
                 await WriteAsync(_merger, _closedBefore.Value, places.Revision, ct);

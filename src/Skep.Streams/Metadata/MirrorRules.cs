@@ -41,6 +41,7 @@ internal static class MirrorRules
             (MirrorCommand.CommandOneofCase.Replace, _) => Replace(known, command.Replace, changes),
             (MirrorCommand.CommandOneofCase.Checkpoint, _) => Checkpoint(now, known, command.Checkpoint, changes),
             (MirrorCommand.CommandOneofCase.Stop, _) => Stop(now, command.Stop, changes),
+            (MirrorCommand.CommandOneofCase.Progress, _) => SetProgress(now, command.Progress, changes),
             (MirrorCommand.CommandOneofCase.Promote, _) => Promote(now, command.Name, changes),
             (MirrorCommand.CommandOneofCase.Remove, _) => Remove(now, command.Name, changes),
             _ => new Outcome(KafkaError.UnsupportedVersion),
@@ -85,6 +86,11 @@ internal static class MirrorRules
     private static Outcome Stop(StreamsMetadata now, MirroredTopic stopped, StreamsRecords changes) =>
         now.Mirrors.Topics.TryGetValue(Wire.Id(stopped.Topic), out MirroredTopic? topic)
             ? Put(changes, new MirrorRecord { Topic = new MirroredTopic(topic) { Truncation = stopped.Truncation } })
+            : default;
+
+    private static Outcome SetProgress(StreamsMetadata now, MirroredTopic measured, StreamsRecords changes) =>
+        now.Mirrors.Topics.TryGetValue(Wire.Id(measured.Topic), out MirroredTopic? topic)
+            ? Put(changes, new MirrorRecord { Topic = new MirroredTopic(topic) { Progress = measured.Progress } })
             : default;
 
     // The new leader epoch fences fetches from the source that are still in flight.

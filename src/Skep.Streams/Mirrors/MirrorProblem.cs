@@ -12,8 +12,15 @@ internal sealed record MirrorProblem(string Kind, string? Topic, string Text)
     public const string Missing = "mirror_topic_missing";
     public const string NotCopied = "mirror_topic_not_copied";
     public const string Groups = "mirror_groups_not_copied";
+    public const string Tombstones = "mirror_missed_tombstones";
 
-    public static readonly IReadOnlyList<string> Kinds = [Unreachable, Truncated, Recreated, Missing, NotCopied, Groups];
+    public static readonly IReadOnlyList<string> Kinds = [Unreachable, Truncated, Recreated, Missing, NotCopied, Groups, Tombstones];
+
+    public static MirrorProblem MissedTombstones(string topic) => new(
+        Tombstones,
+        topic,
+        $"the copy of {topic} may keep keys that the source has deleted, because it was not up to date for longer than "
+        + $"delete.retention.ms. To discard it and copy it again: swarmctl streams delete {topic}");
 
     public static MirrorProblem Stopped(string kind, string topic, string cause) => new(
         kind,

@@ -5,6 +5,7 @@ using Skep.Raft;
 using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
 using Skep.Streams.Mirrors.Source;
+using Skep.Streams.Storage;
 using Skep.V1;
 
 namespace Skep.Streams.Mirrors;
@@ -114,6 +115,7 @@ internal sealed partial class MirrorSync(StreamsService streams, SourceDialer di
         if (reading.Source is { } source && source.ClusterId == mirror.SourceClusterId)
         {
             problems.AddRange(await FollowTopicsAsync(spec, source, ct));
+            await StoreProgressAsync(spec.Name, source, ct);
             if ((await ImportAsync(PlanOffsets(mirror, Copies()).Follow(source)) ?? source.GroupsFailure) is { } failure)
             {
                 problems.Add(new MirrorProblem(MirrorProblem.Groups, null, $"not all offsets of consumer groups are copied: {failure}"));
@@ -124,10 +126,13 @@ internal sealed partial class MirrorSync(StreamsService streams, SourceDialer di
         else
         {
             string cause = reading.Failure ?? $"its address now leads to cluster {reading.Source!.ClusterId}, not {mirror.SourceClusterId}";
-            problems.AddRange(before.Problems.Where(static p => p.Kind is not (MirrorProblem.Unreachable or MirrorProblem.Truncated)));
+            problems.AddRange(before.Problems.Where(
+                static p => p.Kind is not (MirrorProblem.Unreachable or MirrorProblem.Truncated or MirrorProblem.Tombstones)));
             problems.Add(new MirrorProblem(MirrorProblem.Unreachable, null, $"the source is unreachable: {cause}"));
         }
 
+        problems.AddRange(streams.Metadata.TopicsOf(spec.Name).Where(static t => t.Mirrored.Progress is { IsOverdue: true })
+            .Select(static t => MirrorProblem.MissedTombstones(t.Topic.Name)));
         _views[spec] = view = view with { ReadAt = reading.StartedAt, Problems = problems };
         LogChanges(spec.Name, before.Problems, problems);
         if (view.Checkpoint(streams.Metadata, mirror, CheckpointPeriod) is { } checkpoint)
@@ -172,6 +177,27 @@ internal sealed partial class MirrorSync(StreamsService streams, SourceDialer di
         }
 
         return [.. problems, .. TopicPlan.Problems(streams.Metadata, spec, source)];
+    }
+
+    private async Task StoreProgressAsync(string mirror, SourceSnapshot source, CancellationToken ct)
+    {
+        (LocalCopies copies, long nowMs) = (Copies(), NowMs);
+        foreach (SourceTopic topic in source.Topics.Values.Where(static t => t.StableEnds.Length > 0))
+        {
+            if (TopicPlan.CopyOf(copies.Metadata, mirror, topic) is not { } copy)
+            {
+                continue;
+            }
+
+            MirroredTopic known = copies.Metadata.Mirrors.Topics[copy.Id];
+            long? retentionMs = copy.Settings.Log.Compaction?.DeleteRetentionMs;
+            MirrorProgress? next = TombstoneCheck.Next(
+                known.Progress, retentionMs, topic.StableEnds, i => copies.RangeOf(new PartitionId(copy.Id, i))?.End, nowMs);
+            if (!Equals(next, known.Progress))
+            {
+                await ProposeAsync(new MirrorCommand { Name = mirror, Progress = new() { Topic = known.Topic, Progress = next } }, ct);
+            }
+        }
     }
 
     // A truncation is stored, because the evidence for it does not last.

@@ -26,7 +26,10 @@ internal static class PromotionCheck
             }
         }
 
-        foreach (SourceGroup group in source.Groups.Where(g => g.HasMembers && g.Offsets.Any(o => MayAdvance(source, o))))
+        // Consumers that assign their own partitions, as Flink and pipelines do, commit without being members.
+        HashSet<(string, SourceOffset)> committed = [.. before.Groups.SelectMany(static g => g.Offsets, static (g, o) => (g.Id, o))];
+        bool IsActive(SourceGroup g) => g.HasMembers || g.Offsets.Any(o => !committed.Contains((g.Id, o)));
+        foreach (SourceGroup group in source.Groups.Where(g => IsActive(g) && g.Offsets.Any(o => MayAdvance(source, o))))
         {
             yield return $"group {group.Id} is still consuming in the source: stop its consumers";
         }

@@ -111,6 +111,18 @@ public sealed class A_mirror
     });
 
     [Fact]
+    public void Is_not_promoted_while_a_consumer_commits_without_being_a_member() => Run(static m =>
+    {
+        m.CopyTen();
+        m.Source.Offsets[("orders", 0)] = 2;
+        m.Cluster.Scheduler.After(TimeSpan.FromSeconds(2), null, () => m.Source.Offsets[("orders", 0)] = 4);
+        Assert.Contains("group billing is still consuming", Refusal(m.Promote));
+
+        m.Promote();
+        Assert.Equal(4, m.Offset()!.Offset);
+    });
+
+    [Fact]
     public void Is_forced_without_the_source_by_a_new_leader_that_knows_the_last_lag() => Run(static m =>
     {
         m.CopyTen();

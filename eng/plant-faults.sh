@@ -18,7 +18,7 @@ try() {
   [[ -n $name && $name == *"${1:-}"* ]] || return 0
   build src/Skep.Streams --no-restore --no-dependencies --no-incremental || { cat build.log; exit 1; }
   cp src/Skep.Streams/bin/Release/net10.0/Skep.Streams.dll "$tests"
-  if "$tests/Skep.Streams.Tests" -noColor -stopOnFail -namespace Skep.Streams.Tests.Cluster >test.log 2>&1 </dev/null; then
+  if "$tests/Skep.Streams.Tests" -noColor -stopOnFail -class 'Skep.Streams.Tests.Cluster.*' >test.log 2>&1 </dev/null; then
     echo "MISSED  $name"
     missed=$((missed + 1))
   else

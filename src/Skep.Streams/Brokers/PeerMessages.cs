@@ -91,6 +91,7 @@ internal static class PeerMessages
         if (purpose == PeerPurpose.FollowCompacted)
         {
             writer.Int64(request.ExpiredBefore);
+            writer.Int64(request.PurgeableBefore);
         }
     }
 
@@ -104,6 +105,7 @@ internal static class PeerMessages
             WantsVerification = purpose == PeerPurpose.Version1 || reader.Boolean(),
             IsFull = purpose != PeerPurpose.Version1 && reader.Boolean(),
             ExpiredBefore = purpose == PeerPurpose.FollowCompacted ? reader.Int64() : 0,
+            PurgeableBefore = purpose == PeerPurpose.FollowCompacted ? reader.Int64() : long.MaxValue,
             IsVersion1 = purpose == PeerPurpose.Version1,
         });
 

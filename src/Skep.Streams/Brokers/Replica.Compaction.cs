@@ -37,11 +37,12 @@ internal sealed partial class Replica
             }
 
             long ExpiredAt(int replica) => replica == _self!.Id ? progress.ExpiredBefore : _followersExpired.GetValueOrDefault(replica);
-            if (_leader is not null && state.Replicas.Min(ExpiredAt) is var everywhere && everywhere != _purgeableBefore)
+            if (_leader is not null)
             {
+                long everywhere = state.Replicas.Min(ExpiredAt);
                 NotePurging(everywhere, everywhere);
                 HearFollowers();
-                SendToFollowers();
+                RespondWhere(everywhere, static (request, offset) => request.PurgeableBefore < offset);
                 _needsTick = true;
             }
 

@@ -77,6 +77,7 @@ internal sealed partial class Replica
                 WantsVerification = _wantsVerification,
                 IsFull = _log.Space.IsFull,
                 ExpiredBefore = _log.Compaction.ExpiredBefore,
+                PurgeableBefore = _purgeableBefore,
             };
         }
     }

@@ -69,7 +69,8 @@ internal sealed partial class Replica
         {
             short epoch = Math.Max((short)0, _log.Producers.EpochOf(producerId));
             LoggedMarker last = _log.Producers.LastMarker(producerId) is { } known && known.Epoch == epoch ? known : default;
-            byte[] batch = new TransactionMarker(producerId, epoch, IsCommit: false, last.CoordinatorEpoch, last.Number).ToBatch(_log.NowMs);
+            var marker = new TransactionMarker(producerId, epoch, IsCommit: false, last.CoordinatorEpoch, last.Number);
+            byte[] batch = marker.ToBatch(_log.NowMs);
             if (!MayAppendMarker(batch, result))
             {
                 return;

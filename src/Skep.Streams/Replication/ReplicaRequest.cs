@@ -23,6 +23,9 @@ public sealed record ReplicaRequest(int Broker, long BrokerEpoch, int LeaderEpoc
     /// <summary>The offset below which it no longer needs tombstones and markers.</summary>
     internal long ExpiredBefore { get; init; }
 
+    /// <summary>The offset below which no replica needs them, as far as it has heard.</summary>
+    internal long PurgeableBefore { get; init; } = long.MaxValue;
+
     /// <summary>Whether it is of Skep 0.2.0, and cannot repair a placeholder.</summary>
     internal bool IsVersion1 { get; init; }
 }

@@ -69,7 +69,8 @@ internal sealed class LogCleaner(LocalBroker broker, long bytesPerSecond, int ma
     {
         if (_current is not var (_, round, steps))
         {
-            _current = replica.BeginCompaction() is { } due ? (replica, due, due.Run(MapFor(due)).GetEnumerator()) : null;
+            CompactionRound? due = replica.BeginCompaction(isRetry: _retryAt.ContainsKey(replica));
+            _current = due is null ? null : (replica, due, due.Run(MapFor(due)).GetEnumerator());
             if (_current is null && replica.Start == replica.End)
             {
                 Resolve(replica, "its records were deleted");

@@ -21,7 +21,8 @@ internal sealed partial class Replica
     public bool IsCompacted => Settings.Log.Compaction is not null;
 
     /// <summary>Lets tombstones expire, and begins a round if one is due.</summary>
-    public CompactionRound? BeginCompaction()
+    /// <param name="isRetry">Whether the last round failed. It may have shrunk the dirty segments, so their share does not count.</param>
+    public CompactionRound? BeginCompaction(bool isRetry)
     {
         lock (_log.Gate)
         {
@@ -47,6 +48,7 @@ internal sealed partial class Replica
             }
 
             long purgeable = Math.Min(_purgeableBefore, progress.ExpiredBefore);
+            settings = isRetry ? settings with { MinDirtyRatio = 0 } : settings;
             return _log.PrepareCompaction(settings, purgeable) is { } limit ? new CompactionRound(_log, limit, purgeable) : null;
         }
     }

@@ -149,6 +149,12 @@ internal sealed partial class Replica
                 return (KafkaError.OffsetNotAvailable, -1, -1, -1);
             }
 
+            if (timestamp is not (FirstOfAll or FirstHere) && isStableOnly && _log.Transactions is { IsUsed: true, StaleFrom: not null })
+            {
+                // The stable offset has fallen back. An application that restores its state up to there would miss records.
+                return (KafkaError.OffsetNotAvailable, -1, -1, -1);
+            }
+
             long limit = isStableOnly ? _log.StableOffset : HighWatermark;
             switch (timestamp)
             {

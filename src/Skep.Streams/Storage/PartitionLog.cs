@@ -323,6 +323,12 @@ internal sealed partial class PartitionLog
                 Epochs.ForgetAbove(batch.LeaderEpoch);
             }
 
+            if (batch.IsTransactional && !Transactions.IsUsed)
+            {
+                // The checkpoint writes the format that Skep 0.2.0 refuses.
+                _journal?.WantCheckpoint();
+            }
+
             long time = TimeOf(batch);
             Epochs.Add(batch.LeaderEpoch, batch.BaseOffset);
             Producers.Add(batch, time);

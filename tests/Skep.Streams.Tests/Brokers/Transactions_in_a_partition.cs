@@ -1,4 +1,6 @@
 using Skep.Kafka;
+using Skep.Linux;
+using Skep.Simulation;
 using Skep.Streams.Brokers;
 using Skep.Streams.Storage;
 
@@ -65,6 +67,25 @@ public sealed class Transactions_in_a_partition
         _partition.Settle();
 
         Assert.Equal(Assert.Single(Leader.ListOpenTransactions()), Assert.Single(_partition[1].ListOpenTransactions()));
+    }
+
+    [Fact]
+    public void Change_the_format_of_the_data_directory_at_once()
+    {
+        var disk = new SectorDisk();
+        using DataDirectory directory = Storage.TestDirectories.Open(disk);
+        byte[] batch = new TransactionMarker(Producer, 0, IsCommit: false, 1, 1).ToBatch(Batches.NowMs), version = new byte[2];
+        RecordBatch.SetPlace(batch, 0, 0);
+
+        directory.Get(Leader.Id).Append(batch);
+        directory.Journal.WriteRound();
+        directory.Journal.EndFile();
+        directory.Journal.WriteRound();
+        directory.CheckpointIfDue();
+
+        using IDiskFile list = disk.OpenIfExists(DataRecovery.PartitionsFile)!;
+        list.Read(0, version);
+        Assert.Equal(2, BitConverter.ToInt16(version));
     }
 
     private Write Send(int sequence, VerificationGuard? guard)

@@ -1,4 +1,6 @@
+using Skep.Kafka;
 using Skep.Simulation;
+using Skep.Streams.Brokers;
 using Skep.Streams.Metadata;
 using Skep.V1;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
@@ -124,6 +126,38 @@ public sealed class Compacted_partitions
         cluster.Heal();
         keyed.CheckAllReplicas();
         Assert.True(cluster.Reports(1, Kind.CompactionFailed, isResolved: true));
+    });
+
+    [Fact]
+    public void Repeat_a_failed_round_whatever_the_dirty_ratio() => SimulatedCluster.Run(seed: 1, brokers: 1, cluster =>
+    {
+        var keyed = new KeyedPartition(cluster, [1], ("min.cleanable.dirty.ratio", "1"));
+        keyed.Work(30);
+        keyed.CheckAllReplicas();
+        keyed.DeleteAllKeys();
+        cluster[1].Disk.BallastBytes = cluster[1].Disk.Capacity.FreeBytes - 100_000;
+        cluster.Until("the round fails", () => cluster.Reports(1, Kind.CompactionFailed));
+
+        Set(cluster, keyed, "max.compaction.lag.ms", "86400000");
+        cluster.Heal();
+        cluster.Scheduler.Run(30);
+
+        Assert.True(cluster.Reports(1, Kind.CompactionFailed, isResolved: true));
+    });
+
+    [Fact]
+    public void List_no_stable_offset_while_their_transaction_index_is_rebuilt() => SimulatedCluster.Run(seed: 1, brokers: 1, cluster =>
+    {
+        var keyed = new KeyedPartition(cluster, [1]);
+        keyed.Work(30);
+        Replica leader = cluster[1].Broker!.Find(keyed.Partition.Id)!;
+
+        keyed.LogAt(1).Transactions.MarkStale(0);
+
+        Assert.Equal(KafkaError.OffsetNotAvailable, leader.FindOffset(-1, -1, isStableOnly: true).Error);
+        Assert.Equal(leader.End, leader.FindOffset(-1, -1).Offset);
+        cluster.Scheduler.Run(1);
+        Assert.Equal(leader.End, leader.FindOffset(-1, -1, isStableOnly: true).Offset);
     });
 
     [Fact]

@@ -8,7 +8,8 @@
 //   freeze      the same with SIGSTOP; 5 rounds by default
 //   quorum      throughput with one slow disk, and with a killed member. Needs root
 //   partitions  10,000 partitions: startup time, memory, and throughput across 64 of them
-// usage: Skep.Bench.Streams [rates | pace | read | gap | freeze | quorum | partitions | all] [--rounds 3] [--seconds 3]
+//   transactions  their latency and throughput, and the latency of cluster writes beside them
+// usage: Skep.Bench.Streams [rates | pace | read | gap | freeze | quorum | partitions | transactions | all] [--rounds 3] [--seconds 3]
 using System.Globalization;
 using Skep.Bench.Shared;
 using Skep.Bench.Streams;
@@ -23,7 +24,8 @@ if (new DriveInfo(Path.GetTempPath()).DriveFormat == "tmpfs")
 }
 using LoadProgram load = await LoadProgram.CompileAsync();
 Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load}");
-foreach (string table in what == "all" ? ["rates", "pace", "read", "gap", "freeze", "quorum", "partitions"] : (string[])[what])
+string[] all = ["rates", "pace", "read", "gap", "freeze", "quorum", "partitions", "transactions"];
+foreach (string table in what == "all" ? all : [what])
 {
     Console.WriteLine();
     await (table switch
@@ -35,6 +37,7 @@ foreach (string table in what == "all" ? ["rates", "pace", "read", "gap", "freez
         "freeze" => OutageTable.FreezeAsync(load, Option("--rounds", 5)),
         "quorum" => QuorumTable.PrintAsync(load, rounds),
         "partitions" => Tables.PartitionsAsync(load, seconds),
-        _ => throw new ArgumentException($"{table}: expected rates, pace, read, gap, freeze, quorum, partitions or all"),
+        "transactions" => TransactionTable.PrintAsync(load, rounds, seconds),
+        _ => throw new ArgumentException($"{table}: expected {string.Join(", ", all)} or all"),
     });
 }

@@ -202,11 +202,112 @@ static int pace(char **argv)
     return 0;
 }
 
+static struct {
+    const char *brokers, *topic;
+    int transacts, producers, records;
+    int64_t period_ns, duration_ns;
+    pthread_barrier_t ready;
+    pthread_mutex_t gate;
+} run = {.gate = PTHREAD_MUTEX_INITIALIZER};
+
+static void must(rd_kafka_error_t *error)
+{
+    if (error) {
+        fprintf(stderr, "%s\n", rd_kafka_error_string(error));
+        exit(1);
+    }
+}
+
+static void must_deliver(rd_kafka_t *kafka, const rd_kafka_message_t *message, void *ignored)
+{
+    (void)kafka, (void)ignored;
+    must(message->err ? rd_kafka_error_new(message->err, NULL) : NULL);
+}
+
+// Writes some records and waits for them, or with 0 writes for one period.
+static void write_once(rd_kafka_t *kafka, rd_kafka_topic_t *topic, int records)
+{
+    char record[100];
+    fill(record, sizeof record, 1);
+    must(run.transacts ? rd_kafka_begin_transaction(kafka) : NULL);
+    for (int i = 0; i < records; i++) {
+        if (rd_kafka_produce(topic, 0, RD_KAFKA_MSG_F_COPY, record, sizeof record, NULL, 0, NULL)) {
+            must(rd_kafka_error_new(rd_kafka_last_error(), NULL));
+        }
+    }
+    for (int64_t end = now_ns() + run.period_ns; !records && now_ns() < end; rd_kafka_poll(kafka, outstanding >= 10000)) {
+        for (int i = 0; i < 64 && outstanding < 10000; i++) {
+            send_one(kafka, topic, record, sizeof record, 0);
+        }
+    }
+    if (run.transacts) {
+        must(rd_kafka_commit_transaction(kafka, -1));
+    } else if (records) {
+        rd_kafka_flush(kafka, 10000);
+    }
+}
+
+static void *keep_writing(void *number)
+{
+    char id[32];
+    snprintf(id, sizeof id, "load-%d", (int)(intptr_t)number);
+    rd_kafka_conf_t *conf = rd_kafka_conf_new();
+    set(conf, run.transacts ? "transactional.id" : "enable.idempotence", run.transacts ? id : "true");
+    set(conf, "batch.size", "131072");
+    set(conf, "socket.nagle.disable", "true");
+    set(conf, "log_level", "2");
+    rd_kafka_conf_set_dr_msg_cb(conf, run.records ? must_deliver : delivered);
+    rd_kafka_t *kafka = client(RD_KAFKA_PRODUCER, conf, run.brokers);
+    rd_kafka_topic_t *topic = rd_kafka_topic_new(kafka, run.topic, NULL);
+    must(run.transacts ? rd_kafka_init_transactions(kafka, 30000) : NULL);
+    write_once(kafka, topic, run.records);
+    rd_kafka_flush(kafka, 10000);
+    if (!run.records) {
+        samples.count = 0;
+    }
+    pthread_barrier_wait(&run.ready);
+    int64_t due = now_ns() + run.period_ns * (intptr_t)number / run.producers;
+    for (int64_t end = due + run.duration_ns; due < end && now_ns() < end; due += run.period_ns) {
+        clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &(struct timespec){due / 1000000000, due % 1000000000}, NULL);
+        int64_t began = now_ns();
+        write_once(kafka, topic, run.records);
+        if (run.records) {
+            pthread_mutex_lock(&run.gate);
+            add_sample(&samples, began);
+            pthread_mutex_unlock(&run.gate);
+        }
+    }
+    return NULL;
+}
+
+// transact BROKERS TOPIC 0|1 PRODUCERS RECORDS PERIOD_MS SECONDS: each producer writes RECORDS per period, with 1 as a transaction, and
+// each such write is a sample. With 0 records, one producer writes as fast as it can, and each record is a sample.
+static int transact(char **argv)
+{
+    run.brokers = argv[1], run.topic = argv[2];
+    run.transacts = atoi(argv[3]), run.producers = atoi(argv[4]), run.records = atoi(argv[5]);
+    run.period_ns = atoll(argv[6]) * 1000000, run.duration_ns = atoll(argv[7]) * 1000000000;
+    pthread_t threads[run.producers];
+    pthread_barrier_init(&run.ready, NULL, (unsigned)run.producers + 1);
+    begin_samples(&samples);
+    for (intptr_t i = 0; i < run.producers; i++) {
+        pthread_create(&threads[i], NULL, keep_writing, (void *)i);
+    }
+    pthread_barrier_wait(&run.ready);
+    int64_t began = now_ns();
+    for (int i = 0; i < run.producers; i++) {
+        pthread_join(threads[i], NULL);
+    }
+    print_samples(&samples, (double)(now_ns() - began) / 1e9);
+    return 0;
+}
+
 int kafka(int argc, char **argv)
 {
     return (argc == 11 || argc == 12) && !strcmp(argv[0], "produce") ? produce(argv)
         : argc == 3 && !strcmp(argv[0], "leader") ? leader(argv)
         : argc == 4 && !strcmp(argv[0], "read") ? read_all(argv)
         : argc == 6 && !strcmp(argv[0], "pace") ? pace(argv)
-        : (fprintf(stderr, "produce, leader, read, pace or nats, with their arguments: see the source\n"), 1);
+        : argc == 8 && !strcmp(argv[0], "transact") ? transact(argv)
+        : (fprintf(stderr, "produce, leader, read, pace, transact or nats, with their arguments: see the source\n"), 1);
 }

@@ -1,3 +1,4 @@
+using Confluent.Kafka;
 using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
@@ -17,11 +18,16 @@ public sealed class A_restored_cluster
         await Brokers.OkAsync(c, "create", "kept", "--config", "retention.ms=1234567890");
         await Brokers.ProduceAsync(c, "kept", ["one", "two"]);
         await Brokers.OkAsync(c, "reset", "readers", "--topic", "kept", "--to", "1");
+        await Brokers.OkAsync(c, "create", "ledger");
+        using IProducer<Null, string> before = TransactionalProducers.Start(Brokers.AllOf(c), "books");
+        await before.BeginAsync("ledger", "committed after the backup");
         await File.WriteAllTextAsync(passphrase, "correct horse\n", TestContext.Current.CancellationToken);
         await c.OkAsync("cluster", "backup", file, "--passphrase-file", passphrase);
         await Brokers.ProduceAsync(c, "kept", ["three"]);
         await Brokers.OkAsync(c, "create", "younger");
         await Brokers.ProduceAsync(c, "younger", ["not in the backup"]);
+        before.CommitTransaction(TransactionalProducers.Timeout);
+        await before.BeginAsync("ledger", "left open");
         Daemon lost = c.Manager;
         await lost.KillAsync();
         Directory.Delete(lost.StateDirectory, recursive: true);
@@ -42,5 +48,11 @@ public sealed class A_restored_cluster
         Assert.Contains("1 partitions of topics that the cluster does not know", next.Log, StringComparison.Ordinal);
         await Brokers.ProduceAsync(c, "kept", ["four"]);
         Assert.Equal(["one", "two", "three", "four"], await Brokers.ConsumeAsync(c, "kept"));
+
+        using IProducer<Null, string> after = TransactionalProducers.Start(Brokers.AddressOf(next), "books");
+        await after.BeginAsync("ledger", "restored");
+        after.CommitTransaction(TransactionalProducers.Timeout);
+        await Wait.Until("the open transaction ends", async () => (await Brokers.ConsumeAsync(c, "ledger")).Length > 1, c.LogsAsync);
+        Assert.Equal(["committed after the backup", "restored"], await Brokers.ConsumeAsync(c, "ledger"));
     }
 }

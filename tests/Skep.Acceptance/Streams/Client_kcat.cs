@@ -51,11 +51,11 @@ public sealed class Client_kcat(OneBroker broker) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_transaction_is_refused_immediately_with_the_reason()
+    public async Task A_transactional_id_that_is_too_long_is_refused_immediately_with_the_reason()
     {
-        Said said = await RunAsync("one\n", "-P", "-t", "transactions", "-X", "transactional.id=one");
+        Said said = await RunAsync("one\n", "-P", "-t", "transactions", "-X", $"transactional.id={new string('x', 250)}");
         Assert.NotEqual(0, said.Exit);
-        Assert.Contains("Skep has no transactions", said.Errors, StringComparison.Ordinal);
+        Assert.Contains("expected 1 to 249", said.Errors, StringComparison.Ordinal);
     }
 
     private async Task<string> KcatAsync(string input, params string[] arguments) => (await RunAsync(input, arguments)).Ok;

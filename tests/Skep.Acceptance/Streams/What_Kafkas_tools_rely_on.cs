@@ -32,15 +32,15 @@ public sealed class What_Kafkas_tools_rely_on(OneBroker broker) : IAsyncDisposab
     }
 
     [Fact]
-    public async Task Transactions_are_refused_with_an_error_whose_message_Java_shows()
+    public async Task Share_groups_are_refused_with_an_error_whose_message_Java_shows()
     {
         using WireClient client = await WireClient.ConnectAsync(await broker.AddressAsync());
 
         Coordinator refused = (await client.AskAsync<FindCoordinatorResponse>(
-            4, new FindCoordinatorRequest { KeyType = 1, CoordinatorKeys = ["one"] })).Coordinators[0];
+            4, new FindCoordinatorRequest { KeyType = 2, CoordinatorKeys = ["one"] })).Coordinators[0];
 
         Assert.Equal(KafkaError.ClusterAuthorizationFailed, refused.ErrorCode);
-        Assert.Contains("Skep has no transactions", refused.ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains("Skep has no share groups", refused.ErrorMessage, StringComparison.Ordinal);
     }
 
     [Fact]

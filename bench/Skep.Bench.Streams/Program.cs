@@ -9,7 +9,8 @@
 //   quorum      throughput with one slow disk, and with a killed member. Needs root
 //   partitions  10,000 partitions: startup time, memory, and throughput across 64 of them
 //   transactions  their latency and throughput, and the latency of cluster writes beside them
-// usage: Skep.Bench.Streams [rates | pace | read | gap | freeze | quorum | partitions | transactions | all] [--rounds 3] [--seconds 3]
+//   compaction  throughput and memory while --keys (10 million) are compacted. Needs kcat
+// usage: Skep.Bench.Streams [TABLE | all] [--rounds 3] [--seconds 3]
 using System.Globalization;
 using Skep.Bench.Shared;
 using Skep.Bench.Streams;
@@ -24,7 +25,7 @@ if (new DriveInfo(Path.GetTempPath()).DriveFormat == "tmpfs")
 }
 using LoadProgram load = await LoadProgram.CompileAsync();
 Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load}");
-string[] all = ["rates", "pace", "read", "gap", "freeze", "quorum", "partitions", "transactions"];
+string[] all = ["rates", "pace", "read", "gap", "freeze", "quorum", "partitions", "transactions", "compaction"];
 foreach (string table in what == "all" ? all : [what])
 {
     Console.WriteLine();
@@ -38,6 +39,7 @@ foreach (string table in what == "all" ? all : [what])
         "quorum" => QuorumTable.PrintAsync(load, rounds),
         "partitions" => Tables.PartitionsAsync(load, seconds),
         "transactions" => TransactionTable.PrintAsync(load, rounds, seconds),
+        "compaction" => CompactionTable.PrintAsync(load, rounds, seconds, Option("--keys", 10_000_000)),
         _ => throw new ArgumentException($"{table}: expected {string.Join(", ", all)} or all"),
     });
 }

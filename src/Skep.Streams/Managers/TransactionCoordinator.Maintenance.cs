@@ -1,7 +1,8 @@
 using Microsoft.Extensions.Logging;
+using Skep.Streams.Transactions;
 using Skep.V1;
 
-namespace Skep.Streams.Transactions;
+namespace Skep.Streams.Managers;
 
 /// <summary>What the coordinator does without a request: timeouts, the markers of a previous leader, and expiry.</summary>
 internal sealed partial class TransactionCoordinator

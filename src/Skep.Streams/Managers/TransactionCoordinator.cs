@@ -3,9 +3,10 @@ using Skep.Kafka;
 using Skep.Raft;
 using Skep.Streams.Groups;
 using Skep.Streams.Metadata;
+using Skep.Streams.Transactions;
 using Skep.V1;
 
-namespace Skep.Streams.Transactions;
+namespace Skep.Streams.Managers;
 
 /// <summary>
 /// Coordinates all transactions on the leading manager. <see cref="TransactionRules"/> decides each request when its command is applied;

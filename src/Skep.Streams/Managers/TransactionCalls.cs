@@ -1,11 +1,11 @@
 using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Groups;
-using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
+using Skep.Streams.Transactions;
 using Skep.V1;
 
-namespace Skep.Streams.Transactions;
+namespace Skep.Streams.Managers;
 
 /// <summary>Validates and authorizes Kafka's transaction requests on the leading manager.</summary>
 internal sealed class TransactionCalls(

@@ -161,6 +161,12 @@ internal sealed class BrokerSession : IDisposable
                 StatusCode.FailedPrecondition, "this broker would serve the records of aborted transactions: upgrade Skep on this node"));
         }
 
+        if (start.Level < StreamsLevel.Third && _managers.Metadata.Topics.Values.Any(static t => t.Settings.Log.Compaction is not null))
+        {
+            throw new RpcException(new Status(
+                StatusCode.FailedPrecondition, "this broker would delete the records of compacted topics: upgrade Skep on this node"));
+        }
+
         if (start.HasFailed)
         {
             // It stays connected, so that the status can show its faults.

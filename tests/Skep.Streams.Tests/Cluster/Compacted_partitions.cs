@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Skep.Kafka;
 using Skep.Simulation;
 using Skep.Streams.Brokers;
@@ -158,6 +159,23 @@ public sealed class Compacted_partitions
         Assert.Equal(leader.End, leader.FindOffset(-1, -1).Offset);
         cluster.Scheduler.Run(1);
         Assert.Equal(leader.End, leader.FindOffset(-1, -1, isStableOnly: true).Offset);
+    });
+
+    [Theory]
+    [InlineData("delete", 2)]
+    [InlineData("compact", 1)]
+    public void Keep_an_older_broker_from_joining(string policy, int brokers) => SimulatedCluster.Run(seed: 1, brokers: 1, cluster =>
+    {
+        cluster.Create([1], [("cleanup.policy", policy)]);
+        CallInvoker managers = cluster.Managers.Connect(new SimulatedProcess(cluster.Scheduler, "older"), 0);
+        using AsyncDuplexStreamingCall<BrokerMessage, ManagersMessage> call =
+            new StreamsManagers.StreamsManagersClient(managers).Serve(cancellationToken: CancellationToken.None);
+        var start = new BrokerStart { Folder = Wire.Bytes(Guid.AllBitsSet) };
+
+        _ = call.RequestStream.WriteAsync(new BrokerMessage { Start = start }, CancellationToken.None);
+        cluster.Scheduler.Run(1);
+
+        Assert.Equal(brokers, cluster.Managers.Metadata.Brokers.Count);
     });
 
     [Fact]

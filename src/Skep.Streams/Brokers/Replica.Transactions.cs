@@ -51,13 +51,20 @@ internal sealed partial class Replica
                 return;
             }
 
-            if (IsObsolete(marker))
+            bool isObsolete = IsObsolete(marker);
+            LoggedMarker? last = _log.Producers.LastMarker(marker.ProducerId);
+            if (!isObsolete)
             {
-                Wait(End, acks: -1, expires, result);
+                AppendAtEnd(batch, acks: -1, expires, result);
+            }
+            else if (last?.Epoch >= marker.ProducerEpoch && last.Value.Offset < HighWatermark)
+            {
+                // Under load, later batches may take longer to commit than the coordinator waits.
+                result.Complete();
             }
             else
             {
-                AppendAtEnd(batch, acks: -1, expires, result);
+                Wait(End, acks: -1, expires, result);
             }
         }
     }

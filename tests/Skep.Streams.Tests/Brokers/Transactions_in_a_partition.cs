@@ -70,6 +70,19 @@ public sealed class Transactions_in_a_partition
     }
 
     [Fact]
+    public void Acknowledge_a_repeated_marker_once_the_first_is_committed()
+    {
+        End(1, isCommit: true);
+        Assert.True(End(1, isCommit: true).Waits);
+        _partition.Settle();
+        Assert.True(_partition.Send(Batches.Of("later")).Waits);
+
+        Write repeated = End(1, isCommit: true);
+
+        Assert.Equal((false, 0), (repeated.Waits, (int)repeated.Error));
+    }
+
+    [Fact]
     public void Change_the_format_of_the_data_directory_at_once()
     {
         var disk = new SectorDisk();

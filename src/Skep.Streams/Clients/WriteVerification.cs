@@ -44,7 +44,8 @@ internal sealed class WriteVerification(LocalBroker broker, string transactional
             {
                 case 0:
                     replica.Append(batch, acks: -1, expires, result, broker.Managers.MayBeFenced, guard);
-                    if (result.Error == KafkaError.InvalidTxnState)
+                    if (result.Error == KafkaError.InvalidTxnState
+                        || (replica.Leads && result.Error is KafkaError.NotLeader or KafkaError.LeaderNotAvailable))
                     {
                         // A marker or a new leader epoch has voided the guard, but the transaction may still be open.
                         return false;

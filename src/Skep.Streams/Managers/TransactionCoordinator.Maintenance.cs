@@ -73,7 +73,7 @@ internal sealed partial class TransactionCoordinator
                 LogStuck(logger, entry.Id, TransactionFindings.Names(metadata(), delivery.Missing));
             }
         }
-        else if (entry.Open is { } open && NowMs - open.StartMs > entry.TimeoutMs)
+        else if (entry is { Decided: null, Open: { } open } && NowMs - open.StartMs > entry.TimeoutMs)
         {
             if (await ProposeAsync(new() { Id = entry.Id, TimedOut = open.Number }) is { Error: 0 })
             {

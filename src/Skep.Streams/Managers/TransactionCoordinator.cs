@@ -88,11 +88,13 @@ internal sealed partial class TransactionCoordinator(
         }
 
         TransactionTable table = Table;
-        int Check(TransactionalWrite write) =>
-            query.Kind == TransactionQuery.Types.Kind.Verify ? TransactionRules.Verify(table.Find(query.Id), write)
-            : table.WillMark(write) ? 0
-            : KafkaError.InvalidTxnState;
-        return new TransactionVerdict { Errors = { query.Writes.Select(Check) } };
+        IEnumerable<int> errors = query.Kind switch
+        {
+            TransactionQuery.Types.Kind.Ping => [],
+            TransactionQuery.Types.Kind.Verify => query.Writes.Select(w => (int)TransactionRules.Verify(table.Find(query.Id), w)),
+            _ => table.WillMark(query.Writes).Select(static isKnown => isKnown ? 0 : (int)KafkaError.InvalidTxnState),
+        };
+        return new TransactionVerdict { Errors = { errors } };
     }
 
     public TransactionView View(TransactionalProducer entry)

@@ -29,7 +29,8 @@ internal static class TransactionFindings
                     + $"{(nowMs - entry.Decided.DecidedMs) / 1000} s ago, but its marker cannot be written to {Names(metadata, missing)}. "
                     + "Its producer and read_committed consumers wait until these partitions accept writes again.");
             }
-            else if (only is not null && written.Length + consumed.Length > 0 && nowMs - entry.Open!.StartMs is >= LongAfterMs and var age)
+            else if (only is not null && missing.Count == 0 && written.Length + consumed.Length > 0
+                && nowMs - entry.Open!.StartMs is >= LongAfterMs and var age)
             {
                 string held = written.Length > 0 ? $"read_committed consumers of {Names(metadata, written)}"
                     : $"consumers that need its offsets of {Names(metadata, consumed)}";

@@ -44,7 +44,9 @@ internal static class TransactionRules
 
         if (entry.Decided?.Number == command.Delivered)
         {
+            // The next transaction could not write until now, so the wait does not count toward its timeout.
             entry.Decided = null;
+            entry.Open?.StartMs = command.TimeMs;
         }
 
         OpenTransaction? open = entry.Open;

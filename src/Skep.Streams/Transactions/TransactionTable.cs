@@ -24,8 +24,14 @@ internal sealed record TransactionTable(
     public IEnumerable<CommittedOffset> PendingOffsets(string group) =>
         Active.Values.SelectMany(static e => e.Open?.Groups ?? []).Where(g => g.Group == group).SelectMany(static g => g.Offsets);
 
-    /// <summary>Whether a transaction of the producer includes the partition, so that a marker will follow the write.</summary>
-    public bool WillMark(TransactionalWrite write) => Active.Values.Any(e =>
-        (e.Producer.Id == write.Producer.Id && e.Open?.Partitions.Contains(write.Partition) == true)
-        || (e.Decided?.Producer.Id == write.Producer.Id && e.Decided.Partitions.Contains(write.Partition)));
+    /// <summary>For each write, whether a transaction of its producer includes the partition, so that a marker will follow.</summary>
+    public IEnumerable<bool> WillMark(IReadOnlyList<TransactionalWrite> writes)
+    {
+        HashSet<long> producers = [.. writes.Select(static w => w.Producer.Id)];
+        IEnumerable<(long, PartitionKey)> Of(ProducerEpoch? producer, IEnumerable<PartitionKey>? partitions) =>
+            partitions is not null && producers.Contains(producer!.Id) ? partitions.Select(p => (producer.Id, p)) : [];
+        HashSet<(long, PartitionKey)> marked =
+            [.. Active.Values.SelectMany(e => Of(e.Producer, e.Open?.Partitions).Concat(Of(e.Decided?.Producer, e.Decided?.Partitions)))];
+        return writes.Select(w => marked.Contains((w.Producer.Id, w.Partition)));
+    }
 }

@@ -111,6 +111,29 @@ public sealed class A_transaction
     });
 
     [Fact]
+    public void Neither_times_out_nor_is_blamed_while_it_waits_for_the_markers_of_the_previous_one() => WithOpen((cluster, producer) =>
+    {
+        cluster[2].Kill();
+        cluster[3].Kill();
+        Succeed(producer, static p => p.EndAsync(commit: true));
+        Task<short> adding = null!;
+        producer.Process.Run(() => adding = producer.AddPartitionsAsync());
+        cluster.Scheduler.Run(12);
+        Assert.DoesNotContain(
+            cluster.Managers.Leader.Service.Findings().OfTopic(cluster.Managers.Metadata.Find("topic1")!),
+            static f => f.Kind == "open_transaction");
+        cluster.Scheduler.Run(20);
+
+        cluster[2].Start();
+        cluster[3].Start();
+        cluster.Until("the partitions are added", () => adding.IsCompleted, seconds: 30);
+        cluster.Scheduler.Run(2);
+
+        Succeed(producer, static p => p.ProduceAsync(0, "second"), static p => p.EndAsync(commit: true));
+        Assert.Equal(["first", "second"], new CommittedReader(cluster, 0).ReadToEnd());
+    });
+
+    [Fact]
     public void Completes_although_its_topic_was_deleted() => WithOpen((cluster, producer) =>
     {
         ByteString id = Wire.Bytes(new Guid(99, 0, 0, new byte[8]));

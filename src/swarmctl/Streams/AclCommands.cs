@@ -75,6 +75,12 @@ internal static class AclCommands
             s.Flags, Right, isGiven ? 3 : 1, 3, "USER read|write|create|describe-settings|administer TOPIC [--group GROUP]");
         if (words is [var user])
         {
+            if (s.Flags.GetValue(OfTransactions) is { Length: > 0 } || s.Flags.GetValue(OfGroup) is { Length: > 0 })
+            {
+                throw new UserException(
+                    "--group and --transactional-id need the permission and topic that they were allowed with. "
+                    + $"To revoke all ACLs of {user}, omit the flag");
+            }
             await RevokeAllAsync(s, user, ct);
             return;
         }

@@ -63,8 +63,8 @@ internal sealed record MirrorView
             Problems = { Problems.Select(static p => p.Text) },
         };
         bool isUnreachable = Problems.Any(static p => p.Kind == MirrorProblem.Unreachable);
-        HashSet<string?> stopped =
-            [.. Problems.Where(static p => p.Kind is not (MirrorProblem.NotCopied or MirrorProblem.Tombstones)).Select(static p => p.Topic)];
+        HashSet<string?> stopped = [.. Problems
+            .Where(static p => p.Kind is not (MirrorProblem.NotCopied or MirrorProblem.Tombstones)).Select(static p => p.Topic)];
         foreach ((Topic topic, MirroredTopic mirrored) in copies.Metadata.TopicsOf(mirror.Spec.Name))
         {
             var row = new MirrorTopicStatus { Name = topic.Name, Partitions = (uint)topic.Partitions.Length };

@@ -61,7 +61,7 @@ internal static class FaultTexts
                 $"it cannot compact {partition}", "The replica keeps its records and grows until compaction works; the broker retries."),
             Kind.MirrorStalled => (
                 $"it cannot copy {partition} from the mirror's source",
-                "It keeps trying. Check that this node reaches the source's brokers, and that the mirror's user may read the topic."),
+                "It keeps trying. Check this node's disk space, its connection to the source, and the ACLs of the mirror's user."),
             Kind.MirrorSourceTruncated => (
                 $"the mirror's source has truncated {offsets}",
                 "The copy keeps them, and has stopped. See swarmctl streams mirror ls."),

@@ -51,6 +51,10 @@ internal static class WhyCommand
         {
             reasons.AddRange((await new TopicReasons(run, known).FindAsync(ct)).Select(f => $"{name}: {f}"));
         }
+        else
+        {
+            await ExplainTransactionsAsync(run, name, reasons, ct);
+        }
     }
 
     private static async Task<bool> TryExplainGroupAsync(
@@ -93,13 +97,18 @@ internal static class WhyCommand
             + (l.Member.Length > 0 ? $"read by {l.Member}" : "no member reads it") + "."));
         foreach (string topic in lags.Where(static l => l.Lag > 0).Select(static l => l.Topic).Distinct().Take(10))
         {
-            // Findings are optional here: Apache Kafka has none, and the client may lack the permission for them.
-            ListPartitionReassignmentsResponse explained = await run.Kafka.SendAsync<ListPartitionReassignmentsResponse>(
-                new ListPartitionReassignmentsRequest { TimeoutMs = 30_000, ExplainTopic = topic }, version: 0, ct);
-            reasons.AddRange([.. explained.Findings
-                .Where(static f => f.Kind is "open_transaction" or "stuck_transaction").Select(static f => f.Text).Except(reasons)]);
+            await ExplainTransactionsAsync(run, topic, reasons, ct);
         }
         return true;
+    }
+
+    private static async Task ExplainTransactionsAsync(StreamsRun run, string topic, List<string> reasons, CancellationToken ct)
+    {
+        // Findings are optional here: Apache Kafka has none, and the client may lack the permission for them.
+        ListPartitionReassignmentsResponse explained = await run.Kafka.SendAsync<ListPartitionReassignmentsResponse>(
+            new ListPartitionReassignmentsRequest { TimeoutMs = 30_000, ExplainTopic = topic }, version: 0, ct);
+        reasons.AddRange([.. explained.Findings
+            .Where(static f => f.Kind is "open_transaction" or "stuck_transaction").Select(static f => f.Text).Except(reasons)]);
     }
 
     public static string Brokers(int[] ids) => ids.Length == 1 ? $"broker {ids[0]}" : $"brokers {string.Join(", ", ids)}";

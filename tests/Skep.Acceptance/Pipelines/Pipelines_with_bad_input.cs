@@ -35,6 +35,14 @@ public sealed class Pipelines_with_bad_input
         string shown = await PipelineCluster.OkAsync(c, null, "inspect", "users", "--format", "json");
         Assert.Equal(results[^1].ToString(), JsonDocument.Parse(shown).RootElement.GetProperty("last_result").ToString());
 
+        using (Confluent.Kafka.IProducer<Confluent.Kafka.Null, string> idle = TransactionalProducers.Start(Brokers.AllOf(c), "idle"))
+        {
+            await idle.BeginAsync("events", "{}");
+            await Wait.Until(
+                "why names the transaction that holds the source back",
+                async () => (await PipelineCluster.OkAsync(c, null, "why", "users")).Contains("streams transaction abort idle"));
+        }
+
         await PipelineCluster.OkAsync(c, null, "rm", "users");
         string left = await Brokers.OkAsync(c, "groups") + await Brokers.OkAsync(c, "ls");
         Assert.DoesNotContain("pipeline-users", left, StringComparison.Ordinal);

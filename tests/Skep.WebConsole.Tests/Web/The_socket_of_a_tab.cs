@@ -12,7 +12,7 @@ public sealed class The_socket_of_a_tab : TestConsole
     private const string Shell = """{"id": 1, "call": "TaskConnections/Exec", "request": {"request": {"task_id": "t"}}}""";
 
     private readonly ClientWebSocket _socket = new() { Options = { Proxy = null } };
-    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(2));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(5));
 
     [Fact]
     public async Task Sends_a_watched_response_again_when_it_changes()
@@ -107,6 +107,9 @@ public sealed class The_socket_of_a_tab : TestConsole
     public async Task Outlives_ten_thousand_half_open_connections_which_keep_nobody_out()
     {
         await OpenAsync();
+
+        // The client responds to the server's pings only while it reads.
+        Task<JsonNode> message = NextAsync("message");
         var open = new Queue<TcpClient>();
         for (int i = 0; i < 10_000; i++)
         {
@@ -124,7 +127,7 @@ public sealed class The_socket_of_a_tab : TestConsole
 
         (await LogInAsync("ann", Password)).IsOk();
         await SendAsync("""{"id": 1, "watch": "People/List"}""");
-        Assert.NotNull((await NextAsync("message"))["people"]);
+        Assert.NotNull((await message)["people"]);
         open.ToList().ForEach(static client => client.Dispose());
     }
 

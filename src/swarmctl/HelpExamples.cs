@@ -102,6 +102,7 @@ internal static class HelpExamples
         ["streams config"] = ["swarmctl streams config orders retention.ms=86400000"],
         ["streams consume"] = ["swarmctl streams consume orders --from end --follow"],
         ["streams create"] = ["swarmctl streams create orders --partitions 6 --replication-factor 3"],
+        ["streams mirror"] = ["swarmctl streams mirror ls"],
         ["streams mirror create"] = ["swarmctl streams mirror create --from kafka-1:9092,kafka-2:9092 orders payments"],
         ["streams mirror promote"] = ["swarmctl streams mirror promote", "swarmctl streams mirror promote standby --force"],
         ["streams mirror rm"] = ["swarmctl streams mirror rm --delete-topics"],

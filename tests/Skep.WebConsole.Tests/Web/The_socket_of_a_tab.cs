@@ -12,7 +12,7 @@ public sealed class The_socket_of_a_tab : TestConsole
     private const string Shell = """{"id": 1, "call": "TaskConnections/Exec", "request": {"request": {"task_id": "t"}}}""";
 
     private readonly ClientWebSocket _socket = new() { Options = { Proxy = null } };
-    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(5));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(2));
 
     [Fact]
     public async Task Sends_a_watched_response_again_when_it_changes()

@@ -30,6 +30,7 @@ internal sealed class DataPlaneServer : IAsyncDisposable
         builder.Services.AddRoutingCore();
         builder.Services.AddGrpc(static grpc => grpc.MaxReceiveMessageSize = MaxReceiveMessageBytes);
         builder.Services.AddSingleton(service);
+        builder.WebHost.UseSockets(static sockets => sockets.CreateBoundListenSocket = ControlSocketFile.BindOwnerOnly);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -40,7 +41,6 @@ internal sealed class DataPlaneServer : IAsyncDisposable
         app.MapGrpcService<DataPlaneService>();
         try
         {
-            using IDisposable mask = ControlSocketFile.OwnerOnly();
             await app.StartAsync();
         }
         catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException or AddressInUseException)
@@ -48,7 +48,6 @@ internal sealed class DataPlaneServer : IAsyncDisposable
             await app.DisposeAsync();
             throw new NodeStartException($"cannot listen on --socket {socket}: {e.Message}", e);
         }
-        ControlSocketFile.Restrict(socket);
         return new DataPlaneServer(app);
     }
 

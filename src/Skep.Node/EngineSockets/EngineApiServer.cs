@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.EngineApi;
+using Skep.Node.Listeners;
 
 namespace Skep.Node.EngineSockets;
 
@@ -18,7 +19,7 @@ internal sealed class EngineApiServer(WebApplication app, EngineApiHandler handl
     // Logs and events never end by themselves, so every stop waits this long if a client follows them.
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Listens at a path that is free.</summary>
+    /// <summary>Listens at a path that is free, at first only for its owner.</summary>
     /// <param name="connections">Runs first for each connection; null for none.</param>
     /// <param name="requests">Runs first for each request; null for none.</param>
     /// <exception cref="IOException">The socket cannot be bound.</exception>
@@ -32,6 +33,7 @@ internal sealed class EngineApiServer(WebApplication app, EngineApiHandler handl
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         builder.Services.AddSingleton(logs);
         builder.Services.AddLogging();
+        builder.WebHost.UseSockets(static sockets => sockets.CreateBoundListenSocket = ControlSocketFile.BindOwnerOnly);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

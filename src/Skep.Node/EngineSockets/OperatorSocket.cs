@@ -54,7 +54,6 @@ internal sealed partial class OperatorSocket(NodeOptions options, EngineApiBacke
             if (_server is null)
             {
                 ControlSocketFile.Prepare(path, Flag);
-                using IDisposable mask = ControlSocketFile.OwnerOnly();
                 _server = await EngineApiServer.StartAsync(path, backend.Options(isReadOnly: false), logs);
                 LogListening(_logger, path);
             }

@@ -1,4 +1,7 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Skep.Linux;
 
 namespace Skep.Node.Listeners;
@@ -59,10 +62,26 @@ internal static partial class ControlSocketFile
     }
 
     /// <summary>
-    /// What this process makes while it is held is its owner's alone: between the making of a socket and a change of its mode
-    /// anybody could connect.
+    /// Binds a socket for Kestrel, and restricts a Unix socket to its owner before it listens. A umask would also apply to the files that
+    /// other threads create meanwhile.
     /// </summary>
-    public static IDisposable OwnerOnly() => new Mask(SetMask(OthersMask));
+    public static Socket BindOwnerOnly(EndPoint address)
+    {
+        Socket socket = SocketTransportOptions.CreateDefaultBoundListenSocket(address);
+        try
+        {
+            if (address is UnixDomainSocketEndPoint)
+            {
+                Restrict(address.ToString()!);
+            }
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Makes the socket its owner's alone, or its owner's and a group's.</summary>
     /// <exception cref="NodeStartException">There is no such group, or this user may not give it the socket.</exception>
@@ -87,14 +106,13 @@ internal static partial class ControlSocketFile
 
     private static bool SomebodyListens(string path)
     {
-        using var probe = new System.Net.Sockets.Socket(
-            System.Net.Sockets.AddressFamily.Unix, System.Net.Sockets.SocketType.Stream, System.Net.Sockets.ProtocolType.Unspecified);
+        using var probe = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            probe.Connect(new System.Net.Sockets.UnixDomainSocketEndPoint(path));
+            probe.Connect(new UnixDomainSocketEndPoint(path));
             return true;
         }
-        catch (System.Net.Sockets.SocketException)
+        catch (SocketException)
         {
             return false;
         }
@@ -113,16 +131,6 @@ internal static partial class ControlSocketFile
 
     private static FileStatus StatusOf(string path, string flag) => FileStatus.Of(path, followsLinks: false)
         ?? throw new NodeStartException($"{flag}: cannot stat {path}: {Marshal.GetLastPInvokeErrorMessage()}");
-
-    private const uint OthersMask = 0x3f; // 077
-
-    private sealed class Mask(uint before) : IDisposable
-    {
-        public void Dispose() => _ = SetMask(before);
-    }
-
-    [LibraryImport("libc", EntryPoint = "umask")]
-    private static partial uint SetMask(uint mask);
 
     private const UnixFileMode OthersMayWrite = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
 

@@ -62,6 +62,7 @@ internal static class LockedNode
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton(new UnlockingService(attempts));
         builder.Services.AddGrpc(grpc => grpc.MaxReceiveMessageSize = MaxMessageBytes);
+        builder.WebHost.UseSockets(static sockets => sockets.CreateBoundListenSocket = ControlSocketFile.BindOwnerOnly);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -82,7 +83,6 @@ internal static class LockedNode
         app.MapGrpcService<UnlockingService>();
         try
         {
-            using IDisposable mask = ControlSocketFile.OwnerOnly();
             await app.StartAsync();
         }
         catch (Exception e) when (e is IOException or SocketException or AddressInUseException)

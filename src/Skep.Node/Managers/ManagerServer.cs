@@ -55,7 +55,11 @@ internal sealed class ManagerServer : IAsyncDisposable
         addServices(builder.Services);
 
         // Inline scheduling saves thread wake-ups, which dominate an idle manager's CPU use. It is safe because our handlers never block.
-        builder.WebHost.UseSockets(static sockets => sockets.UnsafePreferInlineScheduling = true);
+        builder.WebHost.UseSockets(static sockets =>
+        {
+            sockets.UnsafePreferInlineScheduling = true;
+            sockets.CreateBoundListenSocket = ControlSocketFile.BindOwnerOnly;
+        });
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
         {
             Limit(kestrel);
@@ -80,7 +84,6 @@ internal sealed class ManagerServer : IAsyncDisposable
         mapServices(app);
         try
         {
-            using IDisposable mask = ControlSocketFile.OwnerOnly();
             await app.StartAsync();
         }
         catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException or AddressInUseException)

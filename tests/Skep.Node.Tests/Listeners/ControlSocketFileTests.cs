@@ -14,17 +14,13 @@ public sealed class ControlSocketFileTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void A_socket_is_nobody_elses_from_the_moment_it_is_there()
+    public void A_socket_is_restricted_to_its_owner_before_it_accepts_connections()
     {
-        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        using (ControlSocketFile.OwnerOnly())
-        {
-            socket.Bind(new UnixDomainSocketEndPoint(Socket));
-        }
+        using Socket bound = ControlSocketFile.BindOwnerOnly(new UnixDomainSocketEndPoint(Socket));
+        using var client = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+
         Assert.Equal((UnixFileMode)0, File.GetUnixFileMode(Socket) & ~Owner);
-        string after = Path.Combine(_directory, "after");
-        File.WriteAllText(after, "");
-        Assert.True(File.GetUnixFileMode(after).HasFlag(UnixFileMode.GroupRead), "the mask did not come back");
+        Assert.Throws<SocketException>(() => client.Connect(new UnixDomainSocketEndPoint(Socket)));
     }
 
     [Theory]

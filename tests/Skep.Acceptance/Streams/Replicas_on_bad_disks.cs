@@ -96,7 +96,7 @@ public sealed class Replicas_on_bad_disks
         _ = (await StreamsAsync("on two", "produce", Topic)).Ok;
 
         // A replica that is left alone serves records only up to the high watermark that it knows.
-        await Wait.Until("the last broker has stored the high watermark", () => HasJournalAfter(brokers[2], "on two"u8));
+        await Wait.Until("the last broker has stored the high watermark", () => HasStoredHighWatermark(brokers[2], 2));
         await brokers[1].KillAsync();
         await GoneAsync(brokers[1]);
 
@@ -111,18 +111,13 @@ public sealed class Replicas_on_bad_disks
         Assert.Equal("on three\non two\nagain\n", (await StreamsAsync(null, "consume", Topic)).Ok);
     }
 
-    // Without further records, the next block of the journal is the high watermark. Zeros follow the last block.
-    private static bool HasJournalAfter(Daemon broker, ReadOnlySpan<byte> lastRecord)
+    // The journal's entry has its kind and then the offset. An earlier high watermark may also follow the last record.
+    private static bool HasStoredHighWatermark(Daemon broker, long offset)
     {
-        foreach (string journal in Directory.GetFiles(StoredRecords.DirectoryOf(broker), "journal-*"))
-        {
-            ReadOnlySpan<byte> bytes = StoredRecords.Read(journal);
-            if (bytes.IndexOf(lastRecord) is >= 0 and int at && bytes[(at + lastRecord.Length)..].ContainsAnyExcept((byte)0))
-            {
-                return true;
-            }
-        }
-        return false;
+        const int Committed = 7;
+        byte[] entry = [.. BitConverter.GetBytes(Committed), .. BitConverter.GetBytes(offset)];
+        return Directory.GetFiles(StoredRecords.DirectoryOf(broker), "journal-*")
+            .Any(journal => StoredRecords.Read(journal).AsSpan().IndexOf(entry) >= 0);
     }
 
     // One record in each batch.

@@ -44,6 +44,9 @@ internal sealed class ClientConnection : FrameSender
     /// </summary>
     public long SeenIndex { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>Only the handler of Produce uses it, for one request at a time.</summary>
+    public RefusedBatches Refused { get; } = new();
+
     /// <summary>Delays the next request until a task with its own timeout completes. The current frame stays valid that long.</summary>
     public void PauseUntil(Task task) => _pause = task;
 

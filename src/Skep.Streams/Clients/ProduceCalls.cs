@@ -27,7 +27,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
             bool may = broker.Guard.May(caller, StreamsOperation.Write, StreamsResource.Topic, known?.Name ?? topic.Name);
             foreach (ProducePartition partition in topic.Partitions)
             {
-                var part = new ProducePart(call, topic, partition.Index);
+                var part = new ProducePart(call, topic, partition);
                 call.Parts.Add(part);
                 if (request.Acks is not (-1 or 0 or 1))
                 {
@@ -63,7 +63,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
             return VerifyAsync(call, verification);
         }
 
-        call.Done();
+        call.EndAppending();
         return Task.CompletedTask;
     }
 
@@ -77,7 +77,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
         }
 
         using var outgoing = Outgoing.Defer();
-        call.Done();
+        call.EndAppending();
     }
 
     private void Append(
@@ -102,6 +102,11 @@ internal sealed class ProduceCalls(LocalBroker broker)
         if (batch.IsTransactional && TransactionRefusal(call) is var (refusal, reason))
         {
             part.Complete(refusal, reason);
+        }
+        else if (call.Pending.Connection.Refused.HasOneBefore(part.Topic, partition.Index, batch, broker.Now)
+            && !replica.KnowsSequenceOf(batch.ProducerId))
+        {
+            part.Complete(KafkaError.LeaderNotAvailable, "an earlier batch of this producer was refused, and must be sent first");
         }
         else if (batch.IsTransactional && replica.BeginVerification(batch.ProducerId, batch.ProducerEpoch) is { } guard)
         {
@@ -141,6 +146,17 @@ internal sealed class ProduceCalls(LocalBroker broker)
         public List<ProducePart> Parts { get; } = [];
 
         public void Begin() => Interlocked.Increment(ref _left);
+
+        /// <summary>Every batch is appended or refused.</summary>
+        public void EndAppending()
+        {
+            foreach (ProducePart part in Parts)
+            {
+                pending.Connection.Refused.Note(part.Topic, part.Partition, part.Error, broker.Now);
+            }
+
+            Done();
+        }
 
         public void Done()
         {
@@ -187,21 +203,22 @@ internal sealed class ProduceCalls(LocalBroker broker)
     private sealed class ProducePart : Acknowledgement
     {
         private readonly ProduceCall _call;
-        private readonly int _index;
 
-        public ProducePart(ProduceCall call, ProduceTopic topic, int index)
+        public ProducePart(ProduceCall call, ProduceTopic topic, ProducePartition partition)
         {
-            (_call, Topic, _index) = (call, topic, index);
+            (_call, Topic, Partition) = (call, topic, partition);
             call.Begin();
         }
 
         public ProduceTopic Topic { get; }
 
+        public ProducePartition Partition { get; }
+
         public ProducedPartition ToResponse(LocalBroker broker)
         {
             var response = new ProducedPartition
             {
-                Index = _index,
+                Index = Partition.Index,
                 ErrorCode = Error,
                 ErrorMessage = Message,
                 BaseOffset = Error == 0 ? BaseOffset : -1,
@@ -212,8 +229,8 @@ internal sealed class ProduceCalls(LocalBroker broker)
             {
                 response.CurrentLeader = new ProduceLeader
                 {
-                    LeaderId = topic.Partitions[_index].Leader,
-                    LeaderEpoch = topic.Partitions[_index].LeaderEpoch,
+                    LeaderId = topic.Partitions[Partition.Index].Leader,
+                    LeaderEpoch = topic.Partitions[Partition.Index].LeaderEpoch,
                 };
             }
 

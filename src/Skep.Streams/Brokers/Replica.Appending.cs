@@ -1,0 +1,143 @@
+using Skep.Kafka;
+using Skep.Streams.Replication;
+using Skep.Streams.Storage;
+
+namespace Skep.Streams.Brokers;
+
+/// <summary>The leader's side of a write.</summary>
+internal sealed partial class Replica
+{
+    /// <summary>Appends a produced batch.</summary>
+    /// <param name="batch">The batch, which has been checked. Its offset and epoch are written into it.</param>
+    /// <param name="acks">-1: all in-sync replicas must have it; 1: this broker; 0: nobody.</param>
+    /// <param name="expires">The deadline for the acknowledgement.</param>
+    /// <param name="result">Completed with the outcome, possibly before this returns.</param>
+    /// <param name="mayBeDeposed">Whether the broker has lost contact with the managers, so that another one may be the leader.</param>
+    /// <param name="guard">From <see cref="BeginVerification"/>, if the coordinator has confirmed the transaction since.</param>
+    public void Append(
+        Memory<byte> batch, short acks, TimeSpan expires, Acknowledgement result, bool mayBeDeposed = false,
+        VerificationGuard? guard = null)
+    {
+        lock (_log.Gate)
+        {
+            if (!MayAppend(batch.Length, acks, result))
+            {
+                return;
+            }
+
+            RecordBatch.TryRead(batch.Span, out RecordBatch read);
+            result.LogStart = Start;
+            switch (_log.Producers.Check(read, out long known))
+            {
+                case SequenceResult.Repeated when _log.MissingAt(known) is not null:
+                    result.Complete(KafkaError.StorageError, CorruptBatch);
+                    return;
+                case SequenceResult.Repeated:
+                    result.BaseOffset = known;
+                    Wait(known + read.Count, acks, expires, result);
+                    return;
+                case SequenceResult.OutOfOrder when mayBeDeposed:
+                    // The batches in between may have gone to a new leader, and clients treat a sequence gap as fatal.
+                    result.Complete(
+                        KafkaError.LeaderNotAvailable, "this broker is disconnected from the managers, and may not be the leader");
+                    return;
+                case SequenceResult.OutOfOrder:
+                    result.Complete(KafkaError.OutOfOrderSequence,
+                        $"a batch of producer {read.ProducerId} before sequence {read.BaseSequence} is missing");
+                    return;
+                case SequenceResult.OldEpoch:
+                    result.Complete(KafkaError.InvalidProducerEpoch,
+                        $"producer {read.ProducerId} has a newer epoch than {read.ProducerEpoch}");
+                    return;
+                default:
+                    break;
+            }
+
+            if (FitsTransaction(read, guard, mayBeDeposed, result))
+            {
+                AppendAtEnd(batch.Span, acks, expires, result);
+            }
+        }
+    }
+
+    /// <summary>Whether the log has a batch of a producer's latest epoch, so that it notices a gap in its sequence numbers.</summary>
+    public bool KnowsSequenceOf(long producerId)
+    {
+        lock (_log.Gate)
+        {
+            return _log.Producers.Describe(producerId).LastSequence >= 0;
+        }
+    }
+
+    // Completes the result if the log takes no write now.
+    private bool MayAppend(int bytes, short acks, Acknowledgement result)
+    {
+        if (_leader is not { } leader || _log.IsBusy)
+        {
+            result.Complete(_leader is null ? KafkaError.NotLeader : KafkaError.LeaderNotAvailable);
+            return false;
+        }
+
+        if (!_log.Space.TryTake(bytes))
+        {
+            result.Complete(KafkaError.StorageError, "the broker's disk is full: lower the retention, delete a topic or add space");
+            return false;
+        }
+
+        if (acks == -1 && !leader.HasEnoughInSync)
+        {
+            result.Complete(KafkaError.NotEnoughReplicas, WhyTooFew(leader));
+            return false;
+        }
+
+        return true;
+    }
+
+    private void AppendAtEnd(Span<byte> batch, short acks, TimeSpan expires, Acknowledgement result)
+    {
+        HearFollowers();
+        result.BaseOffset = End;
+        RecordBatch.SetPlace(batch, End, _leader!.State.LeaderEpoch);
+        try
+        {
+            _log.Append(batch);
+        }
+        catch (IOException e)
+        {
+            result.BaseOffset = -1;
+            result.Complete(KafkaError.StorageError, e.Message);
+            return;
+        }
+
+        Replicate();
+        Wait(End, acks, expires, result);
+        Commit();
+    }
+
+    private void Replicate()
+    {
+        _leader!.Append(End);
+        if (_log.Synced.Offset == End)
+        {
+            _leader.Sync(End, _clock());
+        }
+
+        SendToFollowers();
+    }
+
+    private static string WhyTooFew(PartitionLeader leader) =>
+        $"{leader.State.InSync.Length} of {leader.State.Replicas.Length} replicas are in sync, and min.insync.replicas requires more";
+
+    private void Wait(long end, short acks, TimeSpan expires, Acknowledgement result)
+    {
+        if (acks == 0)
+        {
+            result.Complete();
+        }
+        else
+        {
+            (acks == -1 ? _waitingForAll : _waitingForDisk).Enqueue(new Waiting(end, expires, result));
+            Commit();
+        }
+    }
+}

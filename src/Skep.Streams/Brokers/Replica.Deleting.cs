@@ -1,0 +1,84 @@
+using Skep.Kafka;
+
+namespace Skep.Streams.Brokers;
+
+/// <summary>Retention and DeleteRecords.</summary>
+internal sealed partial class Replica
+{
+    /// <summary>Deletes segments beyond the retention time or size, and closes unused files.</summary>
+    public void ApplyRetention(long nowMs)
+    {
+        lock (_log.Gate)
+        {
+            if (_leader is not null && Settings.Deletes)
+            {
+                long? oldest = Settings.Retention is { } age && age < TimeSpan.MaxValue ? nowMs - (long)age.TotalMilliseconds : null;
+                DeleteBefore(_log.FindExpired(oldest, Settings.RetentionBytes, HighWatermark));
+            }
+
+            _log.Producers.Expire(nowMs - (long)TimeSpan.FromDays(1).TotalMilliseconds, _log.Transactions);
+            if (!_isUsed && _log.IsAwake && _log.IsSynced)
+            {
+                _log.CloseFiles();
+            }
+
+            _isUsed = false;
+        }
+    }
+
+    /// <summary>Deletes the records before an offset, for DeleteRecords.</summary>
+    /// <param name="before">The offset; -1 for all that is committed.</param>
+    /// <returns>The offset of the first record that is left, or the error.</returns>
+    public (long Start, short Error) Delete(long before)
+    {
+        lock (_log.Gate)
+        {
+            if (_leader is null)
+            {
+                return (-1, KafkaError.NotLeader);
+            }
+
+            if (!Settings.Deletes)
+            {
+                return (-1, KafkaError.PolicyViolation);
+            }
+
+            long offset = before == -1 ? HighWatermark : before;
+            if (offset < 0 || offset > HighWatermark)
+            {
+                return (-1, KafkaError.OffsetOutOfRange);
+            }
+
+            DeleteBefore(offset);
+            return (Start, 0);
+        }
+    }
+
+    /// <summary>
+    /// Waits until all in-sync replicas have stored the new log start offset, so that no future leader brings deleted records back.
+    /// </summary>
+    public void WaitForDeletion(long start, TimeSpan expires, Acknowledgement result)
+    {
+        lock (_log.Gate)
+        {
+            if (_leader is null)
+            {
+                result.Complete(KafkaError.NotLeader);
+                return;
+            }
+
+            _waitingForDeletion.Enqueue(new Waiting(start, expires, result));
+            Commit();
+        }
+    }
+
+    private void DeleteBefore(long offset)
+    {
+        if (offset > Start)
+        {
+            _log.Delete(offset);
+            _needsTick = true;
+            SendToFollowers();
+        }
+    }
+}

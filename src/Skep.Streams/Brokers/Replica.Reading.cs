@@ -122,7 +122,7 @@ internal sealed partial class Replica
                     return none;
                 }
 
-                none = none with { Aborted = _log.Transactions.AbortedWithin(offset, next) };
+                none = none with { Aborted = _log.Transactions.Aborted.Within(offset, next) };
             }
         }
 

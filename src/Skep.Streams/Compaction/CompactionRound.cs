@@ -81,7 +81,7 @@ internal sealed class CompactionRound(PartitionLog log, long limit, long purgeab
         ReadOnlyMemory<byte> batches = log.ReadBatches(Offset, to, ref _buffer, out long next);
         lock (log.Gate)
         {
-            _aborted = log.Transactions.AbortedWithin(Offset, next);
+            _aborted = log.Transactions.Aborted.Within(Offset, next);
             return IsValid && Offset >= log.Start ? batches : default;
         }
     }
@@ -160,7 +160,7 @@ internal sealed class CompactionRound(PartitionLog log, long limit, long purgeab
             }
 
             // A consumer that is told of an abort, and never sees its marker, would drop the producer's later records.
-            log.Transactions.DeleteBefore(Math.Min(purgeableBefore, group.To));
+            log.Transactions.Aborted.DeleteBefore(Math.Min(purgeableBefore, group.To));
             return true;
         }
     }

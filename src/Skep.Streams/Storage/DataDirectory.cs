@@ -12,6 +12,7 @@ internal sealed class DataDirectory : IDisposable
     private readonly LogContext _context;
     private readonly ConcurrentDictionary<PartitionId, PartitionLog> _logs;
     private readonly JournalFiles _files;
+    private readonly AbortedFiles _aborted;
     private readonly Lock _checkpointing = new();
 
     // The last journal file that is full, and the last one that a checkpoint has covered.
@@ -37,6 +38,7 @@ internal sealed class DataDirectory : IDisposable
         _logs = new ConcurrentDictionary<PartitionId, PartitionLog>(recovery.Logs);
         recovery.DeleteStrayFiles();
         Disk.SyncDirectory();
+        _aborted = new AbortedFiles(context, options.AbortedPerFile);
         WritePartitions(recovery.NextJournal, hasJournal: false);
         JournalSizes sizes = options.Sizes ?? JournalSizes.For(Space.Capacity);
         _files = new JournalFiles(Disk, Space, recovery.NextJournal, sizes);
@@ -253,9 +255,15 @@ internal sealed class DataDirectory : IDisposable
 
     private void DeleteSegments(long? full) => Array.ForEach(Journal.TakeDoomed(full), segment => LogSegment.DeleteFiles(Disk, segment));
 
-    private void WritePartitions(long journal, bool hasJournal) => Disk.WriteMetadata(
-        DataRecovery.PartitionsFile, DataRecovery.WriteList([.. _logs.Values], journal, hasJournal), Space,
-        needsThirdLevel: _logs.Values.Any(static l => l.Compaction.IsUsed || l.Transactions.IsUsed));
+    private void WritePartitions(long journal, bool hasJournal)
+    {
+        PartitionLog[] logs = [.. _logs.Values];
+        Array.ForEach(logs, _aborted.Store);
+        Disk.WriteMetadata(
+            DataRecovery.PartitionsFile, DataRecovery.WriteList(logs, journal, hasJournal, out List<string> abortedFiles), Space,
+            needsThirdLevel: logs.Any(static l => l.Compaction.IsUsed || l.Transactions.IsUsed));
+        _aborted.DeleteAllBut(abortedFiles);
+    }
 
     private void ReadIdentity(out bool isCorrupt)
     {

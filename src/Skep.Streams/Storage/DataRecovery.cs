@@ -62,8 +62,10 @@ internal sealed class DataRecovery
     /// <summary>The content of the partition list.</summary>
     /// <param name="journal">The first journal file that a start must read.</param>
     /// <param name="hasJournal">Whether that file exists already.</param>
-    public static KafkaWriter WriteList(PartitionLog[] logs, long journal, bool hasJournal)
+    /// <param name="abortedFiles">The files of aborted transactions that it names.</param>
+    public static KafkaWriter WriteList(PartitionLog[] logs, long journal, bool hasJournal, out List<string> abortedFiles)
     {
+        abortedFiles = [];
         KafkaWriter writer = new(), additions = new(), thirdLevel = new();
         writer.Int64(journal);
         writer.Int32(logs.Length);
@@ -73,6 +75,7 @@ internal sealed class DataRecovery
             {
                 log.Write(writer, additions);
                 log.WriteThirdLevel(thirdLevel);
+                abortedFiles.AddRange(log.AbortedFileNames);
             }
         }
 

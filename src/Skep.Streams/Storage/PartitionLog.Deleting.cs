@@ -173,7 +173,7 @@ internal sealed partial class PartitionLog
     {
         Start = Math.Min(offset, End.Offset);
         Committed = Math.Max(Committed, Start);
-        Transactions.DeleteBefore(Start);
+        Transactions.Aborted.DeleteBefore(Start);
         List<string> gone = [.. DropRepairsOutside(Start, End.Offset)];
         while (_segments.Count > 1 && _segments[1].BaseOffset <= Start)
         {

@@ -21,8 +21,10 @@ internal sealed partial class PartitionLog
     private (long Offset, int? Epoch) _expected;
 
     /// <summary>The files that belong to the log.</summary>
-    public IEnumerable<string> FileNames =>
-        _segments.Concat(_patches).Select(s => s.FileName(Id)).SelectMany(static name => (string[])[name, LogSegment.IndexName(name)]);
+    public IEnumerable<string> FileNames => _segments.Concat(_patches).Select(s => s.FileName(Id))
+        .SelectMany(static name => (string[])[name, LogSegment.IndexName(name)]).Concat(AbortedFileNames);
+
+    public IEnumerable<string> AbortedFileNames => Transactions.Aborted.Files.Select(f => AbortedFiles.NameOf(Id, f));
 
     /// <summary>From here on changes are written to the journal.</summary>
     public void Begin(Journal journal) => _journal = journal;
@@ -138,7 +140,7 @@ internal sealed partial class PartitionLog
     public void ReadThirdLevel(ref KafkaReader reader)
     {
         Producers.ReadMarkers(ref reader);
-        Transactions = TransactionIndex.Read(ref reader);
+        Transactions = TransactionIndex.Read(ref reader, file => AbortedFiles.Load(Disk, Id, file));
         Producers.Truncate(End.Offset);
         Transactions.Truncate(End.Offset);
         Compaction.Read(ref reader, NowMs);

@@ -10,6 +10,9 @@ internal sealed record StorageOptions(Func<DiskCapacity> Measure, TimeProvider T
 
     /// <summary>The journal's sizes; null to derive them from the size of the disk.</summary>
     public JournalSizes? Sizes { get; init; }
+
+    /// <summary>How many aborted transactions of a log the partition list holds, before they move to a file of their own.</summary>
+    public int AbortedPerFile { get; init; } = 4096;
 }
 
 /// <summary>What all logs of a data directory share.</summary>

@@ -2,14 +2,6 @@ using Skep.Kafka;
 
 namespace Skep.Streams.Storage;
 
-/// <summary>The records of a producer between two offsets belong to an aborted transaction.</summary>
-internal readonly record struct AbortedRange(long ProducerId, long FirstOffset, long MarkerOffset);
-
-/// <summary>A transaction in one partition.</summary>
-/// <param name="Timestamp">The time of its first batch.</param>
-/// <param name="MarkerOffset">Where it ends; -1 while it is open.</param>
-internal readonly record struct LoggedTransaction(long ProducerId, long FirstOffset, long Timestamp, long MarkerOffset = -1);
-
 /// <summary>The open and the aborted transactions of a log. It is derived from the log's batches, and does no I/O.</summary>
 internal sealed class TransactionIndex
 {
@@ -17,10 +9,6 @@ internal sealed class TransactionIndex
 
     // Transactions whose marker may still be truncated.
     private readonly List<LoggedTransaction> _ended = [];
-
-    // In the order of their markers.
-    private readonly List<LoggedTransaction> _aborted = [];
-    private long _maxAbortedSpan;
 
     /// <summary>Whether the log has ever had a transaction.</summary>
     public bool IsUsed { get; set; }
@@ -32,6 +20,8 @@ internal sealed class TransactionIndex
     public long ForgottenBefore { get; private set; }
 
     public IReadOnlyDictionary<long, LoggedTransaction> Open => _open;
+
+    public AbortedTransactions Aborted { get; } = new();
 
     public void Add(in RecordBatch batch, long timestamp)
     {
@@ -50,7 +40,7 @@ internal sealed class TransactionIndex
             _ended.Add(open with { MarkerOffset = batch.BaseOffset });
             if (!marker.IsCommit)
             {
-                AddAborted(_ended[^1]);
+                Aborted.Add(_ended[^1]);
             }
         }
     }
@@ -77,21 +67,6 @@ internal sealed class TransactionIndex
         return stable;
     }
 
-    /// <summary>The aborted transactions that overlap a range of offsets, by their first offset.</summary>
-    public AbortedRange[] AbortedWithin(long from, long to)
-    {
-        List<AbortedRange>? found = null;
-        for (int i = CountAbortedBefore(from); i < _aborted.Count && _aborted[i].MarkerOffset - _maxAbortedSpan < to; i++)
-        {
-            if (_aborted[i].FirstOffset < to)
-            {
-                (found ??= []).Add(new AbortedRange(_aborted[i].ProducerId, _aborted[i].FirstOffset, _aborted[i].MarkerOffset));
-            }
-        }
-
-        return found is null ? [] : [.. found.OrderBy(static a => a.FirstOffset)];
-    }
-
     /// <summary>The markers below an offset are committed and on disk.</summary>
     public void Commit(long offset)
     {
@@ -109,8 +84,7 @@ internal sealed class TransactionIndex
     /// <summary>Forgets the batches from an offset on, and reopens the transactions whose markers were among them.</summary>
     public void Truncate(long offset)
     {
-        int kept = CountAbortedBefore(offset);
-        LoggedTransaction[] undecided = [.. _open.Values, .. _ended.Where(t => t.MarkerOffset >= offset), .. _aborted.Skip(kept)];
+        LoggedTransaction[] undecided = [.. _open.Values, .. _ended.Where(t => t.MarkerOffset >= offset), .. Aborted.Truncate(offset)];
         _open.Clear();
         foreach (LoggedTransaction transaction in undecided.Where(t => t.FirstOffset < offset))
         {
@@ -118,22 +92,17 @@ internal sealed class TransactionIndex
         }
 
         _ended.RemoveAll(t => t.MarkerOffset >= offset);
-        _aborted.RemoveRange(kept, _aborted.Count - kept);
         (StaleFrom, ForgottenBefore) = (StaleFrom < offset ? StaleFrom : null, Math.Min(ForgottenBefore, offset));
     }
-
-    /// <summary>Forgets the aborted transactions that end below an offset, because their records are gone.</summary>
-    public void DeleteBefore(long offset) => _aborted.RemoveRange(0, CountAbortedBefore(offset));
 
     public void MarkStale(long from) => StaleFrom = Math.Min(from, StaleFrom ?? from);
 
     /// <summary>A copy that knows only the batches below an offset.</summary>
     public TransactionIndex Before(long offset)
     {
-        var writer = new KafkaWriter();
-        Write(writer);
-        var reader = new KafkaReader(writer.Written);
-        TransactionIndex copy = Read(ref reader);
+        var copy = new TransactionIndex { IsUsed = IsUsed, StaleFrom = StaleFrom, ForgottenBefore = ForgottenBefore };
+        copy.Take(_open.Values, _ended);
+        Aborted.CopyTo(copy.Aborted);
         copy.Truncate(offset);
         return copy;
     }
@@ -143,12 +112,13 @@ internal sealed class TransactionIndex
         writer.Boolean(IsUsed);
         writer.Int64(StaleFrom ?? -1);
         writer.Int64(ForgottenBefore);
-        Write(writer, _open.Values);
-        Write(writer, _ended);
-        Write(writer, _aborted);
+        LoggedTransaction.WriteAll(writer, _open.Values);
+        LoggedTransaction.WriteAll(writer, _ended);
+        Aborted.Write(writer);
     }
 
-    public static TransactionIndex Read(ref KafkaReader reader)
+    /// <param name="load">Reads a file of aborted transactions. If one is missing or corrupt, the index is stale.</param>
+    public static TransactionIndex Read(ref KafkaReader reader, Func<AbortedFile, LoggedTransaction[]?> load)
     {
         var index = new TransactionIndex
         {
@@ -156,47 +126,22 @@ internal sealed class TransactionIndex
             StaleFrom = reader.Int64() is >= 0 and var from ? from : null,
             ForgottenBefore = reader.Int64(),
         };
-        Read(ref reader, open => index._open.Add(open.ProducerId, open));
-        Read(ref reader, index._ended.Add);
-        Read(ref reader, index.AddAborted);
+        index.Take(LoggedTransaction.ReadAll(ref reader), LoggedTransaction.ReadAll(ref reader));
+        if (!index.Aborted.Read(ref reader, load))
+        {
+            index.MarkStale(0);
+        }
+
         return index;
     }
 
-    private static void Write(KafkaWriter writer, IReadOnlyCollection<LoggedTransaction> transactions)
+    private void Take(IEnumerable<LoggedTransaction> open, IEnumerable<LoggedTransaction> ended)
     {
-        writer.Int32(transactions.Count);
-        foreach (LoggedTransaction transaction in transactions)
+        foreach (LoggedTransaction transaction in open)
         {
-            writer.Int64(transaction.ProducerId);
-            writer.Int64(transaction.FirstOffset);
-            writer.Int64(transaction.Timestamp);
-            writer.Int64(transaction.MarkerOffset);
-        }
-    }
-
-    private static void Read(ref KafkaReader reader, Action<LoggedTransaction> add)
-    {
-        for (int left = reader.Int32(); left > 0; left--)
-        {
-            add(new LoggedTransaction(reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64()));
-        }
-    }
-
-    private void AddAborted(LoggedTransaction transaction)
-    {
-        _maxAbortedSpan = Math.Max(_aborted.Count == 0 ? 0 : _maxAbortedSpan, transaction.MarkerOffset - transaction.FirstOffset);
-        _aborted.Add(transaction);
-    }
-
-    private int CountAbortedBefore(long offset)
-    {
-        (int from, int to) = (0, _aborted.Count);
-        while (from < to)
-        {
-            int middle = (from + to) / 2;
-            (from, to) = _aborted[middle].MarkerOffset < offset ? (middle + 1, to) : (from, middle);
+            _open.Add(transaction.ProducerId, transaction);
         }
 
-        return from;
+        _ended.AddRange(ended);
     }
 }

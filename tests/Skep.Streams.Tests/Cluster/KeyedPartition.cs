@@ -104,7 +104,7 @@ internal sealed class KeyedPartition
             while (offset < log.StableOffset
                 && log.ReadBatches(offset, log.StableOffset, ref buffer, out long next) is { IsEmpty: false } read)
             {
-                records.AddRange(KeyedRecord.Committed(read.Span, log.Transactions.AbortedWithin(offset, next)));
+                records.AddRange(KeyedRecord.Committed(read.Span, log.Transactions.Aborted.Within(offset, next)));
                 offset = next;
             }
         });

@@ -50,7 +50,12 @@ internal sealed class SimulatedBroker(SimulatedCluster cluster, int id)
         {
             Directory = Disk.Directory,
             Disk = Disk,
-            Storage = new StorageOptions(() => Disk.Capacity, process.Time) { HasThreads = false, Sizes = TestDirectories.Sizes },
+            Storage = new StorageOptions(() => Disk.Capacity, process.Time)
+            {
+                HasThreads = false,
+                Sizes = TestDirectories.Sizes,
+                AbortedPerFile = 3,
+            },
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
             ListenPeers = new IPEndPoint(IPAddress.Loopback, 0),
             PeersHost = Machine,

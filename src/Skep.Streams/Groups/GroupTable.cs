@@ -58,7 +58,7 @@ internal sealed class GroupTable : IStateMachine
         GroupCommand parsed = GroupCommand.Parser.ParseFrom(command.Span);
         if (parsed.Transaction is not { } transaction)
         {
-            _current = _current with { Groups = With(Groups, parsed), Index = (long)index };
+            _current = new CoordinatorState(With(Groups, parsed), WithoutSuperseded(_current, parsed), (long)index);
             return;
         }
 
@@ -116,6 +116,13 @@ internal sealed class GroupTable : IStateMachine
             }
         }
     }
+
+    // The later write wins, as in Kafka: a transaction that commits after a reset of its group's offsets does not undo the reset.
+    private static TransactionTable WithoutSuperseded(CoordinatorState state, GroupCommand command) =>
+        !state.Transactions.Active.IsEmpty && command.Offsets is { Offsets: [{ IsMirrored: false }, ..] } reset
+        && state.Groups.GetValueOrDefault(reset.Group)?.State is null or { Members.Count: 0 }
+            ? state.Transactions.WithoutPendingOffsets(reset)
+            : state.Transactions;
 
     private static ImmutableDictionary<string, StoredGroup> With(ImmutableDictionary<string, StoredGroup> groups, GroupCommand command)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Google.Protobuf;
 using Skep.V1;
 
 namespace Skep.Streams.Transactions;
@@ -23,6 +24,24 @@ internal sealed record TransactionTable(
     /// <summary>The offsets of a group that open transactions may still commit.</summary>
     public IEnumerable<CommittedOffset> PendingOffsets(string group) =>
         Active.Values.SelectMany(static e => e.Open?.Groups ?? []).Where(g => g.Group == group).SelectMany(static g => g.Offsets);
+
+    /// <summary>Removes a group's offsets for some partitions from the open transactions, so that no commit applies them.</summary>
+    public TransactionTable WithoutPendingOffsets(OffsetCommits later)
+    {
+        HashSet<(ByteString, int)> partitions = [.. later.Offsets.Select(static o => (o.Topic, o.Index))];
+        TransactionTable table = this;
+        foreach (TransactionalProducer entry in Active.Values.Where(e => e.Open?.Groups.Any(g => g.Group == later.Group) == true))
+        {
+            TransactionalProducer changed = entry.Clone();
+            OffsetCommits pending = changed.Open.Groups.First(g => g.Group == later.Group);
+            CommittedOffset[] kept = [.. pending.Offsets.Where(o => !partitions.Contains((o.Topic, o.Index)))];
+            pending.Offsets.Clear();
+            pending.Offsets.AddRange(kept);
+            table = table.With(changed);
+        }
+
+        return table;
+    }
 
     /// <summary>For each write, whether a transaction of its producer includes the partition, so that a marker will follow.</summary>
     public IEnumerable<bool> WillMark(IReadOnlyList<TransactionalWrite> writes)

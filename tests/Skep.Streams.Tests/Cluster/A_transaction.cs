@@ -64,6 +64,22 @@ public sealed class A_transaction
     });
 
     [Fact]
+    public void Does_not_undo_a_later_reset_of_its_offsets() => WithOpen((_, producer) =>
+    {
+        var reset = new OffsetCommitRequest
+        {
+            GroupId = "a",
+            MemberId = "",
+            Topics = [new CommitTopic { Name = "topic1", Partitions = [new CommitPartition { Offset = 0 }] }],
+        };
+        Assert.Equal(0, producer.Do(p => p.Coordinator.SendAsync<OffsetCommitResponse>(8, reset))!.Topics[0].Partitions[0].ErrorCode);
+
+        Succeed(producer, static p => p.EndAsync(commit: true));
+
+        Assert.Equal(0, producer.Do(static p => p.FetchOffsetAsync()).Offset);
+    });
+
+    [Fact]
     public void Takes_no_offsets_from_a_consumer_that_is_not_in_the_group() => WithOpen((_, producer) =>
         Assert.Equal(KafkaError.UnknownMemberId, producer.Do(static p => p.CommitOffsetAsync(5, member: "gone"))));
 

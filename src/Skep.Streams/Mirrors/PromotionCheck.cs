@@ -33,7 +33,24 @@ internal static class PromotionCheck
         {
             yield return $"group {group.Id} is still consuming in the source: stop its consumers";
         }
+
+        foreach (SourceGroup group in source.Groups)
+        {
+            if (group.Offsets.Select(o => Skipped(mirror, source, o, copies)).FirstOrDefault(static s => s is not null) is { } skipped)
+            {
+                yield return $"group {group.Id} would skip {skipped}, which only the source still has: let it read them there, "
+                    + "or delete it there if it is unused";
+            }
+        }
     }
+
+    // Segments end at other offsets than in the source, so retention may delete records earlier here.
+    private static string? Skipped(string mirror, SourceSnapshot source, SourceOffset offset, LocalCopies copies) =>
+        source.Topics.GetValueOrDefault(offset.Topic) is { } topic && TopicPlan.CopyOf(copies.Metadata, mirror, topic) is { } copy
+        && Math.Max(offset.Offset, topic.Starts.ElementAtOrDefault(offset.Index)) is var next
+        && copies.RangeOf(new PartitionId(copy.Id, offset.Index)) is var (start, _) && next < start
+            ? $"offsets {next} to {start - 1} of {topic.Name}-{offset.Index}"
+            : null;
 
     private static bool MayAdvance(SourceSnapshot source, SourceOffset offset) =>
         offset.Offset < source.Topics.GetValueOrDefault(offset.Topic)?.Ends.ElementAtOrDefault(offset.Index);

@@ -35,8 +35,9 @@ internal sealed class SourceReader(SourceClient client, Func<string, bool> selec
 
         MetadataTopic[] selected = [.. metadata.Topics.Where(t => t is { IsInternal: false, Name: { } name } && selects(name))];
         Dictionary<string, DescribedResource> settings = await ReadSettingsAsync(selected, ct);
-        Dictionary<(string, int), long> stableEnds = await ReadEndsAsync(metadata, selected, ReadCommitted, ct);
-        Dictionary<(string, int), long> ends = await ReadEndsAsync(metadata, selected, ReadUncommitted, ct);
+        Dictionary<(string, int), long> starts = await ListOffsetsAsync(metadata, selected, OffsetLookup.Beginning, ReadUncommitted, ct);
+        Dictionary<(string, int), long> stableEnds = await ListOffsetsAsync(metadata, selected, OffsetLookup.End, ReadCommitted, ct);
+        Dictionary<(string, int), long> ends = await ListOffsetsAsync(metadata, selected, OffsetLookup.End, ReadUncommitted, ct);
         var topics = new SortedDictionary<string, SourceTopic>(StringComparer.Ordinal);
         foreach (MetadataTopic topic in selected)
         {
@@ -46,6 +47,7 @@ internal sealed class SourceReader(SourceClient client, Func<string, bool> selec
             topics[name] = new SourceTopic(
                 topic.TopicId,
                 name,
+                [.. topic.Partitions.Select((_, i) => starts.GetValueOrDefault((name, i), -1))],
                 [.. topic.Partitions.Select((_, i) => ends.GetValueOrDefault((name, i), -1))],
                 [.. topic.Partitions.Select((_, i) => stableEnds.GetValueOrDefault((name, i), -1))],
                 (described?.Configs ?? []).Where(static c => c.Value is not null && MirrorRules.Settings.Contains(c.Name))
@@ -137,22 +139,22 @@ internal sealed class SourceReader(SourceClient client, Func<string, bool> selec
         return settings;
     }
 
-    private async Task<Dictionary<(string, int), long>> ReadEndsAsync(
-        MetadataResponse metadata, MetadataTopic[] topics, sbyte isolation, CancellationToken ct)
+    private async Task<Dictionary<(string, int), long>> ListOffsetsAsync(
+        MetadataResponse metadata, MetadataTopic[] topics, long timestamp, sbyte isolation, CancellationToken ct)
     {
-        var ends = new Dictionary<(string, int), long>();
+        var offsets = new Dictionary<(string, int), long>();
         foreach ((int id, DnsEndPoint broker) in SourceClient.BrokersOf(metadata))
         {
             ListOffsetsTopic[] led = [.. topics.Select(t => new ListOffsetsTopic
             {
                 Name = t.Name!,
-                Partitions = [.. t.Partitions.Where(p => p.LeaderId == id).Select(static p =>
-                    new ListOffsetsPartition { Index = p.Index, CurrentLeaderEpoch = p.LeaderEpoch, Timestamp = OffsetLookup.End })],
+                Partitions = [.. t.Partitions.Where(p => p.LeaderId == id).Select(p =>
+                    new ListOffsetsPartition { Index = p.Index, CurrentLeaderEpoch = p.LeaderEpoch, Timestamp = timestamp })],
             }).Where(static t => t.Partitions.Length > 0)];
             await (led.Length == 0 ? Task.CompletedTask : TryAsync(broker, () => ListAsync(broker, led)));
         }
 
-        return ends;
+        return offsets;
 
         async Task ListAsync(DnsEndPoint broker, ListOffsetsTopic[] led)
         {
@@ -161,7 +163,7 @@ internal sealed class SourceReader(SourceClient client, Func<string, bool> selec
             {
                 foreach (ListedPartition partition in topic.Partitions.Where(static p => p.ErrorCode == 0))
                 {
-                    ends[(topic.Name, partition.Index)] = partition.Offset;
+                    offsets[(topic.Name, partition.Index)] = partition.Offset;
                 }
             }
         }

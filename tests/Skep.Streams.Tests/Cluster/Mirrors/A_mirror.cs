@@ -123,6 +123,32 @@ public sealed class A_mirror
     });
 
     [Fact]
+    public void Is_not_promoted_while_a_group_needs_records_that_only_the_copy_has_deleted() => Run(static m =>
+    {
+        m.CopyTen();
+        m.Source.Offsets[("orders", 0)] = 4;
+        m.Source.Settings["retention.ms"] = "1000";
+        m.Cluster.Until("retention deletes the records here", () => m.Leader()!.Start == 10, seconds: 60);
+        m.Cluster.Scheduler.Run(6);
+        Assert.Contains("group billing would skip offsets 4 to 9 of orders-0", Refusal(m.Promote));
+
+        m.Orders.Start = 10;
+        m.Promote();
+        Assert.Equal(10, m.Offset()!.Offset);
+    });
+
+    [Fact]
+    public void Names_a_new_topic_whose_name_is_taken_here() => Run(static m =>
+    {
+        m.CopyTen();
+        m.Cluster.Create([1]);
+        m.Source.Create("topic1");
+
+        m.Names("mirror_topic_not_copied", "topic1 cannot be mirrored: this cluster already has a topic of that name", "topic1");
+        Assert.Contains("topic1 cannot be mirrored", Refusal(m.Promote));
+    });
+
+    [Fact]
     public void Is_forced_without_the_source_by_a_new_leader_that_knows_the_last_lag() => Run(static m =>
     {
         m.CopyTen();

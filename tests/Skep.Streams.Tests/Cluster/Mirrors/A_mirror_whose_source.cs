@@ -1,3 +1,4 @@
+using Skep.Kafka;
 using Skep.Streams.Metadata;
 using Skep.V1;
 using static Skep.Streams.Tests.Cluster.Mirrors.SimulatedMirror;
@@ -19,6 +20,19 @@ public sealed class A_mirror_whose_source
         m.Source.IsDown = false;
         m.CatchUp();
         m.Cluster.Until("the faults are resolved", () => m.Cluster.Managers.Leader.Service.Findings().OfCluster().IsHealthy);
+    });
+
+    [Fact]
+    public void Has_no_group_coordinator_says_so_and_is_not_promoted_until_it_has() => Run(static m =>
+    {
+        m.CopyTen();
+        (m.Source.Offsets[("orders", 0)], m.Source.CoordinatorError) = (4, KafkaError.CoordinatorLoadInProgress);
+        m.Names("mirror_groups_not_copied", "not all offsets of consumer groups are copied: group billing");
+        Assert.Contains("group billing", Refusal(m.Promote));
+
+        m.Source.CoordinatorError = 0;
+        m.Promote();
+        Assert.Equal(4, m.Offset()!.Offset);
     });
 
     [Fact]

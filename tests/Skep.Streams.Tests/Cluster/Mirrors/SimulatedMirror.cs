@@ -101,10 +101,11 @@ internal sealed class SimulatedMirror
     }
 
     /// <summary>Waits until <c>streams why</c>, <c>cluster status</c>, a log and a metric name a fault.</summary>
-    public void Names(string kind, string phrase)
+    public void Names(string kind, string phrase, string topic = "orders")
     {
         bool IsIn(IEnumerable<StreamsFinding> findings) => findings.Any(f => f.Kind == kind && f.Text.Contains(phrase));
-        Cluster.Until($"streams why names {kind}", () => IsIn(Cluster.Managers.Leader.Service.Findings().OfTopic(Copy)), seconds: 30);
+        Cluster.Until(
+            $"streams why names {kind}", () => IsIn(Cluster.Managers.Leader.Service.Findings().OfTopic(Metadata.Find(topic)!)), seconds: 30);
         Assert.True(IsIn(Cluster.Managers.Leader.Service.Findings().OfCluster().Findings));
         Cluster.Until($"a metric counts {kind}", () => MirrorProblem.Kinds.Contains(kind)
             ? MirrorMetrics.Problems(Manager.Sync).Any(m => m.Value == 1 && kind.Equals(m.Tags[1].Value))

@@ -21,6 +21,8 @@ internal sealed class SimulatedSource(Scheduler scheduler)
 
     public bool IsDown { get; set; }
 
+    public short CoordinatorError { get; set; }
+
     /// <summary>Whether fetch responses are held back.</summary>
     public bool HoldsFetches { get; set; }
 
@@ -57,6 +59,7 @@ internal sealed class SimulatedSource(Scheduler scheduler)
             Groups = [new OffsetGroup
             {
                 GroupId = Group,
+                ErrorCode = CoordinatorError,
                 Topics = [.. Offsets.Select(static o => new OffsetGroupTopic
                 {
                     Name = o.Key.Topic,

@@ -31,6 +31,24 @@ public sealed class Pipelines_with_a_backlog
     }
 
     [Fact]
+    public async Task Are_not_held_back_by_a_partition_that_gets_only_aborted_records()
+    {
+        PipelineDefinition definition = Text.Definition("source = log\ntarget = out\nsketch = count\nwindow = 1s\ngrace = 2s");
+        _streams.Create("log", 2);
+        (CountingTask counting, MergingTask merging) = Start(definition);
+        for (int second = 0; second < 20; second++)
+        {
+            _streams.Write("log", 0, (_clock.GetUtcNow().ToUnixTimeMilliseconds(), null, Text.Bytes("{}")));
+            _streams.Write("log", 1, (_clock.GetUtcNow().ToUnixTimeMilliseconds(), null, Text.Bytes("{}")));
+            _streams.Abort("log", 1, second);
+            await counting.StepAsync(TestContext.Current.CancellationToken);
+            await merging.StepAsync(TestContext.Current.CancellationToken);
+            _clock.Advance(TimeSpan.FromSeconds(1));
+        }
+        Assert.InRange(_streams.Read("out").Count, 15, 19);
+    }
+
+    [Fact]
     public async Task Continue_at_the_end_of_a_log_that_has_lost_its_last_records()
     {
         PipelineDefinition definition = Text.Definition("source = log\ntarget = out\nsketch = count\nwindow = 1s\ngrace = 2s");

@@ -50,6 +50,9 @@ public sealed class PartitionCounter
     /// <summary>Whether a window is open, that is, has records.</summary>
     public bool IsOpen => _start >= 0;
 
+    /// <summary>Whether it has read records since the last window. Transaction markers and aborted records are none.</summary>
+    internal bool HasRecords => IsOpen || _windows[0] is { Tally.Records: > 0 };
+
     /// <summary>The start of the earliest window that a further record can be in.</summary>
     public long After => _end >= 0 && !HasEnded ? _start : _after;
 

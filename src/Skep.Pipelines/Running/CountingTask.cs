@@ -133,9 +133,9 @@ public sealed class CountingTask(
 
             long before = counter.Next;
             counter.Take(records.Batches.Span, NowMs);
-            if (counter.Next > before || counter.Next < records.End)
+            if ((counter.Next > before && counter.HasRecords) || counter.Next < records.End)
             {
-                partition.QuietSince = time.GetUtcNow();
+                partition.QuietSince = counter.HasRecords ? time.GetUtcNow() : partition.QuietSince;
                 if (counter.Next >= records.End)
                 {
                     counter.EndOverdue(fetchedAt.ToUnixTimeMilliseconds(), _places!.Latest);

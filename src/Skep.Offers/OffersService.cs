@@ -58,7 +58,7 @@ public sealed class OffersService : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // In this order, the master never mistakes the closing of the port for frameworks that have left.
-        await Task.WhenAll(Loops.Select(static loop => loop.StopAsync()));
+        await Task.WhenAll(Loops.Select(static loop => loop.DisposeAsync().AsTask()));
         if (_server is not null)
         {
             await _server.DisposeAsync();

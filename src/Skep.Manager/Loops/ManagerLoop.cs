@@ -16,6 +16,7 @@ public abstract partial class ManagerLoop : IAsyncDisposable
     private readonly Lock _gate = new();
     private CancellationTokenSource? _stopping;
     private Task _running = Task.CompletedTask;
+    private volatile bool _isDisposed;
 
     protected ManagerLoop(TimeProvider time, ILogger logger)
     {
@@ -27,12 +28,12 @@ public abstract partial class ManagerLoop : IAsyncDisposable
 
     protected ILogger Logger { get; }
 
-    /// <summary>Starts the loop; does nothing if it is already running.</summary>
+    /// <summary>Starts the loop, unless it is running or disposed: a manager can become the leader while it shuts down.</summary>
     public void Start()
     {
         lock (_gate)
         {
-            if (_stopping is not null)
+            if (_stopping is not null || _isDisposed)
             {
                 return;
             }
@@ -62,6 +63,7 @@ public abstract partial class ManagerLoop : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _isDisposed = true;
         await StopAsync();
         GC.SuppressFinalize(this);
     }

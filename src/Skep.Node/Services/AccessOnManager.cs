@@ -67,7 +67,7 @@ internal sealed class AccessOnManager : IManagerService
 
     public async ValueTask DisposeAsync()
     {
-        await LeaderLoops[0].StopAsync();
+        await LeaderLoops[0].DisposeAsync();
         Gateway.Dispose();
         _sync.Dispose();
         _passwords.Dispose();

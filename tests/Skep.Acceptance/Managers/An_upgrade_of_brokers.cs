@@ -43,6 +43,7 @@ public sealed class An_upgrade_of_brokers
             await RestartAsync(c, one, Programs.EarlierSwarmd);
             await EachBrokerLeadsAsync(c, traffic);
         }
+        Assert.Contains("needs all managers and brokers upgraded", (await CreateCompactedAsync(c)).Errors, StringComparison.Ordinal);
         await RestartAsync(c, one, Programs.Swarmd);
         await EachBrokerLeadsAsync(c, traffic);
 
@@ -53,6 +54,26 @@ public sealed class An_upgrade_of_brokers
         }
         string[] released = ["streams", "consume", Topic, "--server", Brokers.AllOf(c)];
         Assert.Equal(Partitions * traffic.Written, (await Shell.RunAsync(Programs.EarlierSwarmctl, released)).Ok.Count('\n'));
+        await Wait.Until("compaction is available", async () => (await CreateCompactedAsync(c)).Exit == 0, c.LogsAsync);
+        await CommitsATransactionAsync(c, before: Partitions * traffic.Written);
+    }
+
+    private static Task<Said> CreateCompactedAsync(SkepCluster c) =>
+        Brokers.CtlAsync(c, null, "create", "latest", "--config", "cleanup.policy=compact");
+
+    // The partitions were written by the release.
+    private static async Task CommitsATransactionAsync(SkepCluster c, long before)
+    {
+        using IProducer<Null, string> producer = TransactionalProducers.Start(Brokers.AllOf(c), "upgraded");
+        await producer.BeginAsync(Topic, "aborted", Partitions);
+        producer.AbortTransaction(TransactionalProducers.Timeout);
+        await producer.BeginAsync(Topic, "committed", Partitions);
+        producer.CommitTransaction(TransactionalProducers.Timeout);
+        string[] read = [];
+        await Wait.Until(
+            "the transaction is read",
+            async () => (read = await Brokers.ConsumeAsync(c, Topic)).Count(static r => r == "committed") == Partitions);
+        Assert.Equal(before + Partitions, read.Length);
     }
 
     private static async Task RestartAsync(SkepCluster c, Daemon node, string program)

@@ -49,6 +49,30 @@ public sealed class A_full_disk
     }
 
     [Fact]
+    public async Task Fails_a_compaction_without_losing_records_and_is_named_until_there_is_space()
+    {
+        await using var c = new SkepCluster();
+        await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Directory, "disk"), megabytes: 200);
+        using WireClient client = await StartAsync(c, ["--streams-dir", Path.Combine(disk.Path, "records")]);
+        const int Records = 12;
+        for (int i = 0; i < Records; i++)
+        {
+            Assert.Equal(0, await WriteAsync(client));
+        }
+
+        await disk.FillAsync();
+        await Wait.Until(
+            "the cluster allows compaction",
+            async () => (await Brokers.CtlAsync(c, null, "config", "full", "cleanup.policy=compact")).Exit == 0);
+
+        await new FaultReport(c, "full").NamesActiveAsync(c.Manager, Kind.CompactionFailed);
+        Assert.Equal(Records, await CountAsync(c));
+        disk.Free();
+        await new FaultReport(c, "full").IsHealthyAsync();
+        Assert.Equal(Records, await CountAsync(c));
+    }
+
+    [Fact]
     public async Task On_which_the_broker_cannot_start_keeps_only_the_broker_waiting()
     {
         await using var c = new SkepCluster();

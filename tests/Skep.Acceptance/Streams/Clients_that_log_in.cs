@@ -136,6 +136,23 @@ public sealed class Clients_that_log_in(BrokerWithUsers broker) : IClassFixture<
         await broker.OkAsync("user", "rm", "newcomer");
     }
 
+    [Fact]
+    public async Task A_transaction_needs_an_ACL_on_its_id()
+    {
+        await broker.AddUserAsync("invoicer");
+        _ = (await broker.StreamsAsync("admin", null, "create", "invoices")).Ok;
+        await broker.OkAsync("streams", "allow", "invoicer", "write", "invoices", "--transactional-id", "invoicer-*");
+        ProducerConfig With(string id) => new(Config("invoicer")) { TransactionalId = id };
+
+        using IProducer<Null, string> producer = TransactionalProducers.Start(With("invoicer-1"));
+        await producer.BeginAsync("invoices", "paid");
+        producer.CommitTransaction(TransactionalProducers.Timeout);
+
+        KafkaException refused = Assert.ThrowsAny<KafkaException>(() => TransactionalProducers.Start(With("other-1")));
+        Assert.Equal(ErrorCode.TransactionalIdAuthorizationFailed, refused.Error.Code);
+        await Wait.Until("the record is read", async () => (await broker.StreamsAsync("admin", null, "consume", "invoices")).Ok == "paid\n");
+    }
+
     private Task<string> AsAsync(string client, string mechanism, string user, string what, string password = BrokerWithUsers.Password)
     {
         string[] login = [broker.Address, broker.AuthorityFile, mechanism, user, user + password, what, "orders"];

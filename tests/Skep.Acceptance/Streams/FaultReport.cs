@@ -88,6 +88,7 @@ internal sealed class FaultReport(SkepCluster cluster, string topic)
         Kind.CorruptRecords => ("are corrupt or missing", "corrupt_records"),
         Kind.UnavailableRecords => ("are unavailable", "unavailable_records"),
         Kind.LostRecords => ("are lost", "lost_records"),
+        Kind.CompactionFailed => ("cannot compact", "compaction_failed"),
         Kind.UnreachableLeader => ("cannot replicate from broker", "unreachable_leader"),
         _ => throw new ArgumentOutOfRangeException(nameof(kind)),
     };

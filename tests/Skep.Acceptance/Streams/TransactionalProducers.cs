@@ -7,12 +7,22 @@ internal static class TransactionalProducers
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    public static IProducer<Null, string> Start(string servers, string id)
+    public static IProducer<Null, string> Start(string servers, string id) =>
+        Start(new ProducerConfig { BootstrapServers = servers, TransactionalId = id, TransactionTimeoutMs = 600_000 });
+
+    public static IProducer<Null, string> Start(ProducerConfig config)
     {
-        var config = new ProducerConfig { BootstrapServers = servers, TransactionalId = id, TransactionTimeoutMs = 600_000 };
         IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).SetLogHandler(static (_, _) => { }).Build();
-        producer.InitTransactions(Timeout);
-        return producer;
+        try
+        {
+            producer.InitTransactions(Timeout);
+            return producer;
+        }
+        catch
+        {
+            producer.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Begins a transaction, and writes a value to the first partitions of a topic.</summary>

@@ -7,6 +7,9 @@ namespace Skep.Agent.Executors.Docker;
 
 internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectories
 {
+    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RemovalInterval = TimeSpan.FromMilliseconds(200);
+
     public async Task<VolumeDirectory?> FindAsync(string name, CancellationToken ct) =>
         await SendAsync(HttpMethod.Get, PathOf(name), null, ct) switch
         {
@@ -30,21 +33,36 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         }
     }
 
+    /// <summary>Waits for the containers of this node's removed tasks, which the managers forget before the engine has.</summary>
     public async Task RemoveAsync(string name, CancellationToken ct)
     {
-        // The containers of ended tasks are kept for their logs, and they hold the volume.
-        string own = $"{ContainerLabels.StateDirectory}={services.Options.StateDirectory}";
-        var ended = new ContainersListParameters
+        TimeProvider time = services.Options.Time;
+        long started = time.GetTimestamp();
+        while (true)
         {
-            All = true,
-            Filters = Filters(("label", own), ("volume", name), ("status", "created"), ("status", "exited")),
-        };
-        foreach (ContainerListResponse container in await ListAsync(ended, ct))
-        {
-            await SendAsync(HttpMethod.Delete, $"/containers/{container.ID}?v=1", null, ct);
+            IList<ContainerListResponse> users = await ListAsync(new() { All = true, Filters = Filters(("volume", name)) }, ct);
+            try
+            {
+                // The containers of ended tasks are kept for their logs, and they hold the volume.
+                foreach (ContainerListResponse ended in users.Where(c => IsOwn(c) && c.State is "created" or "exited"))
+                {
+                    await SendAsync(HttpMethod.Delete, $"/containers/{ended.ID}?v=1", null, ct);
+                }
+
+                await SendAsync(HttpMethod.Delete, PathOf(name), null, ct);
+                return;
+            }
+            catch (TaskTemporaryException e) when (e.InnerException is EngineException { StatusCode: HttpStatusCode.Conflict }
+                && users.All(IsOwn) && time.GetElapsedTime(started) < RemovalTimeout)
+            {
+                await Task.Delay(RemovalInterval, time, ct);
+            }
         }
-        await SendAsync(HttpMethod.Delete, PathOf(name), null, ct);
     }
+
+    private bool IsOwn(ContainerListResponse container) =>
+        container.Labels?.TryGetValue(ContainerLabels.StateDirectory, out string? owner) == true
+        && owner == services.Options.StateDirectory;
 
     private static string PathOf(string name) => $"/volumes/{Uri.EscapeDataString(name)}";
 

@@ -16,6 +16,19 @@ public sealed class KeyMapTests
         Assert.Equal((0L, 3L, -1L), (map.LastOffsetOf(""u8), map.LastOffsetOf("b"u8), map.LastOffsetOf("c"u8)));
     }
 
+    [Fact]
+    public void It_takes_offsets_up_to_32_bits_after_the_first()
+    {
+        const long First = 5_000_000_000, Last = First + uint.MaxValue - 1;
+        var map = new KeyMap(3);
+        map.Reset(3);
+
+        bool[] taken = [map.TrySet("a"u8, First), map.TrySet("b"u8, Last), map.TrySet("a"u8, Last + 1)];
+
+        Assert.Equal([true, true, false], taken);
+        Assert.Equal((First, Last), (map.LastOffsetOf("a"u8), map.LastOffsetOf("b"u8)));
+    }
+
     // From: openssl mac -macopt hexkey:000102030405060708090a0b0c0d0e0f SIPHASH
     [Theory]
     [InlineData("", "A3817F04BA25A8E66DF67214C7550293")]

@@ -24,6 +24,7 @@ internal sealed class ClientConnection : FrameSender
     private Task _pause = Task.CompletedTask;
     private volatile bool _isClosed;
     private int _idleChecks;
+    private ITimer? _silence;
 
     /// <param name="router">Handles the requests.</param>
     /// <param name="login">Handles SASL requests.</param>
@@ -57,6 +58,7 @@ internal sealed class ClientConnection : FrameSender
         while (!_isClosed && await frames.NextAsync(ct) is { } frame)
         {
             Volatile.Write(ref _idleChecks, 0);
+            Interlocked.Exchange(ref _silence, null)?.Dispose();
             if (!(_router.IsReady || await _router.WaitUntilReadyAsync().WaitAsync(ct)) || !Take(frame))
             {
                 return;
@@ -82,6 +84,13 @@ internal sealed class ClientConnection : FrameSender
         {
             _capacity?.TrySetResult();
         }
+    }
+
+    /// <summary>Closes the connection unless another request arrives in time.</summary>
+    public void ExpectRequestWithin(TimeSpan timeout, TimeProvider time)
+    {
+        ITimer timer = time.CreateTimer(static me => ((ClientConnection)me!).CloseIfIdle(), this, timeout, Timeout.InfiniteTimeSpan);
+        Interlocked.Exchange(ref _silence, timer)?.Dispose();
     }
 
     /// <summary>To be called periodically. A client that waits for a response is not idle, and one that does not read it is.</summary>
@@ -163,6 +172,19 @@ internal sealed class ClientConnection : FrameSender
         }
 
         return true;
+    }
+
+    private void CloseIfIdle()
+    {
+        lock (_responses)
+        {
+            if (_responses.Count > 0)
+            {
+                return;
+            }
+        }
+
+        Close();
     }
 
     private void Add(PendingResponse response)

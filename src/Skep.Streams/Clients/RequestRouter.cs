@@ -10,6 +10,10 @@ namespace Skep.Streams.Clients;
 /// <summary>Routes each request to its handler, or to the managers.</summary>
 internal sealed class RequestRouter(LocalBroker broker)
 {
+    // After AddOffsetsToTxn, librdkafka 2.10 and later wait for their cached group coordinator without a timeout. If that broker has left
+    // the metadata, only a change on another connection makes them look again (librdkafka issue 5511). Other clients just reconnect.
+    private static readonly TimeSpan MaxSilenceAfterAddOffsets = TimeSpan.FromSeconds(3);
+
     private readonly ProduceCalls _produce = new(broker);
     private readonly FetchCalls _fetch = new(broker);
     private readonly OffsetCalls _offsets = new(broker);
@@ -149,6 +153,11 @@ internal sealed class RequestRouter(LocalBroker broker)
         if (call.ApiKey is ApiKeys.AddPartitionsToTxn or ApiKeys.AddOffsetsToTxn or ApiKeys.TxnOffsetCommit or ApiKeys.EndTxn)
         {
             response.Connection.SeenIndex = message.Index;
+        }
+
+        if (call.ApiKey == ApiKeys.AddOffsetsToTxn)
+        {
+            response.Connection.ExpectRequestWithin(MaxSilenceAfterAddOffsets, broker.Time);
         }
 
         using var outgoing = Outgoing.Defer();
